@@ -86,22 +86,22 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "crash a crashed one": (
         lambda c: c.crash("S1"),
         ControlError,
-        "S1 is crashed; restart it first",
+        "S1 has crashed.*restart",
     ),
     "resume a crashed one": (
         lambda c: c.resume("S1"),
         ControlError,
-        "S1 is crashed; restart it first",
+        "S1 has crashed.*restart",
     ),
     "pause a crashed one": (
         lambda c: c.pause("S1"),
         ControlError,
-        "S1 is crashed; restart it first",
+        "S1 has crashed.*restart",
     ),
     "time out a crashed one": (
         lambda c: c.time_out("S1"),
         ControlError,
-        "S1 is crashed; restart it first",
+        "S1 has crashed.*restart",
     ),
     "restart a running one": (
         lambda c: c.restart("S3"),
@@ -111,7 +111,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "pause a paused one": (
         lambda c: c.pause("S2"),
         ControlError,
-        "S2 is paused already; resume it",
+        "S2 is already paused.*resume",
     ),
     "resume a running one": (lambda c: c.resume("S3"), ControlError, "S3 is not paused"),
     "time out a paused one": (
@@ -230,12 +230,12 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "nobody named": (
         lambda c: c.partition(),
         ConfigError,
-        "a partition needs a group that has members",
+        "non-empty group",
     ),
     "an empty group": (
         lambda c: c.partition(set()),
         ConfigError,
-        "a partition needs a group that has members",
+        "non-empty group",
     ),
     "a name for a group": (
         lambda c: c.partition("S1", "S2"),
@@ -263,7 +263,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "no such command": (
         lambda c: c.client("C1").run("PUT x 1"),
         CommandError,
-        "no command 'PUT'; there are SET x 1, GET x",
+        "no command 'PUT'.*SET x 1, GET x",
     ),
     "a word too few": (
         lambda c: c.client("C1").run("SET x"),
@@ -280,12 +280,12 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "a value of 10 MB": (
         lambda c: c.client("C1").set("x", TEN_MB),
         CommandError,
-        "is 10,000,000 bytes long; it may have 1,048,576",
+        "is 10,000,000 bytes.*1,048,576",
     ),
     "10 MB to append": (
         lambda c: c.submit("C1", Append("x", TEN_MB)),
         CommandError,
-        "is 10,000,000 bytes long; it may have",
+        "is 10,000,000 bytes.*limit",
     ),
     "a number for a value": (
         lambda c: c.client("C1").set("x", 1),
@@ -315,19 +315,19 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "until after a word": (
         lambda c: c.run_until(lambda _view: False, after="Crashed"),
         ConfigError,
-        "'Crashed' holds no kinds of events",
+        "'Crashed' is not a set of event types",
     ),
     "until after texts": (
         lambda c: c.run_until(lambda _view: False, after={"Crashed"}),
         ConfigError,
-        "holds no kinds of events",
+        "is not a set of event types",
     ),
     "longer than a clock can count": (
         lambda c: c.run_for(1e308),
         ConfigError,
         r"can't run for 1e\+308 ms; .* at most 1e\+12",
     ),
-    "beyond the end": (lambda c: c.run_for(1e12), ConfigError, r"a run ends at 1e\+12 ms"),
+    "beyond the end": (lambda c: c.run_for(1e12), ConfigError, r"can't go past 1e\+12 ms"),
     "to beyond the end": (lambda c: c.run_to(1e17), ConfigError, r"can't run to 1e\+17 ms"),
     "a wait beyond the end": (
         lambda c: c.run_until(lambda _view: False, limit_ms=1e17),
@@ -373,7 +373,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "an action in the past": (
         lambda c: c.act(act.Heal(5)),
         ControlError,
-        "nothing can be done at 5 ms any more",
+        "too late.* 5 ms",
     ),
 }
 
@@ -466,7 +466,7 @@ UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
     "rules that are none": (
         lambda: Cluster(3, rules=len),
         ConfigError,
-        r"must be one table, Rules\(…\), or tables by server",
+        r"must be one table, Rules\(…\), or a table for each",
     ),
     "reference rules that are none": (
         lambda: Rulebook(reference={}),
@@ -481,7 +481,7 @@ UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
     "a rulebook with functions": (
         lambda: Rulebook(by_server={"S1": len}),
         ConfigError,
-        "must be tables by server",
+        "a table for each server",
     ),
     "a server class that is none": (
         lambda: Rulebook(server=int),
@@ -506,7 +506,7 @@ UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
     "no rules by name": (
         lambda: Cluster(3, rules={"S1": len}),
         ConfigError,
-        r"must be one table, Rules\(…\), or tables by server",
+        r"must be one table, Rules\(…\), or a table for each",
     ),
     "longer timeout first": (
         lambda: Config(election_timeout_ms=(300, 150)),
@@ -615,7 +615,7 @@ def test_the_longest_times_of_all_come_to_an_end() -> None:
     assert cluster.now_ms <= 1e12
     with pytest.raises(ControlError, match=r"1e\+12 ms.*no answer"):
         cluster.client("C1").set("x", "1")
-    with pytest.raises(ConfigError, match="a run ends at"):
+    with pytest.raises(ConfigError, match="can't go past"):
         cluster.run_for(1e12)
 
 
@@ -625,7 +625,7 @@ def test_a_planned_action_that_does_not_fit_at_its_time_is_refused_then_and_the_
     cluster = Cluster(3)
     cluster.act(act.Crash(100.0, "S1"))
     cluster.act(act.Crash(200.0, "S1"))
-    with pytest.raises(ControlError, match="S1 is crashed; restart it first"):
+    with pytest.raises(ControlError, match=r"S1 has crashed.*restart"):
         cluster.run_for(1_000)
     assert cluster.now_ms == 200
     cluster.run_for(2_000)

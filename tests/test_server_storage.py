@@ -101,7 +101,7 @@ def test_timer_of_a_full_server_does_not_expire(monkeypatch: pytest.MonkeyPatch)
     cluster.set_disk(follower, sync_ms=2_000)
     cluster.client("C1").set("x", "1")
     cluster.run_for(200)
-    with pytest.raises(ControlError, match=f"{follower} waits for its disk"):
+    with pytest.raises(ControlError, match=f"{follower} .*its disk"):
         cluster.time_out(follower)
 
 

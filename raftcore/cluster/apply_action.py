@@ -257,7 +257,7 @@ def apply_swap_rules(world: SimWorld, action: act.SwapRules) -> None:
     if action.server is not None:
         world.server(action.server)
     if action.server is None or world.rules.node_of(action.server):
-        world.require_built_in("follow other rules")
+        world.require_built_in("use different rules")
     rules = world.rules.table(action.rules)
     world.emit_action(action)
     world.swap_rules(rules, action.server)

@@ -170,7 +170,7 @@ def _terms(entries: Sequence[Entry]) -> str:
     """Entries as the paper's figures draw them.
 
     >>> _terms((Entry(1), Entry(3))), _terms(())
-    ('entries of the terms 1 3', 'nothing')
+    ('entries with terms 1 3', 'nothing')
     """
     return (
         f"entries with terms {' '.join(str(entry.term) for entry in entries)}"

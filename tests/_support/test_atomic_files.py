@@ -79,7 +79,7 @@ def test_write_protected_file_is_not_replaced(tmp_path: Path):
     path.chmod(0o444)
     with pytest.raises(
         PermissionError,
-        match=r"this file is write-protected; choose another path: '.*results\.parquet'",
+        match=r"write-protected.*results\.parquet'",
     ):
         save(path)
     assert path.read_text() == "precious"

@@ -181,5 +181,5 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     )
     button(notebook, "why-leader").click()
     expect(answer(notebook)).to_contain_text(
-        "A leader needs votes from 3 of 5, but S1, S2 and S3 are crashed. §5.2", timeout=LIMIT_MS
+        "A leader needs votes from 3 of 5, but S1, S2 and S3 have crashed. §5.2", timeout=LIMIT_MS
     )

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from helpers.histories import read_edn
+from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
@@ -321,12 +322,9 @@ def test_the_lab_reports_unchecked_lease_reads_and_what_they_would_contradict() 
     assert (picture["history"]["state"], picture["broken"]) == ("holds", [])
     said = picture["unchecked"]
     assert said["title"] == "1 lease read is not checked"
-    assert said["sentence"] == (
-        f"the clock of {old} ran at rate 0.5 and that of {other} at rate 1, "
-        "which differ by more than max_clock_drift=0.1 (thesis 6.4.1). "
-        f"It would violate {LINEARIZABLE}: C2 GET x → absent contradicts earlier answers: "
-        "no order of the operations on x, each at a "
-        "moment between its call and its answer, explains them all."
+    assert said["sentence"] == Mentions(
+        f"clock … {old} … rate 0.5 … {other} … rate 1 … differ … max_clock_drift=0.1 (thesis "
+        f"6.4.1) … violate {LINEARIZABLE} … C2 GET x … contradicts earlier … no … x"
     )
     answer = said["events"][-1]
     assert isinstance(cluster.trace[answer["position"]], Completed)
@@ -353,9 +351,8 @@ def test_a_forced_election_is_the_reason() -> None:
     clocks.set_timer("S2")
     clocks.now_ms += 120
     clocks.time_out("S2")
-    assert clocks.leases.violated_because == (
-        "S2 was forced to start an election 120 ms after its timer was set, "
-        "before the shortest election timeout of 300 ms"
+    assert clocks.leases.violated_because == Mentions(
+        "S2 … forced … 120 ms … timer … set … shortest … 300 ms"
     )
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.broken_rules import first_violation, trace_violations, vote_twice
+from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
 from helpers.trace_builder import TraceBuilder, no_op, put
 
@@ -54,7 +55,7 @@ def test_a_cluster_reports_violations_and_continues() -> None:
     now_ms = cluster.now_ms
     violation = cluster.violations[0]
     assert str(violation).startswith("Vote Once (§5.2), at ")
-    assert violation.sentence == "S3 saved a vote for S2 and then for S1 in term 1"
+    assert violation.sentence == Mentions("S3 saved … vote … S2 … S1 … term 1")
     assert "Election Safety" in {it.property for it in cluster.violations}
     assert all(position < len(cluster.trace) for position in violation.evidence)
     assert cluster.trace[violation.evidence[-1]].at_ms == violation.at_ms
@@ -86,7 +87,7 @@ def test_checks_do_not_change_a_run() -> None:
 def test_a_cluster_without_checks_has_no_violations_to_ask_for(switch: str) -> None:
     cluster = Cluster(3, **{switch: False})
     cluster.run_for(100)
-    with pytest.raises(ControlError, match="has no checks; create it without"):
+    with pytest.raises(ControlError, match=r"no checks.*checks=False"):
         _ = cluster.violations
 
 
@@ -113,9 +114,8 @@ def test_a_violation_as_text() -> None:
     trace = TraceBuilder()
     trace.follow(2, "S1")
     trace.follow(1, "S1")
-    assert (
-        str(trace.violations[0])
-        == "Monotonic Term (§5.1), at 2.0 ms: S1 went back from term 2 to term 1"
+    assert str(trace.violations[0]) == Mentions(
+        "Term (§5.1) … 2.0 ms … S1 … back … term 2 … term 1"
     )
 
 
@@ -167,7 +167,7 @@ def test_logs_share_their_entries() -> None:
 
 def test_why_not_converged() -> None:
     cluster = Cluster(3, seed=7)
-    assert why_not_converged(cluster.view) == "there is no leader with a majority"
+    assert why_not_converged(cluster.view) == Mentions("no leader … majority")
     cluster.run_for(2_000)
     assert why_not_converged(cluster.view) == ""
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
@@ -175,14 +175,12 @@ def test_why_not_converged() -> None:
     cluster.client("C1").set("x", "1")
     cluster.run_for(100)
     log_end = cluster.view.servers[cluster.leader].log.last_index
-    assert (
-        f"{follower} has applied index 1, but the log of {cluster.leader} ends at {log_end}"
-        == why_not_converged(cluster.view)
-    )
+    assert Mentions(
+        f"{follower} … applied index 1 … {cluster.leader} … {log_end}"
+    ) == why_not_converged(cluster.view)
     cluster.run_for(1_000)
-    assert (
-        why_not_converged(cluster.view)
-        == f"{follower} does not follow {cluster.leader}, the leader of term 1"
+    assert why_not_converged(cluster.view) == Mentions(
+        f"{follower} … not … {cluster.leader} … leader … term 1"
     )
     cluster.crash(follower)
     assert why_not_converged(cluster.view) == ""

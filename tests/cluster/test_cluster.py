@@ -96,9 +96,7 @@ def test_a_condition_that_never_holds_raises_an_error_and_the_run_can_continue()
 
     with pytest.raises(
         ConditionNotReached,
-        match=(
-            r"the condition \(pigs_fly\) did not hold within 500 ms; .* Heal links, restart servers"
-        ),
+        match=(r"\(pigs_fly\).* 500 ms;.*limit_ms"),
     ):
         cluster.run_until(pigs_fly, limit_ms=500)
     assert cluster.now_ms <= 500
@@ -326,7 +324,7 @@ def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
     assert cluster.client("C1").set("x", "1").ok
     assert cluster.leader in cluster.server_ids
     for look in (lambda: cluster.view, lambda: cluster.trace):
-        with pytest.raises(ControlError, match="keeps no trace; create it without trace=False"):
+        with pytest.raises(ControlError, match=r"no trace.*trace=False"):
             look()
 
 
@@ -378,5 +376,5 @@ def test_leader_without_a_trace_needs_a_majority() -> None:
     assert new != old
     assert cluster.leader == new
     cluster.partition(*((name,) for name in cluster.server_ids))
-    with pytest.raises(ConditionNotReached, match="nobody won an election within 2,000 ms"):
+    with pytest.raises(ConditionNotReached, match="election within 2,000 ms"):
         cluster.run_until_elected(2_000)

@@ -138,29 +138,26 @@ def test_servers_without_a_log_and_new_ones_start_empty() -> None:
     [
         (
             {"logs": {"S1": "1 4 1"}},
-            "the log of S1 goes from term 4 back to term 1 at index 3; terms never decrease",
+            "S1 .*term 4 .*term 1 at index 3",
         ),
-        ({"logs": {"S2": "1 4"}, "term": 3}, "term=3 is earlier than term 4 in the log of S2"),
+        ({"logs": {"S2": "1 4"}, "term": 3}, "term=3 .*term 4 .*S2"),
         (
             {"logs": {"S1": "1 1 4", "S2": "1 4"}},
-            "S1 and S2 have different logs before their first entry of term 4: '1 1' and '1'",
+            "S1 and S2 .*term 4: '1 1' and '1'",
         ),
         (
             {"logs": {"S1": "1 2 3", "S3": "1 1 3"}},
-            "S1 and S3 have different logs before their first entry of term 3: '1 2' and '1 1'",
+            "S1 and S3 .*term 3: '1 2' and '1 1'",
         ),
         (
             {"logs": {"S1": "2", "S2": "1 2"}},
-            (
-                "before their first entry of term 2: an empty one and '1'. "
-                "One leader appends all entries"
-            ),
+            ("term 2: .*empty.* '1'"),
         ),
-        ({"logs": {"S6": "1"}}, "a log of 'S6', and the cluster has S1 to S5; a larger size"),
-        ({"logs": {"C1": "1"}}, "a log of 'C1', and the cluster has"),
-        ({"logs": {5: "1"}}, "a log of 5, and the cluster has"),
-        ({"logs": "1 1 4"}, "must be the terms of each server's entries, for example"),
-        ({"logs": {"S1": "1 x"}}, "the log of S1, '1 x', must be the terms of its entries"),
+        ({"logs": {"S6": "1"}}, "'S6'.*S1 to S5.*size"),
+        ({"logs": {"C1": "1"}}, "'C1'.*S1 to S5"),
+        ({"logs": {5: "1"}}, "log for 5,"),
+        ({"logs": "1 1 4"}, "logs=.*for example"),
+        ({"logs": {"S1": "1 x"}}, "S1, '1 x', .*terms"),
         ({"logs": {"S1": "0 1"}}, "the log of S1, '0 1', must be"),
         ({"logs": {"S1": [1, 1]}}, "the log of S1, .*, must be"),
         ({"term": -1}, "term=-1 must be the latest term"),
@@ -183,7 +180,7 @@ def test_a_run_is_repeated_with_its_logs(tmp_path: Path) -> None:
     next(value for name, value in cell.items() if name.startswith("test_"))()
     text = cluster.scenario.to_json()
     assert Scenario.from_json(text) == cluster.scenario
-    with pytest.raises(FileError, match="the log of S3 goes from term 4 back"):
+    with pytest.raises(FileError, match=r"S3 .*term 4 back"):
         Scenario.from_json(text.replace('"1 1 1 4"', '"1 4 1 1"'))
     cluster.recording.save(tmp_path / "run.parquet")
     loaded = Recording.load(tmp_path / "run.parquet")

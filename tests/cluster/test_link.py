@@ -76,7 +76,7 @@ def test_what_was_scheduled_is_still_to_come():
 def test_a_scheduled_action_that_no_link_could_open_is_refused_at_once():
     cluster = Cluster(size=3)
     cluster.act(Crash(300.0, "S4"))
-    with pytest.raises(ControlError, match=r"no link.*Crash at 300 ms.*names 'S4'"):
+    with pytest.raises(ControlError, match=r"as a link.*Crash at 300 ms.*names 'S4'"):
         cluster.to_url(SITE)
 
 
@@ -111,7 +111,7 @@ def test_decompression_is_bounded():
 
 
 def test_an_address_without_a_run_and_a_site_with_one_are_refused(url: str):
-    with pytest.raises(ConfigError, match="not a link to a run"):
+    with pytest.raises(ConfigError, match="not a link"):
         Cluster.from_url(SITE)
     for site in (url, f"{SITE}lite/lab/index.html?path=00_tour.ipynb", f"{SITE} "):
         with pytest.raises(ConfigError, match="front page"):

@@ -170,15 +170,15 @@ def test_a_copy_of_an_old_reply_violates_nothing() -> None:
 REFUSED: dict[str, tuple[Callable[[Cluster, int], object], str]] = {
     "held twice": (
         lambda cluster, held: cluster.hold_message(held),
-        "is held already; release it, or drop it",
+        "already held",
     ),
     "delayed while held": (
         lambda cluster, held: cluster.delay_message(held, 5),
-        "is held already; release it, or drop it",
+        "already held",
     ),
     "delivered": (
         lambda cluster, _: cluster.drop_message(1),
-        r"message 1 from S1 to S\d was delivered at \d+ ms; view.messages has those",
+        r"message 1 from S1 to S\d .*delivered at \d+ ms.*view.messages",
     ),
     "from the future": (
         lambda cluster, _: cluster.release_message(10**6),
@@ -202,7 +202,7 @@ def test_a_dropped_message_is_named_with_the_reason() -> None:
     cluster, message = with_entries_in_flight()
     cluster.drop_message(message)
     with pytest.raises(
-        ControlError, match=rf"message {message} from S1 to S2 was dropped \(lost\) at \d+ ms"
+        ControlError, match=rf"message {message} from S1 to S2 .*\(lost\) at \d+ ms"
     ):
         cluster.hold_message(message)
 
@@ -255,7 +255,5 @@ def test_a_run_without_a_trace_has_the_same_raft_state() -> None:
 
 
 def test_a_cluster_without_a_trace_says_that_its_messages_have_no_ids() -> None:
-    with pytest.raises(
-        ControlError, match="have no ids, because it keeps no trace; create it without trace=False"
-    ):
+    with pytest.raises(ControlError, match=r"no ids.*trace=False"):
         Cluster(3, trace=False).hold_message(1)

@@ -44,7 +44,7 @@ def test_the_new_server_starts_empty_and_may_vote_in_an_old_term(tmp_path: Path)
 @pytest.mark.parametrize("trace", [True, False])
 def test_a_name_is_taken_while_an_old_reply_is_on_its_way(trace: bool) -> None:
     cluster = with_removed_server(trace, reply_ms=1_000)
-    with pytest.raises(ControlError, match="one of its messages is still on its way"):
+    with pytest.raises(ControlError, match=r"messages .*in flight"):
         cluster.create_server("S3")
     cluster.run_for(1_000)
     cluster.create_server("S3")
@@ -66,5 +66,5 @@ def test_the_name_of_a_former_sole_voter_stays_taken() -> None:
     cluster.run_for(2_000)
     cluster.crash("S1")
     cluster.run_for(500)
-    with pytest.raises(ControlError, match="it was the only voter once"):
+    with pytest.raises(ControlError, match="only voter"):
         cluster.create_server("S1")

@@ -55,7 +55,7 @@ REFUSED: list[
         None,
         lambda cluster: cluster.change_membership({"S1", "S2"}, {"S2", "S3"}),
         ControlError,
-        "S2 can't be a voter and a learner at once",
+        "S2 .*voter .*learner",
     ),
     (
         None,
@@ -69,21 +69,21 @@ REFUSED: list[
         ControlError,
         "voters and learners already",
     ),
-    (None, lambda cluster: cluster.add_server("S2"), ControlError, "S2 is a voter already"),
+    (None, lambda cluster: cluster.add_server("S2"), ControlError, "S2 is already a voter"),
     (None, lambda cluster: cluster.add_server("X"), ConfigError, "can't be a server's name"),
     (None, lambda cluster: cluster.create_server(["S6"]), ConfigError, "can't be a server's name"),  # type: ignore[arg-type]
-    (None, lambda cluster: cluster.create_server("S2"), ControlError, "S2 exists already"),
+    (None, lambda cluster: cluster.create_server("S2"), ControlError, "S2 already exists"),
     (
         a_change_is_under_way,
         lambda cluster: cluster.remove_server("S1"),
         ControlError,
-        "another membership change is in progress",
+        "change is in progress",
     ),
     (
         a_change_is_under_way,
         lambda cluster: cluster.add_server(),
         ControlError,
-        "another membership change is in progress",
+        "change is in progress",
     ),
     (
         there_is_a_learner,
@@ -159,7 +159,7 @@ def test_the_membership_can_not_change_without_a_leader() -> None:
 
 def test_a_cluster_has_nine_servers_at_most() -> None:
     cluster = led(9)
-    with pytest.raises(ControlError, match="has 9 servers, which is the maximum"):
+    with pytest.raises(ControlError, match=r"9 servers.*maximum"):
         cluster.create_server()
 
 

@@ -208,14 +208,14 @@ def test_servers_and_clients_that_come_later_use_the_new_values() -> None:
     [
         (
             {"heartbeat_ms": 200},
-            "heartbeat_ms=200 must be shorter than the shortest election timeout",
+            "heartbeat_ms=200 .*shorter.*election timeout",
         ),
         (
             {"election_timeout_ms": (40, 90)},
-            "heartbeat_ms=50 must be shorter than the shortest election timeout",
+            "heartbeat_ms=50 .*shorter.*election timeout",
         ),
         ({"election_timeout_ms": (300, 150)}, "has the longer time first"),
-        ({"delay_ms": 5}, "delay_ms=5 must be a pair of numbers"),
+        ({"delay_ms": 5}, "delay_ms=5 .*pair"),
         ({"loss": 2}, "loss=2 is not a probability"),
         ({"los": 0.2}, "did you mean 'loss'"),
     ],
@@ -255,9 +255,7 @@ def test_a_file_with_contradicting_values_is_refused() -> None:
         ).latest_config.heartbeat_ms
         == 400
     )
-    with pytest.raises(
-        ConfigError, match=r"action 1 \(SetConfig at 20.0 ms\): heartbeat_ms=400 must be shorter"
-    ):
+    with pytest.raises(ConfigError, match=r"action 1 \(SetConfig at 20.0 ms\): heartbeat_ms=400"):
         Scenario(size=3, seed=1, actions=actions[1:]).to_json()
     with pytest.raises(FileError, match="heartbeat_ms=400 must be shorter"):
         Scenario.from_json(

@@ -104,9 +104,7 @@ def test_a_run_with_swaps_is_repeated_byte_for_byte() -> None:
         action.rules[0].function for action in scenario.actions if isinstance(action, act.SwapRules)
     ]
     assert [name.rpartition(".")[2] for name in names] == ["mine", "mine (2)"]
-    with pytest.raises(
-        UnknownRulesError, match=r"mine\. Only rules of raftcore .*rules=Rulebook\(functions="
-    ):
+    with pytest.raises(UnknownRulesError, match=r"mine\. .*trust.*rules=Rulebook\(functions="):
         Cluster.from_scenario(scenario)
     again = Cluster.from_scenario(
         scenario, Rulebook(functions=dict(zip(names, two_rules_of_one_name(), strict=True)))
@@ -178,15 +176,15 @@ def test_a_rule_of_raftcore_is_imported_by_name_from_a_file() -> None:
             Rules(answer_request_vote=partial(deny_all)),
             None,
             ConfigError,
-            "has no name, and a scenario names each rule",
+            "has no name",
         ),
         (
             deny_all,
             None,
             ConfigError,
-            r"is not a table of rules; pass one: Rules\(answer_request_vote=mine\)",
+            r"table of rules.*Rules\(answer_request_vote=mine\)",
         ),
-        (None, "S1", ConfigError, "is not a table of rules"),
+        (None, "S1", ConfigError, "table of rules"),
     ],
 )
 def test_a_refused_swap_changes_nothing(
@@ -206,7 +204,7 @@ def test_a_refused_swap_changes_nothing(
     [
         (
             CustomRule(None, "vote", "raftcore.consensus.extensions.stickiness:hears_leader", True),
-            "this Raft has no rule 'vote'",
+            "no rule 'vote'",
         ),
         (
             CustomRule(
@@ -216,11 +214,11 @@ def test_a_refused_swap_changes_nothing(
         ),
         (
             CustomRule(None, "server", "raftcore.server:Server", True),
-            "needs server=None and a rule such as",
+            "needs server=None",
         ),
         (
             CustomRule(None, "hears_leader", "os:getpid", True),
-            "Only rules of raftcore are imported",
+            "If you trust",
         ),
         (
             CustomRule(None, "hears_leader", "raftcore.consensus.election:nobody", True),

@@ -107,19 +107,19 @@ def test_a_timer_can_also_be_set_to_a_later_time() -> None:
         (
             {"S2": 20, "S1": 20},
             ControlError,
-            "S1 is the leader, which has no election timer; choose a follower or a candidate",
+            "S1 .*leader.*no election timer",
         ),
-        ({"S2": 20, "S3": 20}, ControlError, "S3 is crashed; restart it first"),
-        ({"S2": 20, "S4": 20}, ControlError, "S4 is paused, and so is its timer; resume it first"),
+        ({"S2": 20, "S3": 20}, ControlError, "S3 has crashed.*restart"),
+        ({"S2": 20, "S4": 20}, ControlError, "S4 is paused.*resume"),
         (
             {"S2": 2_001},
             ControlError,
-            "the election timer of S2 runs for at most 2000 ms; give a shorter time",
+            "S2 .*at most 2000 ms",
         ),
         ({"S2": 20, "S9": 20}, ServerNotFound, "no server 'S9'"),
-        ({"S2": -1}, ConfigError, "can't let the timer of 'S2' run for -1 ms"),
-        ({}, ConfigError, "must be a time for each of some servers"),
-        (20, ConfigError, "must be a time for each of some servers"),
+        ({"S2": -1}, ConfigError, "'S2' .*-1 ms"),
+        ({}, ConfigError, "remaining_ms=.*for example"),
+        (20, ConfigError, "remaining_ms=.*for example"),
     ],
 )
 def test_a_refused_action_changes_no_timer(

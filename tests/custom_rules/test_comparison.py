@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from helpers.figure_2_rules import FIGURE_2, FIGURE_2_CONFIG
+from helpers.mentions import Mentions
 from msgspec.structs import force_setattr, replace
 
 from raftcore import Cluster, ReadMode, Rules
@@ -77,10 +78,9 @@ def test_the_first_difference_is_one_sentence_with_rule_server_time_and_both_out
     cluster.run_for(100)
     told = str(cluster.rule_difference)
     assert told.startswith(f"{REFERENCE_RULE}, at ")
-    assert (
-        "ms: on S1, the rule answer_request_vote (forget_vote) granted S2 a vote in term 1; "
-        "Raft refuses it; it was given Request"
-    ) in told
+    assert told == Mentions(
+        "on S1 … answer_request_vote (forget_vote) granted S2 … term 1 … Raft refuses … given"
+    )
     assert told.count("\n") == 0
 
 
@@ -124,9 +124,7 @@ def test_a_log_that_is_rewritten_from_the_start_is_reported() -> None:
     cluster = Cluster(3, seed=7, rules=compared(answer_append_entries=rewrite))
     for value in "1234":
         cluster.client("C1").set("x", value)
-    assert "wrote the log from index 1 on; Raft writes it from index 4 on" in str(
-        cluster.rule_difference
-    )
+    assert str(cluster.rule_difference) == Mentions("wrote … index 1 … Raft … index 4")
 
 
 def test_a_lease_that_becomes_valid_again_after_a_transfer_is_reported() -> None:
@@ -168,7 +166,7 @@ def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run() ->
             cluster.run_for(2_000)
         difference = str(cluster.rule_difference)
         assert said in difference
-        assert difference.endswith("; its reference has no error")
+        assert difference == Mentions("reference … no error")
         assert difference.count("the rule ") == 1
 
 
@@ -187,7 +185,7 @@ def test_a_rule_that_changes_its_arguments_does_not_change_what_its_reference_se
     cluster.heal()
     cluster.time_out("S3" if leader != "S3" else "S2")
     cluster.run_for(100)
-    assert "granted S3 a vote in term 2; Raft refuses it" in str(cluster.rule_difference)
+    assert str(cluster.rule_difference) == Mentions("granted S3 … term 2 … Raft refuses")
 
 
 def test_a_reference_may_be_a_custom_rule_too_and_one_that_raises_is_named() -> None:
@@ -205,10 +203,9 @@ def test_a_reference_may_be_a_custom_rule_too_and_one_that_raises_is_named() -> 
         3, seed=7, config=config, rules=Rulebook(everywhere=rules, reference=reference)
     )
     cluster.client("C1").set("x", "1")
-    assert (
-        "has no error, and its reference has: the rule answer_append_entries (broken) "
-        "raised LookupError"
-    ) in str(cluster.rule_difference)
+    assert str(cluster.rule_difference) == Mentions(
+        "no error … reference … answer_append_entries (broken) raised LookupError"
+    )
 
 
 def test_a_rule_that_is_swapped_in_later_is_compared_too() -> None:

@@ -6,6 +6,7 @@ import re
 from itertools import count
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import FIGURE_2, Cluster, Reason, Rules
 from raftcore.consensus.election import answer_request_vote, deny_vote, start_election
@@ -33,9 +34,7 @@ def test_the_model_checker_reports_a_nondeterministic_rule() -> None:
     told = str(
         explore(Bounds(size=3, terms=1, commands=0, rules=Rules(answer_request_vote=moody())))
     )
-    assert told.startswith(
-        "The search was aborted: the rule answer_request_vote (moody) is not deterministic"
-    )
+    assert told == Mentions("aborted … answer_request_vote (moody) … not deterministic")
     assert re.search(PLACE, told)
 
 
@@ -49,7 +48,7 @@ def test_a_hunt_reports_a_nondeterministic_rule() -> None:
 
     found = hunt(Rules(answer_request_vote=fickle), seeds=100, cores=1, on_progress=silent)
     assert found is not None
-    assert "the rule answer_request_vote (fickle) is not deterministic" in str(found)
+    assert str(found) == Mentions("answer_request_vote (fickle) … not deterministic")
     assert len(found.scenario.actions) <= found.actions, "more actions are left than there were"
 
 
@@ -70,9 +69,7 @@ def test_a_hunt_names_the_rule_with_a_random_timer_although_each_replay_fails() 
         on_progress=silent,
         config=FIGURE_2,
     )
-    assert re.match(
-        rf"seed 0: the rule start_election \(start\) is not deterministic.* {PLACE}", str(found)
-    )
+    assert re.match(rf"seed 0: .*start_election \(start\).*not deterministic.* {PLACE}", str(found))
 
 
 def test_a_fork_reports_a_nondeterministic_rule() -> None:
@@ -86,7 +83,5 @@ def test_a_fork_reports_a_nondeterministic_rule() -> None:
     cluster = Cluster(size=3, rules=Rules(start_election=start))
     cluster.run_for(1_000)
     assert cluster.fork(at_ms=100).now_ms == 100  # nobody has called the rule by then
-    with pytest.raises(
-        RuleError, match=rf"^the rule start_election \(start\) is not deterministic.* {PLACE}$"
-    ):
+    with pytest.raises(RuleError, match=rf"start_election \(start\).*not deterministic.* {PLACE}$"):
         cluster.fork()

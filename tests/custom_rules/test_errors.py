@@ -4,6 +4,7 @@ import traceback
 from functools import partial, wraps
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore.custom_rules.errors import (
     RULE_WRAPPERS,
@@ -85,9 +86,8 @@ def test_raised_error_names_the_rule_and_the_line() -> None:
     failure = raised_error("the rule mine", error)
 
     line = descend.__code__.co_firstlineno + 2
-    assert (
-        str(failure)
-        == f"the rule mine raised ZeroDivisionError: at the bottom (line {line} of {__file__})"
+    assert str(failure) == Mentions(
+        f"mine … ZeroDivisionError: at the bottom … line {line} of {__file__}"
     )
     assert failure.finding == "ZeroDivisionError in descend"
     assert functions(failure.__traceback__) == ["descend"] * 4

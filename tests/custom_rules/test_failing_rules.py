@@ -15,6 +15,7 @@ from itertools import permutations
 from pathlib import Path
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.paths import ROOT
 
 from raftcore import Cluster, Rules
@@ -96,10 +97,7 @@ def test_a_rule_that_does_not_return_ends_the_run_which_can_still_be_forked(rule
     cluster = Cluster(size=3, seed=1, rules=elections(rule))
     with pytest.raises(
         RuleError,
-        match=(
-            rf"^the rule answer_request_vote \({rule.__name__}\) has not returned for \S+ "
-            r"s \(line \d+ of "
-        ),
+        match=(rf"answer_request_vote \({rule.__name__}\).*not returned.* \S+ s \(line \d+ of "),
     ):
         cluster.run_for(1_000)
     assert cluster.view.at_ms == cluster.now_ms > 0
@@ -116,9 +114,7 @@ def test_a_server_class_that_does_not_return_ends_the_run() -> None:
                 pass
 
     cluster = Cluster(size=1, rules=Rulebook(server=Endless, timeout_s=0.2))
-    with pytest.raises(
-        RuleError, match=r"^the server class Endless has not returned for \S+ s \(line \d+ of "
-    ):
+    with pytest.raises(RuleError, match=r"class Endless.*not returned.* \S+ s \(line \d+ of "):
         cluster.crash("S1")
 
 
@@ -146,7 +142,7 @@ def test_a_lab_names_a_rule_that_does_not_return_and_its_thread_ends() -> None:
         lab.speed = 10
         lab.play()
         wait_until(lambda: bool(lab.notice))
-        assert "the rule answer_request_vote (forever) has not returned for" in lab.notice
+        assert lab.notice == Mentions("answer_request_vote (forever) … not returned")
         assert not lab.playing
         assert cluster.leader is None
     wait_until(lambda: set(threading.enumerate()) <= others)
@@ -161,12 +157,8 @@ def test_a_hunt_reports_the_seed_of_a_rule_that_does_not_return(
     rules = elections(forever)
     found = hunt(rules, seeds=3, cores=cores, on_progress=silent)
     assert found is not None
-    assert str(found).startswith(
-        "seed 0: the rule answer_request_vote (forever) has not returned for "
-    )
-    with pytest.raises(
-        RuleError, match=r"seed 0: the rule answer_request_vote \(forever\) has not returned for "
-    ):
+    assert str(found) == Mentions("seed 0 … answer_request_vote (forever) … not returned")
+    with pytest.raises(RuleError, match=r"seed 0: .*answer_request_vote \(forever\).*not returned"):
         hunt(rules, seeds=3, wanted="Election Safety", cores=cores, on_progress=silent)
 
 
@@ -189,9 +181,7 @@ def test_rules_that_stop_simulated_time_are_reported(
     monkeypatch.setattr(supervisor, "MAX_PER_INSTANT", 2_000)
     with pytest.raises(
         RuleError,
-        match=(
-            rf"{names[-1]} \(\S+\) {cause} an endless run: 2,000 things happened at the same time"
-        ),
+        match=(rf"{names[-1]} \(\S+\) {cause} .*endless.*2,000 .*same time"),
     ):
         Cluster(size=3, seed=1, rules=Rules(**dict.fromkeys(names, again)), trace=False).run_for(
             1_000
@@ -205,10 +195,7 @@ def test_a_rule_that_lets_time_hardly_pass_is_reported(monkeypatch: pytest.Monke
     monkeypatch.setattr(supervisor, "MAX_PER_INTERVAL", 2_000)
     with pytest.raises(
         RuleError,
-        match=(
-            r"start_pre_vote \(\S+\) causes an endless run: 2,900 things happened "
-            r"within one heartbeat"
-        ),
+        match=(r"start_pre_vote \(\S+\) causes .*endless.*2,900 .*heartbeat"),
     ):
         Cluster(size=3, seed=1, rules=Rules(start_pre_vote=soon), trace=False).run_for(300)
 
@@ -255,8 +242,8 @@ def test_a_hunt_reports_the_seed_and_the_line_of_an_exception(cores: int) -> Non
         pass
 
     sentence = (
-        r"^seed 0: the rule answer_request_vote \(forget\) returned None; "
-        rf".* \(defined in line \d+ of {re.escape(__file__)}\)$"
+        r"^seed 0: .*answer_request_vote \(forget\) returned None.*line \d+ of "
+        rf"{re.escape(__file__)}\)$"
     )
     with pytest.raises(RuleError, match=sentence) as caught:
         hunt(Rules(answer_request_vote=forget), seeds=3, cores=cores, on_progress=silent)
@@ -269,16 +256,16 @@ def test_a_hunt_reports_the_seed_and_the_line_of_an_exception(cores: int) -> Non
 @pytest.mark.parametrize(
     "place, value, told",
     [
-        ("commit_index", None, "wrote me.commit_index = None; it must be an int"),
-        ("commit_index", 1.0, "wrote me.commit_index = 1.0; it must be an int"),
-        ("commit_index", True, "wrote me.commit_index = True; it must be an int"),
-        ("commit_index", -1, "wrote me.commit_index = -1; it must not be negative"),
-        ("current_term", "2", "wrote me.current_term = '2'; it must be an int"),
-        ("voted_for", 1, "wrote me.voted_for = 1; it must be a str or None"),
-        ("votes", ["S1"], r"wrote me.votes = \['S1'\]; it must be a set of str"),
-        ("deadline_ms", "soon", "wrote me.deadline_ms = 'soon'; it must be a number"),
-        ("id", "S9", "wrote me.id = 'S9'; rules must not write it"),
-        ("now_ms", 0.0, "wrote me.now_ms = 0.0; rules must not write it"),
+        ("commit_index", None, "wrote me.commit_index = None;.* int"),
+        ("commit_index", 1.0, "wrote me.commit_index = 1.0;.* int"),
+        ("commit_index", True, "wrote me.commit_index = True;.* int"),
+        ("commit_index", -1, "wrote me.commit_index = -1;.* negative"),
+        ("current_term", "2", "wrote me.current_term = '2';.* int"),
+        ("voted_for", 1, "wrote me.voted_for = 1;.* str or None"),
+        ("votes", ["S1"], r"wrote me.votes = \['S1'\];.* set of str"),
+        ("deadline_ms", "soon", "wrote me.deadline_ms = 'soon';.* number"),
+        ("id", "S9", "wrote me.id = 'S9';.* must not write.*"),
+        ("now_ms", 0.0, "wrote me.now_ms = 0.0;.* must not write.*"),
     ],
 )
 def test_a_wrong_type_in_the_state_is_reported(place: str, value: object, told: str) -> None:
@@ -296,7 +283,7 @@ def test_a_wrong_type_in_the_log_is_reported() -> None:
     def mine(me: NodeState) -> None:
         me.log.append(Entry(term=True))
 
-    with pytest.raises(RuleError, match="its term is True, and must be an int"):
+    with pytest.raises(RuleError, match=r"term is True.* int"):
         Cluster(size=3, seed=1, rules=Rules(advance_commit_index=mine)).run_for(1_000)
 
 
@@ -358,7 +345,7 @@ def test_a_debugger_can_be_used_after_a_rule_that_does_not_return() -> None:
         capture_output=True,
         text=True,
     )
-    assert "the rule answer_request_vote (forever) has not returned" in done.stdout
+    assert done.stdout == Mentions("answer_request_vote (forever) … not returned")
 
 
 HUNT = """

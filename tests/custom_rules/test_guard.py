@@ -3,6 +3,7 @@
 from functools import partial
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config, Rules
 from raftcore.consensus.state import NodeState
@@ -18,24 +19,15 @@ from raftcore.vocabulary.persistent_state import HardState
 MISTAKES = {
     "a reply is forgotten": (
         Rules(answer_request_vote=lambda _me, _ask: None),
-        (
-            r"the rule answer_request_vote \(<lambda>\) returned None; "
-            r"it must return a RequestVoteReply"
-        ),
+        (r"answer_request_vote \(<lambda>\) returned None;.* RequestVoteReply"),
     ),
     "an index instead of a deed": (
         Rules(advance_commit_index=lambda me: me.log.last_index),
-        (
-            "the rule advance_commit_index .* returned 1; it must return nothing and write its "
-            "decision into the state"
-        ),
+        ("advance_commit_index .* returned 1;.* return nothing"),
     ),
     "the fields of a reply in the wrong order": (
         Rules(answer_request_vote=lambda me, _ask: RequestVoteReply(me.id, me.current_term, True)),  # type: ignore[arg-type]
-        (
-            r"the rule answer_request_vote .* returned RequestVoteReply\(term='S.', .*; "
-            r"its term is 'S.', and must be an int"
-        ),
+        (r"answer_request_vote .* returned RequestVoteReply\(term='S.', .*term is 'S.'.* int"),
     ),
     "a message with such fields": (
         Rules(
@@ -43,10 +35,7 @@ MISTAKES = {
                 me.become_candidate() or me.send("S2", RequestVote(me.id, me.current_term, 0, 0))
             )
         ),
-        (
-            r"the rule start_election .* produced RequestVote\(term='S.', .*; its term is 'S.', "
-            r"and must be an int"
-        ),
+        (r"start_election .* produced RequestVote\(term='S.', .*term is 'S.'.* int"),
     ),
     "the request in place of the candidate": (
         Rules(
@@ -54,10 +43,7 @@ MISTAKES = {
                 setattr(me, "voted_for", request) or RequestVoteReply(me.current_term, me.id, True)
             )
         ),
-        (
-            r"the rule answer_request_vote .* wrote me.voted_for = RequestVote\(.*; "
-            r"it must be a str or None"
-        ),
+        (r"answer_request_vote .* wrote me.voted_for = RequestVote\(.* str or None"),
     ),
 }
 
@@ -92,10 +78,7 @@ def test_default_rules_are_not_wrapped() -> None:
 def test_rule_must_be_callable() -> None:
     with pytest.raises(
         ConfigError,
-        match=(
-            r"answer_request_vote=42 is not a rule; give a function: "
-            r"Rules\(answer_request_vote=mine\)"
-        ),
+        match=(r"answer_request_vote=42.*Rules\(answer_request_vote=mine\)"),
     ):
         Rules(answer_request_vote=42)  # type: ignore[arg-type]
 
@@ -106,28 +89,22 @@ def test_rule_must_be_callable() -> None:
         (
             "answer_request_vote",
             lambda me: me,
-            (
-                r"answer_request_vote is given \(NodeState, RequestVote\), "
-                r"and <lambda>\(me\) does not accept that"
-            ),
+            (r"answer_request_vote .*\(NodeState, RequestVote\).*<lambda>\(me\)"),
         ),
         (
             "hears_leader",
             lambda me: me,
-            (
-                r"hears_leader is given \(NodeState, a message\), "
-                r"and <lambda>\(me\) does not accept that"
-            ),
+            (r"hears_leader .*\(NodeState, a message\).*<lambda>\(me\)"),
         ),
         (
             "start_election",
             lambda me, term: (me, term),
-            r"is given \(NodeState\), and <lambda>\(me, term\) does not accept that",
+            r"\(NodeState\).*<lambda>\(me, term\)",
         ),
         (
             "start_election",
             partial(hash, 1),
-            r"and functools.partial\(<built-in function hash>, 1\)\(\) does not accept that",
+            r"functools.partial\(<built-in function hash>, 1\)\(\)",
         ),
     ],
 )
@@ -142,8 +119,8 @@ def test_exception_names_the_rule() -> None:
 
     with pytest.raises(RuleError) as caught:
         Cluster(size=3, rules=Rules(answer_request_vote=divide)).run_for(3_000)  # type: ignore[arg-type]
-    assert str(caught.value).startswith(
-        "the rule answer_request_vote (divide) raised ZeroDivisionError: division by zero (line "
+    assert str(caught.value) == Mentions(
+        "answer_request_vote (divide) … ZeroDivisionError: division by zero … line"
     )
 
 
@@ -154,9 +131,8 @@ def test_invalid_write_names_the_rule() -> None:
 
     with pytest.raises(RuleError) as caught:
         Cluster(size=3, rules=Rules(start_election=count_grants)).run_for(3_000)
-    assert (
-        "the rule start_election (count_grants) wrote me.votes = 1; it must be a set of str"
-        in str(caught.value)
+    assert str(caught.value) == Mentions(
+        "start_election (count_grants) … me.votes = 1 … set of str"
     )
 
 

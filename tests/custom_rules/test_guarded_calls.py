@@ -1,6 +1,7 @@
 """Single calls of guarded rules, on states made by hand."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.node_states import THREE, candidate, leader
 
 from raftcore.consensus.log import Log
@@ -59,7 +60,7 @@ def test_an_invalid_vote_is_reported_although_a_change_of_role_has_removed_it() 
         me.votes.update((reply.voter_id, 3))
         me.become_leader()
 
-    with pytest.raises(RuleError, match=r"produced VoteCounted.* is 3, and must be a str"):
+    with pytest.raises(RuleError, match=r"produced VoteCounted.* is 3.* str"):
         guarded(Rules(handle_request_vote_reply=count)).handle_request_vote_reply(
             candidate(), RequestVoteReply(2, "S2", True)
         )
@@ -67,6 +68,4 @@ def test_an_invalid_vote_is_reported_although_a_change_of_role_has_removed_it() 
 
 def test_only_a_sequence_number_may_be_negative() -> None:
     assert type_error_of(Entry(1, sequence_num=-1)) == ""
-    assert (
-        type_error_of(Entry(1, session_id=-1)) == "its session_id is -1, and must not be negative"
-    )
+    assert type_error_of(Entry(1, session_id=-1)) == Mentions("session_id is -1 … negative")

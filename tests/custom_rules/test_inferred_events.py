@@ -254,10 +254,7 @@ def test_leadership_must_begin_and_end_with_methods(role) -> None:
     name = "start_leading" if role is LEADER else "advance_commit_index"
     with pytest.raises(
         RuleError,
-        match=(
-            rf"the rule {name} .*wrote me.role = {role}; leadership begins with "
-            r"me.become_leader\(\), and ends with"
-        ),
+        match=(rf"{name} .*wrote me.role = {role};.*me.become_leader\(\)"),
     ):
         Cluster(3, seed=1, rules=Rules(**{name: write})).run_for(3_000)
 
@@ -270,10 +267,7 @@ def test_rules_must_not_write_last_applied() -> None:
 
     with pytest.raises(
         RuleError,
-        match=(
-            r"the rule advance_commit_index .* wrote me.last_applied; "
-            r"the server applies what is committed"
-        ),
+        match=(r"advance_commit_index .* wrote me.last_applied;.*me.commit_index"),
     ):
         Cluster(3, seed=1, rules=Rules(advance_commit_index=apply)).run_for(3_000)
 

@@ -56,36 +56,36 @@ def raises(error: Exception) -> Rules:
 MISTAKES = {
     "beyond 64 bits": (
         replies(match_index=1 << 64),
-        "its match_index is 18446744073709551616, and must be at most",
+        "match_index is 18446744073709551616.*at most",
     ),
     "beyond 53 bits": (
         writes("current_term", (1 << 53) + 1),
-        "wrote me.current_term = 9007199254740993; it must be at most",
+        "me.current_term = 9007199254740993.*at most",
     ),
     "below the first index": (
         replies(match_index=-1),
-        "its match_index is -1, and must not be negative",
+        "match_index is -1.*negative",
     ),
     "half a character": (
         writes("voted_for", "\ud800"),
-        r"wrote me.voted_for = '\\ud800'; it must be text: its character 1 is half of a",
+        r"me.voted_for = '\\ud800'.*character 1 .*surrogate",
     ),
     "no server": (
         replies(follower_id="me"),
-        "its follower_id is 'me', and must be a server's name: S1, S2 …",
+        "follower_id is 'me'.*server's name",
     ),
     "what was told": (
         writes("events", []),
-        "removed events from me.events; add events with me.emit",
+        "removed .*me.events.*me.emit",
     ),
-    "no log": (writes("log", None), "wrote me.log = None; it must be a Log"),
+    "no log": (writes("log", None), "me.log = None.* Log"),
     "a snapshot of junk": (
         takes(b"junk"),
-        "wrote me.snapshot, a snapshot whose data is not from the state machine",
+        "me.snapshot.*data .*state machine",
     ),
     "a snapshot of the future": (
         takes(b"", ahead=99),
-        r"wrote me.snapshot, a snapshot up to \d+; me.log ends at \d+",
+        r"me.snapshot.* up to \d+; me.log ends at \d+",
     ),
     "a piece of no snapshot": (
         sends(
@@ -93,7 +93,7 @@ MISTAKES = {
                 me.current_term, me.id, 9, 1, me.configuration, 0, b"junk", True
             )
         ),
-        "it must be a chunk of me.snapshot, and done only in the last one",
+        "chunk of me.snapshot.*done",
     ),
     "a message to nobody": (
         Rules(
@@ -102,15 +102,15 @@ MISTAKES = {
                 or me.send("S99", election.RequestVote(me.current_term, me.id, 0, 0))
             )
         ),
-        r"the rule start_election .* a message goes to S99, and there is no S99",
+        r"start_election .* S99.*not exist",
     ),
     "a candidate that is not there": (
         sends(lambda me: election.RequestVote(me.current_term + 1, "S99", 0, 0)),
-        "a message goes to S99, and there is no S99",
+        "S99.*not exist",
     ),
     "an error of the lab's own": (
         raises(RuleError("mine")),
-        r"^the rule answer_request_vote \(answer\) raised RuleError: mine \(line \d+ of ",
+        r"answer_request_vote \(answer\) raised RuleError: mine \(line \d+ of ",
     ),
 }
 

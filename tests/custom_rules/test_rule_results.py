@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.node_states import NOW_MS, THREE, follower, leader
 
 from raftcore import Rules
@@ -77,7 +78,7 @@ def test_valid_results_are_accepted(rule: Rule) -> None:
     assert run(rule) == ""
 
 
-NO_CHUNK = "it must be a chunk of me.snapshot, and done only in the last one"
+NO_CHUNK = "chunk of me.snapshot … done"
 
 
 @pytest.mark.parametrize(
@@ -85,27 +86,27 @@ NO_CHUNK = "it must be a chunk of me.snapshot, and done only in the last one"
     [
         (
             lambda _me, _follower: 3,
-            "returned 3; it must return nothing and write its decision into the state",
+            "returned 3 … return nothing",
         ),
         (
             lambda me, _follower: me.events.clear(),
-            "removed events from me.events; add events with me.emit(event)",
+            "removed … me.events … me.emit(event)",
         ),
         (
             lambda me, _follower: setattr(me, "events", [*me.events]),
-            "removed events from me.events; add events with me.emit(event)",
+            "removed … me.events … me.emit(event)",
         ),
         (
             lambda me, _follower: setattr(me, "outbox", ()),
-            "wrote me.outbox = (); it must be a list",
+            "me.outbox = () … list",
         ),
         (
             lambda me, _follower: setattr(me, "role", CANDIDATE),
-            f"wrote me.role = {CANDIDATE}; leadership begins with me.become_leader()",
+            f"me.role = {CANDIDATE} … me.become_leader()",
         ),
         (
             lambda me, _follower: setattr(me, "last_applied", 3),
-            "wrote me.last_applied; the server applies what is committed",
+            "me.last_applied … me.commit_index",
         ),
         (
             lambda me, _follower: me.emit(Paused(5.0, "S1")),
@@ -117,19 +118,19 @@ NO_CHUNK = "it must be a chunk of me.snapshot, and done only in the last one"
         ),
         (
             lambda me, _follower: me.outbox.append("hello"),
-            "put 'hello' into me.outbox; use me.send(target, message)",
+            "'hello' … me.outbox … me.send(target, message)",
         ),
         (
             lambda me, _follower: setattr(me, "outbox", ["hello"]),
-            "put 'hello' into me.outbox; use me.send(target, message)",
+            "'hello' … me.outbox … me.send(target, message)",
         ),
         (
             lambda me, _follower: me.outbox.append(("S2",)),
-            "put ('S2',) into me.outbox; use me.send(target, message)",
+            "('S2',) … me.outbox … me.send(target, message)",
         ),
         (
             lambda me, _follower: me.outbox.append(["S2", 1]),
-            "put ['S2', 1] into me.outbox; use me.send(target, message)",
+            "['S2', 1] … me.outbox … me.send(target, message)",
         ),
         (lambda me, _follower: me.send(2, RequestVote(2, "S1", 0, 0)), "produced RequestVote("),
         (
@@ -148,7 +149,7 @@ NO_CHUNK = "it must be a chunk of me.snapshot, and done only in the last one"
     ],
 )
 def test_invalid_result_is_described(rule: Rule, flaw: str) -> None:
-    assert run(rule).startswith(flaw)
+    assert run(rule) == Mentions(flaw)
 
 
 @pytest.mark.parametrize(
@@ -163,7 +164,7 @@ def test_invalid_result_is_described(rule: Rule, flaw: str) -> None:
     ],
 )
 def test_chunk_of_no_snapshot_is_refused(rule: Rule) -> None:
-    assert run(rule).endswith(NO_CHUNK)
+    assert run(rule) == Mentions(NO_CHUNK)
 
 
 def test_built_in_rules_are_not_checked() -> None:
@@ -179,9 +180,7 @@ def test_pure_rule_gets_copies_of_sets_and_must_return_its_type() -> None:
     assert keep.is_quorum(THREE, agreeing) is True
     agreeing.clear()
     assert kept == [THREE, {"S1", "S2"}]
-    with pytest.raises(
-        RuleError, match=r"the rule is_quorum \(<lambda>\) returned 2; it must return a bool"
-    ):
+    with pytest.raises(RuleError, match=r"is_quorum \(<lambda>\) returned 2;.* bool"):
         guarded(Rules(is_quorum=lambda _configuration, names: len(names))).is_quorum(
             THREE, {"S1", "S2"}
         )

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from math import inf
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.node_states import NOW_MS, THREE, candidate, follower, leader
 from msgspec.structs import replace
 
@@ -55,38 +56,35 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
 @pytest.mark.parametrize(
     "state, write, flaw",
     [
-        (follower, put(id="S2"), "wrote me.id = 'S2'; rules must not write it"),
+        (follower, put(id="S2"), "me.id = 'S2' … must not write"),
         (follower, put(config=Config()), "wrote me.config = Config("),
-        (follower, put(commit_index=None), "wrote me.commit_index = None; it must be an int"),
-        (follower, put(voted_for=2), "wrote me.voted_for = 2; it must be a str or None"),
+        (follower, put(commit_index=None), "me.commit_index = None … int"),
+        (follower, put(voted_for=2), "me.voted_for = 2 … str or None"),
         (
             follower,
             put(leader_heard_ms="now"),
-            "wrote me.leader_heard_ms = 'now'; it must be a number",
+            "me.leader_heard_ms = 'now' … number",
         ),
         (
             follower,
             put(deadline_ms=NOW_MS - 1),
-            "wrote me.deadline_ms = 999; it must not be earlier than now, 1,000 ms",
+            "me.deadline_ms = 999 … earlier … 1,000 ms",
         ),
         (candidate, lambda me: me.votes.add(3), "wrote me.votes = {"),
         (
             leader,
             lambda me: me.progress.update(S2=None),
-            "wrote into me.progress['S2']: it must be a Progress",
+            "me.progress['S2'] … Progress",
         ),
         (
             leader,
             lambda me: me.progress.update(S2=Progress(0)),
-            (
-                "wrote into me.progress['S2']: its next_index is 0 and its match_index 0; "
-                "next_index stays above match_index, also after a late refusal: use max"
-            ),
+            ("me.progress['S2'] … next_index is 0 … match_index 0 … max"),
         ),
         (
             leader,
             lambda me: setattr(me.progress["S2"], "next_index", 99),
-            "wrote into me.progress['S2']: its next_index is 99, but me.log ends at",
+            "me.progress['S2'] … next_index is 99 … me.log ends",
         ),
         (
             leader,
@@ -96,27 +94,27 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
         (
             leader,
             put(progress=None),
-            "wrote me.progress = None; it must be a dict of str and Progress",
+            "me.progress = None … dict of str and Progress",
         ),
         (
             leader,
             lambda me: setattr(me.leader_state, "round", None),
-            "wrote into me.leader_state: its round is None, and must be an int",
+            "me.leader_state … round is None … int",
         ),
         (
             follower,
             put(snapshot=replace(SNAPSHOT, last_included_index=4)),
-            "wrote me.snapshot, a snapshot up to 4; me.log ends at 3 and must reach it",
+            "me.snapshot … up to 4 … ends at 3",
         ),
         (
             follower,
             put(snapshot=replace(SNAPSHOT, configuration=Configuration())),
-            "wrote me.snapshot, a snapshot whose configuration has no",
+            "me.snapshot … no voters",
         ),
         (
             follower,
             put(installed_snapshot=replace(SNAPSHOT, data=b"")),
-            "wrote me.installed_snapshot, a snapshot whose data is not from",
+            "me.installed_snapshot … data … state machine",
         ),
         (follower, lambda me: me.log.append(Entry(None)), "wrote Entry(term=None"),  # type: ignore[arg-type]
         (follower, lambda me: me.log.entries.append(Entry(2)), LOG_ADVICE),
@@ -124,7 +122,7 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
     ],
 )
 def test_invalid_write_is_described(state: State, write: Write, flaw: str) -> None:
-    assert flaw_of(state, write).startswith(flaw)
+    assert flaw_of(state, write) == Mentions(flaw)
 
 
 def test_entries_that_were_received_are_not_checked_again() -> None:

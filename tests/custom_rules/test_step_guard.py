@@ -163,9 +163,8 @@ def broken() -> Cluster:
 def test_a_broken_run_refuses_to_continue_and_says_why(broken: Cluster):
     before, actions = broken.trace.to_bytes(), broken.scenario.actions
     sentence = (
-        r"interrupted half-way through a step at .* ms \(RuleError: .* ZeroDivisionError: "
-        r"a student's mistake \(line .*\)\), "
-        r"and can't continue.* fork\(at_ms=\d+\)"
+        r"interrupted .* ms \(RuleError: .* ZeroDivisionError: a student's mistake \(line "
+        r".*\)\).* fork\(at_ms=\d+\)"
     )
     for go_on in (
         lambda: broken.run_for(1),

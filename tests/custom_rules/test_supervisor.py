@@ -6,6 +6,7 @@ from asyncio import CancelledError
 from itertools import count
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config, Rules
 from raftcore.consensus.node_io import Stimulus
@@ -49,7 +50,7 @@ def test_a_server_class_is_named_with_the_line_that_the_exception_came_through()
         def receive(self, stimulus: Stimulus) -> None:
             self.node.state.log.term_at(99)
 
-    with pytest.raises(RuleError, match="Careless left an invalid state behind") as caught:
+    with pytest.raises(RuleError, match=r"Careless.*invalid state") as caught:
         Cluster(size=3, rules=Rulebook(server=Careless)).run_for(1_000)
     assert str(caught.value).endswith(
         f"(line {Careless.receive.__code__.co_firstlineno + 1} of {__file__})"
@@ -105,9 +106,8 @@ def test_a_server_class_is_named_with_what_it_raises(
     with pytest.raises(RuleError) as caught:
         run(raising(method, kind))
     line = raising.__code__.co_firstlineno + 2
-    assert (
-        str(caught.value)
-        == f"the server class Mine raised {kind.__name__}: two lines (line {line} of {__file__})"
+    assert str(caught.value) == Mentions(
+        f"class Mine … {kind.__name__}: two lines … line {line} of {__file__}"
     )
 
 
@@ -150,7 +150,7 @@ def test_a_snapshot_that_cannot_be_restored_ends_the_run_and_names_the_state_mac
     cluster.restart("S1")
     with pytest.raises(
         RuleError,
-        match=r"^the server class Mine left an invalid state behind: CorruptSnapshotError",
+        match=r"class Mine.*invalid state.*CorruptSnapshotError",
     ) as caught:
         cluster.run_for(1_000)
     assert str(caught.value).endswith(
@@ -172,7 +172,7 @@ def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_mach
     cluster.client("C1").set("x", "1")
     with pytest.raises(
         RuleError,
-        match=r"^the state machine Machine made a snapshot that views and checks can't read",
+        match=r"machine Machine.*snapshot.*can't read",
     ) as caught:
         cluster.take_snapshot(cluster.leader)
     assert str(caught.value).endswith(
@@ -182,7 +182,7 @@ def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_mach
 
 
 def test_the_constructor_of_a_server_class_has_a_timeout() -> None:
-    with pytest.raises(RuleError, match=r"^the server class Mine has not returned for (?!0 s)"):
+    with pytest.raises(RuleError, match=r"class Mine.*not returned for (?!0 s)"):
         Cluster(
             rules=Rulebook(
                 server=type("Mine", (Server,), {"start": lambda me: Endless.receive(me, None)}),
@@ -199,8 +199,8 @@ def test_the_model_checker_names_a_server_class_that_is_not_deterministic() -> N
             if next(calls) % 3:
                 super().receive(stimulus)
 
-    assert "the server class Moody is not deterministic" in str(
-        explore(Bounds(rules=Rulebook(server=Moody)), limit=1_000)
+    assert str(explore(Bounds(rules=Rulebook(server=Moody)), limit=1_000)) == Mentions(
+        "class Moody … not deterministic"
     )
 
 

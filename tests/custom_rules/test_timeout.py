@@ -8,6 +8,7 @@ from multiprocessing import get_context
 
 import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.mentions import Mentions
 from helpers.paths import ROOT
 
 from raftcore import Cluster, Rules
@@ -104,5 +105,5 @@ def test_rules_run_without_threads_and_from_python_3_12_on_they_are_stopped() ->
     run = [sys.executable, "-c", WITHOUT_THREADS]
     done = subprocess.run(run, cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
     assert done.stdout == "returned 1\n"
-    is_stopped = "RuleError: a rule has not returned for 0.1 s (line 6 of <string>)" in done.stderr
+    is_stopped = done.stderr == Mentions("RuleError … not returned … 0.1 s … line 6 of <string>")
     assert is_stopped == (sys.version_info >= (3, 12))

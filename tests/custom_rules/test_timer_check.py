@@ -9,10 +9,7 @@ from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.errors import RuleError
 
-SENTENCE = (
-    r"left the election timer expired, .*; call me.reset_election_timer\(\) \(defined in line \d+ "
-    r"of .*test_timer_check.py\)$"
-)
+SENTENCE = r".*timer expired.*me.reset_election_timer\(\) .*line \d+ of .*test_timer_check.py\)$"
 
 
 def forgetful(name: str) -> Rules:

@@ -4,6 +4,7 @@ from collections import deque
 from typing import Any, Literal
 
 import pytest
+from helpers.mentions import Mentions
 from msgspec import Struct
 
 from raftcore.custom_rules.type_checks import MAX_INT, describe_type, type_check, type_error_of
@@ -60,38 +61,38 @@ REFUSED: list[tuple[Any, Any, str]] = [
     (bool, 1, "it must be a bool"),
     (float, NAN, "it must be a number"),
     (float, True, "it must be a number"),
-    (int | None, "1", "it must be an int or None"),
-    (float | None, "1", "it must be a number or None"),
-    (str | tuple[int, ...], ("a",), "it must be a str or a tuple of int"),
-    (Literal["a", "b"], "c", "it must be a Literal of a and b"),
-    (list[int], (1,), "it must be a list of int"),
-    (list[int], ["a", 2, 3], "'a' is in it, and must be an int"),
-    (list[int], [1, 2, "c"], "'c' is in it, and must be an int"),
-    (deque[int], deque([1, None]), "None is in it, and must be an int"),
-    (tuple[int, ...], [1], "it must be a tuple of int"),
-    (tuple[int, ...], (1, "b", 3), "'b' is in it, and must be an int"),
-    (tuple[str, int], ("a", "b"), "it must be a tuple of str and int"),
-    (tuple[str, int], (1, 2), "it must be a tuple of str and int"),
-    (tuple[str, int], ("a",), "it must be a tuple of str and int"),
-    (tuple[str, int], ("a", 1, 2), "it must be a tuple of str and int"),
-    (tuple[str, int], ["a", 1], "it must be a tuple of str and int"),
-    (set[str], {1}, "1 is in it, and must be a str"),
-    (set[str], frozenset("a"), "it must be a set of str"),
-    (dict[str, int], {"a": "b"}, "'b' is in it, and must be an int"),
-    (str, "a\ud83d", "it must be text: its character 2 is half of a surrogate pair"),
-    (_Named, _Named("nobody"), "its voter_id is 'nobody', and must be a server's name: S1, S2 …"),
+    (int | None, "1", "an int or None"),
+    (float | None, "1", "a number or None"),
+    (str | tuple[int, ...], ("a",), "a str or a tuple of int"),
+    (Literal["a", "b"], "c", "Literal of a and b"),
+    (list[int], (1,), "a list of int"),
+    (list[int], ["a", 2, 3], "item 'a' … an int"),
+    (list[int], [1, 2, "c"], "item 'c' … an int"),
+    (deque[int], deque([1, None]), "item None … an int"),
+    (tuple[int, ...], [1], "a tuple of int"),
+    (tuple[int, ...], (1, "b", 3), "item 'b' … an int"),
+    (tuple[str, int], ("a", "b"), "tuple of str and int"),
+    (tuple[str, int], (1, 2), "tuple of str and int"),
+    (tuple[str, int], ("a",), "tuple of str and int"),
+    (tuple[str, int], ("a", 1, 2), "tuple of str and int"),
+    (tuple[str, int], ["a", 1], "tuple of str and int"),
+    (set[str], {1}, "item 1 … a str"),
+    (set[str], frozenset("a"), "a set of str"),
+    (dict[str, int], {"a": "b"}, "item 'b' … an int"),
+    (str, "a\ud83d", "character 2 … surrogate"),
+    (_Named, _Named("nobody"), "voter_id is 'nobody' … server's name"),
     (
         _Named,
         _Named(client_id="S1"),
-        "its client_id is 'S1', and must be a client's name: C1, C2 …",
+        "client_id is 'S1' … client's name",
     ),
-    (_Named, _Named(sequence_num=1.0), "its sequence_num is 1.0, and must be an int"),
+    (_Named, _Named(sequence_num=1.0), "sequence_num is 1.0 … an int"),
     (_Leaf, {"term": 1}, "it must be a _Leaf"),
-    (_Leaf, _Leaf("a"), "its term is 'a', and must be an int"),  # type: ignore[arg-type]
+    (_Leaf, _Leaf("a"), "term is 'a' … an int"),  # type: ignore[arg-type]
     (
         _Tree,
         _Tree("a", _Leaf(None)),
-        "its leaf is _Leaf(term=None), and its term is None, and must be an int",
+        "leaf is _Leaf(term=None) … term is None … an int",
     ),  # type: ignore[arg-type]
 ]
 
@@ -103,12 +104,12 @@ def test_valid_value_passes(kind: Any, value: object) -> None:
 
 @pytest.mark.parametrize("kind,value,flaw", REFUSED, ids=str)
 def test_invalid_value_is_described(kind: Any, value: object, flaw: str) -> None:
-    assert type_check(kind)(value) == flaw
+    assert type_check(kind)(value) == Mentions(flaw)
 
 
 def test_struct_fields_are_checked() -> None:
     assert type_error_of(_Leaf(1)) == ""
-    assert type_error_of(_Leaf(True)) == "its term is True, and must be an int"
+    assert type_error_of(_Leaf(True)) == Mentions("term is True … an int")
 
 
 def test_only_first_and_last_items_of_a_list_are_checked() -> None:

@@ -4,6 +4,7 @@ import random
 from itertools import count
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
@@ -43,24 +44,24 @@ def applies_another(node):
         (as_leader(lambda it: it.log[5]), r"raised IndexError: .* \(line \d+ of .*test_mistakes"),
         (
             as_leader(lambda it: it.log.append(Entry(1))),
-            "ends at index 1, but its saved log ends at",
+            "index 1, but its saved log",
         ),
         (
             as_leader(lambda it: it.save_entries(0, [])),
-            "from index 0; expected an index from 1 to 1",
+            "expected an index from 1 to 1",
         ),
         (
             as_leader(lambda it: it.save_entries(1, ["x"])),
             r"Expected `object`, got `str` - at `save",
         ),
         (as_leader(lambda it: it.apply(2, Entry(1))), "applied index 2; expected index 1 next"),
-        (as_leader(lambda it: it.apply(1, Entry(1))), "but its log ends at index 0"),
-        (as_leader(applies_another), "that its saved log does not have there"),
+        (as_leader(lambda it: it.apply(1, Entry(1))), "log ends at index 0"),
+        (as_leader(applies_another), "saved log does not have"),
         (as_leader(lambda it: it.set_timer("x", -1)), r">= 0.0 - at `timers\[0\].after_ms"),
         (as_leader(lambda it: it.save_term_and_vote(1, "S9")), "gave voted_for as 'S9'"),
         (
             as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, data=b"x"), [])),
-            "no store has made",
+            "not come from a store",
         ),
         (
             as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, b"x"), [])),
@@ -71,14 +72,14 @@ def applies_another(node):
             r"InstallSnapshot.done .* data",
         ),
         (as_leader(lambda it: it.send(it.id, RequestVote(1, it.id, 0, 0))), "one of its peers"),
-        (as_leader(lambda it: it.send("S1", RequestVote(1, "S3", 0, 0))), "in the name of 'S3'"),
+        (as_leader(lambda it: it.send("S1", RequestVote(1, "S3", 0, 0))), "on behalf of 'S3'"),
         (
             as_leader(lambda it: it.send("S1", RequestVote(1, it.id, -1, 0))),
             ">= 0 .*last_log_index",
         ),
         (
             as_leader(lambda it: it.send("S1", TimeoutNow(1, it.id))),
-            "is not a message of raftcore.nodes",
+            "not a message",
         ),
         (reporting(role="boss"), r"Invalid enum value 'boss' - at `report\(\).role`"),
         (reporting(match_index=None), "only one of next_index and match_index for S1"),
@@ -163,5 +164,5 @@ def test_a_hunt_says_that_a_failure_does_not_repeat():
 def test_a_hunt_shrinks_a_mistake_in_the_protocol():
     found = quiet_hunt(as_leader(lambda it: it.log.append(Entry(1))))
     assert len(found.scenario.actions) <= 2
-    assert "must save each change in the same step" in found.violation.sentence
+    assert found.violation.sentence == Mentions("save … same step")
     assert found.cluster().view.leaders

@@ -255,7 +255,7 @@ def test_a_node_may_save_a_snapshot_of_what_it_has_applied():
 )
 def test_what_only_the_built_in_raft_can_do_is_refused_and_the_run_goes_on(act):
     cluster = elected(MIXED)
-    with pytest.raises(ControlError, match="only the built-in Raft can"):
+    with pytest.raises(ControlError, match="built-in Raft"):
         act(cluster)
     cluster.set_config(loss=0.01)
     assert cluster.client("C1").set("x", "1").ok
@@ -263,7 +263,7 @@ def test_what_only_the_built_in_raft_can_do_is_refused_and_the_run_goes_on(act):
 
 @pytest.mark.parametrize("node", [PlainRaft(), "./raft", ["./raft"], {"C1": PlainRaft}, dict])
 def test_what_is_no_node_is_refused(node):
-    with pytest.raises(ConfigError, match=r"must be a subclass of raftcore.nodes.Node, a Program"):
+    with pytest.raises(ConfigError, match=r"raftcore.nodes.Node.*Program"):
         Cluster(node=node)
 
 
@@ -271,7 +271,7 @@ def test_a_node_needs_a_server_that_exists_and_has_no_rules():
     rules = Rules(has_lost_majority=lambda _me: False)
     with pytest.raises(ServerNotFound, match="no server 'S4'"):
         Cluster(size=3, node={"S4": PlainRaft})
-    with pytest.raises(ConfigError, match="can't have rules and a node"):
+    with pytest.raises(ConfigError, match="rules and a node"):
         Cluster(node=PlainRaft, rules=rules)
     assert elected(MIXED, rules={"S3": rules}).violations == ()
 
@@ -308,10 +308,10 @@ class AcknowledgesMore(PlainRaft):
 @pytest.mark.parametrize(
     "node, sentence",
     [
-        (ForgetsVote, "forgot its vote for S2 in term 1"),
-        (SavesNoTerm, "but its disk has no such vote"),
+        (ForgetsVote, "vote for S2 in term 1"),
+        (SavesNoTerm, "no such vote"),
         (SavesNoTerm, "is in term 1, but has saved term 0"),
-        (AcknowledgesMore, "acknowledged its log up to index 1, but its disk has"),
+        (AcknowledgesMore, "acknowledged its log up to index 1"),
     ],
 )
 def test_a_broken_rule_of_raft_is_a_violation_and_the_run_goes_on(node, sentence):

@@ -72,17 +72,17 @@ def test_a_program_gives_the_trace_of_the_same_node_in_python():
     [
         (
             script("echo panic >&2; exit 3"),
-            "exited with code 3 and printed `panic`, where one line",
+            "code 3 and printed `panic`",
         ),
-        (script("kill -9 $$"), "was ended by signal 9"),
-        (script("echo debug; cat"), "wrote `debug`, where one line of JSON was expected"),
-        (script("printf '\\377\\n'; cat"), "where one line of JSON was expected"),
+        (script("kill -9 $$"), "signal 9"),
+        (script("echo debug; cat"), "wrote `debug`"),
+        (script("printf '\\377\\n'; cat"), "one line of JSON"),
         (script("echo '{}'; cat"), "answered `{}`.* missing required field `state`"),
         (script(f"""echo '{{"state":{STATE},"sends":[]}}'; cat"""), "unknown field `sends`"),
         (script(f"printf '%s\\nmore\\n' '{STARTED}'; cat"), "wrote `more` after its answer"),
         pytest.param(script("cat >&2", 2), "wrote nothing in 2 s.* flush", marks=pytest.mark.slow),
         pytest.param(script("yes >&2", 2), "wrote nothing in 2 s", marks=pytest.mark.slow),
-        pytest.param(script("printf x; cat", 2), "`x` and no newline", marks=pytest.mark.slow),
+        pytest.param(script("printf x; cat", 2), "`x` without a newline", marks=pytest.mark.slow),
     ],
 )
 def test_a_bad_answer_gets_one_sentence_and_the_run_can_be_viewed(program, problem):

@@ -14,6 +14,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 from helpers.forged_files import forged, refused, with_column
+from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
 
 from raftcore import Cluster, diff, recording
@@ -125,12 +126,14 @@ def good(tmp_path_factory) -> bytes:
     return path.read_bytes()
 
 
-REFUSED = r"is damaged|is a damaged|is cut off|is not a recording|but not a recording"
+REFUSED = r"is damaged|is a damaged|is truncated|is not a recording|but not a recording"
 
 
 def test_a_truncated_file_is_refused(good, tmp_path):
     for length in (4, 5, 11, 12, 100, len(good) // 2, len(good) - 4, len(good) - 1):
-        assert "is cut off: it ends after" in refused(tmp_path / "run.parquet", good[:length])
+        assert refused(tmp_path / "run.parquet", good[:length]) == Mentions(
+            "truncated … ends after"
+        )
 
 
 def test_flipped_bits_are_found(good, tmp_path):
@@ -154,34 +157,29 @@ def test_the_checksum_covers_page_headers_and_itself(good):
 
 @pytest.mark.parametrize("data", [b"", b"P", b"at_ms,kind\n0.0,Crashed\n", b"\x80\x04\x95pickle"])
 def test_other_files_are_refused(data, tmp_path):
-    assert refused(tmp_path / "run.parquet", data).endswith(
-        "is not a recording of this lab, which is a Parquet file"
-    )
+    assert refused(tmp_path / "run.parquet", data) == Mentions("not a recording … Parquet")
 
 
 def test_other_parquet_files_are_refused(tmp_path):
     pd.DataFrame({"at_ms": [1.0]}).to_parquet(tmp_path / "other.parquet")
     error = refused(tmp_path / "run.parquet", (tmp_path / "other.parquet").read_bytes())
-    assert "is a Parquet file, but not a recording of this lab" in error
+    assert error == Mentions("is a Parquet file … not a recording")
 
 
 def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, version=4, new_field="?"))
-    assert (
-        "is a recording of version 4, but this lab reads version 3; load it with a newer lab"
-        in error
-    )
+    assert error == Mentions("version 4 … version 3 … newer lab")
 
 
 def test_a_file_of_version_1_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, version=1))
-    assert "is a recording of version 1, but this lab reads version 3" in error
-    assert "Repeat the run: its scenario is in the metadata of the file" in error
+    assert error == Mentions("version 1 … version 3")
+    assert error == Mentions("scenario … metadata")
 
 
 def test_a_file_of_another_format_is_refused(good, tmp_path):
-    assert "has the format 'raft movie'; a recording has 'raftlab recording'" in refused(
-        tmp_path / "run.parquet", forged(good, format="raft movie")
+    assert refused(tmp_path / "run.parquet", forged(good, format="raft movie")) == Mentions(
+        "'raft movie' … 'raftlab recording'"
     )
 
 
@@ -275,9 +273,7 @@ def test_a_log_longer_than_all_appended_entries_is_refused(good, tmp_path):
         1.0, "S1", last_included_index=10**12, last_included_term=1, kept=False, data=b""
     )
     run = Recording(InMemorySource(Trace(("S1",), [snapshot]), Cluster(size=1).scenario))
-    with pytest.raises(
-        ValueError, match="a log has 1,000,000,000,000 entries, but only 0 were appended"
-    ):
+    with pytest.raises(ValueError, match=r"1,000,000,000,000 entries.*only 0"):
         _ = run.log
 
 

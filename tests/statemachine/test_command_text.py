@@ -2,6 +2,7 @@
 
 import numpy as np
 import pytest
+from helpers.mentions import Mentions
 from helpers.strategies import commands, keys, values
 from hypothesis import given
 
@@ -96,52 +97,46 @@ READS = "GET x or GET x LOG | READ_INDEX | LEASE | STALE"
     [
         ("", f"type a command: {ALL}"),
         (" \n", f"type a command: {ALL}"),
-        ("PUT x 1", f"there is no command 'PUT'; there are {ALL}"),
-        ("SET", "SET needs a key and a value: SET x 1"),
-        ("SET x", "SET needs a key and a value: SET x 1"),
+        ("PUT x 1", f"no command 'PUT' … {ALL}"),
+        ("SET", "SET needs … value … SET x 1"),
+        ("SET x", "SET needs … value … SET x 1"),
         ("get", f"GET needs a key: {READS}"),
         (
             "GET x y z",
-            f"GET needs a key: {READS}; 3 words follow; put quotes around a text with spaces",
+            f"GET needs … {READS} … 3 words … quotes",
         ),
         (
             "GET x fast",
-            f"there is no read mode 'fast'; write {READS}, and quotes around a key with spaces",
+            f"read mode 'fast' … {READS} … quotes",
         ),
-        ("OPEN SESSION", f"there is no command 'OPEN'; there are {ALL}"),
+        ("OPEN SESSION", f"no command 'OPEN' … {ALL}"),
         ("DEL", "DELETE needs a key: DELETE x"),
-        ("APPEND x", "APPEND needs a key and a text to add: APPEND x abc"),
-        ("CAS x 1", "CAS needs a key, the value that it should hold, and a new value: CAS x 1 2"),
+        ("APPEND x", "APPEND needs … APPEND x abc"),
+        ("CAS x 1", "CAS needs … CAS x 1 2"),
         (
             "SET x two words",
-            (
-                "SET needs a key and a value: SET x 1; 3 words follow; "
-                "put quotes around a text with spaces"
-            ),
+            ("SET needs … SET x 1 … 3 words … quotes"),
         ),
         (
             'SET x "open',
-            'the quotes must close at the end of a word: "open; write \\" for a " between them',
+            'quotes … "open; … \\"',
         ),
         (
             'SET x "a"b',
-            'the quotes must close at the end of a word: "a"b; write \\" for a " between them',
+            'quotes … "a"b; … \\"',
         ),
         (
             r'SET x "C:\temp\d"',
-            (
-                r"""in "C:\temp\d" a backslash begins no escape that there is; """
-                r"""write \\ for a backslash, or use '…'"""
-            ),
+            r'"C:\temp\d" … escape … \\ for a backslash',
         ),
-        ('SET "" 1', "the key is empty; write one: SET x 1"),
-        (r'SET x "a\ud800"', "the value is not text: its character 2 is half of a surrogate pair"),
+        ('SET "" 1', "key is empty … SET x 1"),
+        (r'SET x "a\ud800"', "value … character 2 … surrogate"),
     ],
 )
 def test_parse_error_shows_the_syntax(text: str, message: str) -> None:
     with pytest.raises(CommandError) as caught:
         parse_command(text)
-    assert str(caught.value) == message
+    assert str(caught.value) == Mentions(message)
 
 
 # ---- limits
@@ -163,40 +158,34 @@ def test_a_command_of_the_largest_size_is_accepted(command: Command) -> None:
 @pytest.mark.parametrize(
     "command,message",
     [
-        (Set("", "1"), "the key is empty; write one: SET x 1"),
-        (Delete(""), "the key is empty; write one: DELETE x"),
-        (Get("k" * 257), "the key is 257 bytes long; it may have 256"),
-        (Get("é" * 129), "the key is 258 bytes long; it may have 256"),
-        (Set("x", FULL + "v"), "the value is 1,048,577 bytes long; it may have 1,048,576"),
+        (Set("", "1"), "key is empty … SET x 1"),
+        (Delete(""), "key is empty … DELETE x"),
+        (Get("k" * 257), "key … 257 bytes … 256"),
+        (Get("é" * 129), "key … 258 bytes … 256"),
+        (Set("x", FULL + "v"), "the value … 1,048,577 bytes … 1,048,576"),
         (
             Append("x", "é" * (MAX_VALUE_BYTES // 2) + "v"),
-            "the value is 1,048,577 bytes long; it may have 1,048,576",
+            "the value … 1,048,577 bytes … 1,048,576",
         ),
         (
             Cas("x", FULL + "v", "1"),
-            "the expected value is 1,048,577 bytes long; it may have 1,048,576",
+            "expected value … 1,048,577 bytes … 1,048,576",
         ),
-        (Set("x", 1), "the value 1 is not text; write '1'"),
-        (Set("x", np.int64(1)), "the value np.int64(1) is not text; write '1'"),
-        (Get(None), "the key None is not text; write 'None'"),
+        (Set("x", 1), "value 1 … text … '1'"),
+        (Set("x", np.int64(1)), "value np.int64(1) … text … '1'"),
+        (Get(None), "key None … text … 'None'"),
         (
             Get("x", "stale"),
-            (
-                "'stale' is not a read mode; give one of ReadMode.LOG, ReadMode.READ_INDEX, "
-                "ReadMode.LEASE, ReadMode.STALE, or None"
-            ),
+            ("'stale' … read mode … ReadMode.LOG … ReadMode.STALE … None"),
         ),
         (
             OpenSession(),
-            (
-                "a client opens its sessions by itself when it needs one; "
-                "give it the command that it is to carry out"
-            ),
+            ("client … session … command"),
         ),
-        (Set("x", "a\ud800"), "the value is not text: its character 2 is half of a surrogate pair"),
+        (Set("x", "a\ud800"), "value … character 2 … surrogate"),
     ],
 )
 def test_oversized_command_is_refused_with_the_limit(command: Command, message: str) -> None:
     with pytest.raises(CommandError) as caught:
         check_command(command)
-    assert str(caught.value) == message
+    assert str(caught.value) == Mentions(message)

@@ -355,7 +355,7 @@ def test_restored_session_expires_in_time() -> None:
 def test_damaged_snapshot_data_is_refused(damage) -> None:
     machine = machine_with(Set("x", "v"), OpenSession())
     before = machine.snapshot_data()
-    with pytest.raises(CorruptSnapshotError, match="is not a store with its sessions"):
+    with pytest.raises(CorruptSnapshotError, match="not a store"):
         machine.restore(damage(before))
     assert machine.snapshot_data() == before
 

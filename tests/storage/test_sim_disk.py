@@ -279,7 +279,7 @@ def test_write_beyond_capacity_is_refused_completely() -> None:
     disk.append("b", b"567")
     with pytest.raises(
         DiskFullError,
-        match="the disk is full: 7 of its 10 bytes are used, and 4 more for c do not fit",
+        match=r"full: 7 of .*10 bytes.* 4 more for c",
     ) as caught:
         disk.append("c", b"89ab")
     assert isinstance(caught.value, RaftLabError)

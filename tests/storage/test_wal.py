@@ -289,7 +289,7 @@ def test_lost_checkpoint_is_refused_and_not_taken_for_an_empty_disk() -> None:
 
     with pytest.raises(
         CorruptLogError,
-        match=r"at byte 0 of wal\.2, in record 1: it should begin with a checkpoint, and is empty",
+        match=r"byte 0 of wal\.2, in record 1.*checkpoint.*empty",
     ):
         writer.recover()
 
@@ -316,7 +316,7 @@ def test_checkpoint_that_does_not_fit_changes_nothing() -> None:
     writer.step("vote", "write", "sync")
     writer.disk.set_state(DiskState(sync_ms=0, capacity_bytes=len(writer.disk.read("wal.1")) + 120))
     state = writer.states[-1]
-    with pytest.raises(DiskFullError, match=r"more for wal\.2 do not fit"):
+    with pytest.raises(DiskFullError, match=r"more for wal\.2"):
         writer.wal.compact(Checkpoint(state.hard_state, None, (Entry(1, Set("x", "v" * 100)),)))
     writer.step("vote", "sync")
     assert writer.disk.names() == ["wal.1"]

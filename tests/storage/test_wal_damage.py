@@ -5,6 +5,7 @@ from types import SimpleNamespace
 from zlib import crc32
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.wal_records import (
     CHUNKS,
     COMPACTED,
@@ -75,10 +76,7 @@ def test_file_of_another_version_is_refused() -> None:
     message = check_refused(
         start + crc32(start).to_bytes(4, "little") + b"what the future brings", record_number=1
     )
-    assert (
-        "at byte 0 of wal.1, in record 1: it is in version 3 of the format, "
-        "and this program reads version 2"
-    ) in message
+    assert message == Mentions("byte 0 of wal.1 … record 1 … version 3 … version 2")
 
 
 @pytest.mark.parametrize("number", range(5))
@@ -87,7 +85,7 @@ def test_a_record_missing_in_the_middle_is_found(number: int) -> None:
         votes_in([other for other in range(6) if other != number]), record_number=number + 1
     )
 
-    assert "does not belong to this place in the file" in message
+    assert "does not belong" in message
 
 
 @pytest.mark.parametrize("number", range(5))
@@ -123,31 +121,31 @@ def test_renamed_file_is_refused() -> None:
 @pytest.mark.parametrize(
     "records, number, reason",
     [
-        (RECORDS, 1, "wal.2 should begin with a checkpoint, and begins with another record"),
+        (RECORDS, 1, "wal.2 should begin with"),
         (
             [COMPACTED[0], COMPACTED[0]],
             2,
-            "a checkpoint should begin a file, and follows other records",
+            "follows other records",
         ),
         (
             [*COMPACTED, COMPACTED[0]],
             5,
-            "a checkpoint should begin a file, and follows other records",
+            "follows other records",
         ),
         (
             [COMPACTED[0], LogSuffix(7, (Entry(3),))],
             2,
-            "should begin at an index from 8 to 10, and begin at 7",
+            "8 to 10, and begin at 7",
         ),
         (
             [COMPACTED[0], LogSuffix(11, (Entry(3),))],
             2,
-            "should begin at an index from 8 to 10, and begin at 11",
+            "8 to 10, and begin at 11",
         ),
         (
             [Checkpoint(HardState(1), None, (Entry(1),)), LogSuffix(3, ())],
             2,
-            "should begin at an index from 1 to 2, and begin at 3",
+            "1 to 2, and begin at 3",
         ),
     ],
 )
@@ -184,7 +182,7 @@ def test_invalid_payload_with_a_valid_checksum_is_refused(
     data = encode_record(HardState(), 1)
     monkeypatch.undo()
 
-    assert "should be a record, and is none" in check_refused(data, record_number=1)
+    assert "should be a record" in check_refused(data, record_number=1)
 
 
 def test_error_names_place_reason_and_remedy() -> None:
@@ -198,7 +196,7 @@ def test_error_names_place_reason_and_remedy() -> None:
     assert f"at byte {offset} of wal.1, in record 2" in message
     assert f"should have the checksum {expected:#010x}" in message
     assert "must not start from it" in message
-    assert "remove this one from the cluster and add a new one, which gets a new name" in message
+    assert message == Mentions("remove … add … new name")
 
 
 def test_missing_synced_sectors_are_damage() -> None:

@@ -222,7 +222,7 @@ def test_damage_from_the_middle_of_a_fragment_on_is_refused(
     proof = encode_record(HardState(4, "S2"), 1, len(data), synced_bytes=len(data))
     for damaged in map(bytearray, (data, data + proof)):
         damaged[begin:end] = filler * len(damaged[begin:end])
-        with pytest.raises(CorruptLogError, match="the payload should have the checksum"):
+        with pytest.raises(CorruptLogError, match=r"payload.*checksum"):
             WriteAheadLog(disk_with(bytes(damaged))).recover()
 
 

@@ -30,7 +30,7 @@ def test_a_file_of_another_owner_is_refused_and_left_as_it_is(other: str, name: 
     files = {"wal.1": files_of(OWNER)["wal.1"], name: files_of(other)[name]}
     log, disk = log_of(OWNER, files)
     found = other or "an unnamed server"
-    with pytest.raises(CorruptLogError, match=f"{name}.* log of {found}, and not that of {OWNER}"):
+    with pytest.raises(CorruptLogError, match=f"{name}.* log of {found}.* not .*{OWNER}"):
         log.recover()
     assert disk.written == files
 

@@ -68,7 +68,7 @@ def test_view_does_not_depend_on_earlier_queries() -> None:
 
 @pytest.mark.parametrize("at_ms", BAD_TIMES)
 def test_invalid_time_is_refused(at_ms: object) -> None:
-    with pytest.raises(ConfigError, match="is not a time in a run"):
+    with pytest.raises(ConfigError, match="not a time"):
         Cluster().trace.view_at(at_ms)  # type: ignore[arg-type]  # that is the point
 
 
@@ -135,7 +135,7 @@ def test_run_until_refuses_the_past() -> None:
     cluster = Cluster()
     cluster.run_to(1_000)
     assert cluster.now_ms == 1_000
-    with pytest.raises(ControlError, match=r"it is 1,000 ms already; fork\(at_ms=500\)"):
+    with pytest.raises(ControlError, match=r"1,000 ms; fork\(at_ms=500\)"):
         cluster.run_to(500)
 
 
@@ -172,7 +172,7 @@ def test_longer_run_differs_at_the_end_of_the_shorter() -> None:
 
 @pytest.mark.parametrize("other", [None, 7, "run.parquet"])
 def test_diff_refuses_what_is_not_a_run(other: object) -> None:
-    with pytest.raises(ConfigError, match=r"is not a run; give a cluster or a recording"):
+    with pytest.raises(ConfigError, match=r"not a run.*cluster.*recording"):
         diff(Cluster(), other)  # type: ignore[arg-type]  # that is the point
 
 

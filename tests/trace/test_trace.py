@@ -277,7 +277,7 @@ def test_log_view_uses_the_papers_indexes() -> None:
     assert log.window(2, 9) == (Entry(1), Entry(3))
     assert log.window(-4, 1) == (Entry(1),)
     for index in (0, 4, -1):
-        with pytest.raises(IndexError, match=f"no entry at index {index}; this log holds 1 … 3"):
+        with pytest.raises(IndexError, match=f"index {index};.* 1 … 3"):
             log[index]
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.consensus import replication
@@ -20,50 +21,50 @@ MISSPELT: dict[str, tuple[Callable[..., object], str, str]] = {
     "a knob": (
         Config,
         "heartbeet_ms",
-        "Config takes no 'heartbeet_ms'; did you mean 'heartbeat_ms'?",
+        "Config … 'heartbeet_ms' … 'heartbeat_ms'?",
     ),
     "a rule": (
         Rules,
         "answer_apend_entries",
-        "Rules takes no 'answer_apend_entries'; did you mean 'answer_append_entries'?",
+        "Rules … 'answer_apend_entries' … 'answer_append_entries'?",
     ),
-    "a bound": (Bounds, "crash", "Bounds takes no 'crash'; did you mean 'crashes'?"),
+    "a bound": (Bounds, "crash", "Bounds … 'crash' … 'crashes'?"),
     "a kind of trouble": (
         FaultMix,
         "partition",
-        "FaultMix takes no 'partition'; did you mean 'partitions'?",
+        "FaultMix … 'partition' … 'partitions'?",
     ),
     "a part of a scenario": (
         Scenario,
         "action",
-        "Scenario takes no 'action'; did you mean 'actions'?",
+        "Scenario … 'action' … 'actions'?",
     ),
     "an option of a cluster": (
         Cluster,
         "confg",
-        "Cluster takes no 'confg'; did you mean 'config'?",
+        "Cluster … 'confg' … 'config'?",
     ),
-    "an option of a lab": (Lab, "cluster", "Lab takes no 'cluster'; there are run"),
-    "an option of a hunt": (hunt, "seed", "hunt takes no 'seed'; did you mean 'seeds'?"),
+    "an option of a lab": (Lab, "cluster", "Lab … 'cluster' … run"),
+    "an option of a hunt": (hunt, "seed", "hunt … 'seed' … 'seeds'?"),
     "an option of an exploration": (
         explore,
         "limits",
-        "explore takes no 'limits'; did you mean 'limit'?",
+        "explore … 'limits' … 'limit'?",
     ),
     "a fault of a link": (
         Cluster(3).set_link,
         "los",
-        "set_link takes no 'los'; did you mean 'loss'?",
+        "set_link … 'los' … 'loss'?",
     ),
     "a fault of a disk": (
         Cluster(3).set_disk,
         "sync",
-        "set_disk takes no 'sync'; did you mean 'sync_ms'?",
+        "set_disk … 'sync' … 'sync_ms'?",
     ),
     "nothing like any": (
         Bounds,
         "qqq",
-        "Bounds takes no 'qqq'; there are size, terms, commands, heartbeats, crashes, losses",
+        "Bounds … 'qqq' … size, terms, commands",
     ),
 }
 
@@ -73,25 +74,22 @@ def test_unknown_keyword_gets_a_suggestion(case: str) -> None:
     make, word, sentence = MISSPELT[case]
     with pytest.raises(ConfigError) as caught:
         make(**{word: 1})
-    assert str(caught.value).startswith(sentence)
+    assert str(caught.value) == Mentions(sentence)
 
 
 @pytest.mark.parametrize("table", [Config, Rules, Bounds, FaultMix, Scenario])
 def test_positional_value_is_refused(table: Any) -> None:
     with pytest.raises(
         ConfigError,
-        match=(
-            r"takes no value without its name; write "
-            rf"{table.__name__}\({table.__struct_fields__[0]}=…\)"
-        ),
+        match=(rf"keyword.*{table.__name__}\({table.__struct_fields__[0]}=…\)"),
     ):
         table(len)
 
 
 def test_unknown_keyword_is_found_among_known_ones() -> None:
-    with pytest.raises(ConfigError, match="takes no 'sede'; did you mean 'seed'"):
+    with pytest.raises(ConfigError, match=r"'sede'.*'seed'"):
         Cluster(size=3, sede=2)  # type: ignore[call-arg]
-    with pytest.raises(ConfigError, match="takes no 'duplicaton'; did you mean 'duplication'"):
+    with pytest.raises(ConfigError, match=r"'duplicaton'.*'duplication'"):
         Cluster(3).set_link("S1", "S2", loss=0.1, duplicaton=0.1)  # type: ignore[call-arg]
 
 

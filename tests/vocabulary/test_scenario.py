@@ -73,14 +73,14 @@ TEXT = Scenario(size=3, seed=7, actions=ACTIONS).to_json()
 @pytest.mark.parametrize(
     "text, said",
     [
-        ("", "only a part of one"),
-        (TEXT[: len(TEXT) // 2], "only a part of one"),
-        ("{}", "no scenario of this lab"),
+        ("", "incomplete"),
+        (TEXT[: len(TEXT) // 2], "incomplete"),
+        ("{}", "but not a scenario"),
         (
             TEXT.replace('"raftlab scenario"', '"raftlab recording"'),
             "has the format 'raftlab recording'",
         ),
-        (TEXT.replace('"version": 1', '"version": 2'), "version 2, and this lab reads up to 1"),
+        (TEXT.replace('"version": 1', '"version": 2'), "only up to version 1"),
         (
             TEXT.replace('"seed": 7', '"seed": "x"'),
             "damaged scenario: Expected `int`, got `str` - at `$.scenario.seed`",
@@ -163,10 +163,7 @@ def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
     cluster.run_for(1_000)
     with pytest.raises(
         UnknownRulesError,
-        match=(
-            r"the rule answer_request_vote was .*<lambda>\. Only rules of raftcore "
-            r".*=my_answer_request_vote"
-        ),
+        match=(r"the rule answer_request_vote was .*<lambda>\. .*trust.*=my_answer_request_vote"),
     ):
         Cluster.from_scenario(cluster.scenario)
     again = Cluster.from_scenario(cluster.scenario, rules=rules)
@@ -179,11 +176,11 @@ def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
     [
         (
             "no.such.module:f",
-            "Only rules of raftcore are imported .*from no.such.module import f; ",
+            "trust.*from no.such.module import f; ",
         ),
-        ("math:gcd", "Only rules of raftcore are imported .*from math import gcd; "),
-        ("raftcorelike:f", "Only rules of raftcore are imported"),
-        ("raftcore", "Only rules of raftcore are imported .*=my_answer_pre_vote"),
+        ("math:gcd", "trust.*from math import gcd; "),
+        ("raftcorelike:f", "If you trust"),
+        ("raftcore", "trust.*=my_answer_pre_vote"),
         ("raftcore.consensus.nowhere:nobody", "can't be imported here"),
         ("raftcore.consensus.election:nobody", "can't be imported here"),
         ("raftcore._support.atomic_files:os.getpid", "not a function defined there"),
@@ -243,7 +240,7 @@ def test_invalid_server_class_is_named() -> None:
     )
     with pytest.raises(
         UnknownRulesError,
-        match=r"the server class was .*\.rule_table:Rules, which is not a subclass of Server",
+        match=r"server class.*\.rule_table:Rules.*subclass of Server",
     ):
         Cluster.from_scenario(scenario)
 
@@ -300,7 +297,7 @@ def test_no_module_is_imported_because_a_file_names_it(rule: str) -> None:
 def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied() -> None:
     """This one would take over the standard streams, and end the process."""
     scenario = sent("raftcore.course.submissions.project_runner:main")
-    with pytest.raises(UnknownRulesError, match="which is not such a rule"):
+    with pytest.raises(UnknownRulesError, match="not such a rule"):
         Cluster.from_scenario(scenario)
     assert "from raftcore.course" not in as_code(scenario, 0.0)
 

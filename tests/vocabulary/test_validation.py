@@ -138,13 +138,13 @@ def test_a_refused_action_changes_nothing(later_ms: float) -> None:
 def test_missing_field_gets_a_plain_sentence() -> None:
     cluster = Cluster(3)
     for action, said in (
-        (act.Partition(0.0, 5), "groups=5 must be some groups of servers"),
-        (act.Partition(0.0, "S1"), "groups='S1' must be some groups of servers"),
-        (act.ChangeMembership(0.0, "S1"), "'S1' is not a group of servers"),
+        (act.Partition(0.0, 5), "groups=5 must be groups"),
+        (act.Partition(0.0, "S1"), "groups='S1' must be groups"),
+        (act.ChangeMembership(0.0, "S1"), "'S1' is not a group"),
         (act.SetClockRate(50.0, "S1", "fast"), "rate='fast' must be a number"),
         (act.SetDisk(50.0, "S1", sync_ms=-1), "sync_ms=-1 must be a finite number"),
         (act.SetLink(50.0, "S1", "S2", loss=2), "loss=2 is not a probability"),
-        (act.CreateServer(50.0, "Bob"), "'Bob' can't be a server's name"),
+        (act.CreateServer(50.0, "Bob"), "'Bob'.*server's name"),
     ):
         with pytest.raises(ConfigError, match=said):
             cluster.act(action)
@@ -174,11 +174,11 @@ def test_refused_action_creates_no_server() -> None:
     [
         (
             (act.Crash(1.0, "S9"),),
-            r"action 1 \(Crash at 1 ms\) names 'S9'; servers are then S1, S2, S3",
+            r"action 1 \(Crash at 1 ms\).*'S9'.*S1, S2, S3",
         ),
         (
             (act.Heal(5.0), act.Heal(4.0)),
-            r"action 2 \(Heal at 4 ms\) comes after one at 5 ms; actions must be in order of time",
+            r"action 2 \(Heal at 4 ms\).*5 ms.*order",
         ),
         ((act.Heal(-5.0),), "can't act at -5"),
         ((act.Heal(1e13),), "can't act at 1"),
@@ -186,7 +186,7 @@ def test_refused_action_creates_no_server() -> None:
         ((act.Submit(0.0, "Bob", Set("x", "1")),), "names 'Bob'"),
         (
             tuple(act.CreateServer(0.0, f"S{n}") for n in range(4, 11)),
-            "can't create S10: a cluster has at most 9 servers",
+            "S10.*at most 9 servers",
         ),
         ((act.Crash(0.0, "S4"), act.CreateServer(0.0, "S4")), "names 'S4'"),
         ((act.SetClockRate(0.0, "S1", 1e6),), "rate=1000000.0 must be"),

@@ -169,8 +169,8 @@ def all_texts(cluster: Cluster) -> str:
 @pytest.mark.parametrize("node", [PlainRaft, Silent, Resigns])
 def test_a_node_is_not_explained_by_the_built_in_raft(node):
     invented = (
-        r".*(it knows that \d|it knows this|No majority has answered|no-op|lease|heartbeat round"
-        r"|answers no read|nothing new|refused: unknown|: unknown|\binf\b|is about to append).*"
+        r".*(it knows that \d|confirmation|No majority has answered|no-op|lease|heartbeat round"
+        r"|answer reads|nothing new|refused: unknown|: unknown|\binf\b|is about to append).*"
     )
     assert re.findall(invented, all_texts(eventful(node))) == []
 

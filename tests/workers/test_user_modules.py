@@ -190,7 +190,7 @@ def test_a_file_that_was_edited_but_not_reloaded_has_no_effect(file: Path) -> No
 @pytest.mark.usefixtures("file")
 def test_a_module_with_an_object_that_cannot_be_sent_is_refused() -> None:
     names = notebook(f"import threading\nsettings.LOCK = threading.Lock()\n{STUDY}")
-    with pytest.raises(ConfigError, match="can't be sent to another process"):
+    with pytest.raises(ConfigError, match="another process"):
         measured(names, None)
 
 

@@ -16,8 +16,8 @@ PLURALS = {"is": "are", "has": "have", "holds": "hold", "does": "do"}
 def clause(names: Collection[str], predicate: str) -> str:
     """A clause with one or more servers as its subject.
 
-    >>> clause(["S1"], "is crashed"), clause(["S1", "S2"], "is crashed")
-    ('S1 is crashed', 'S1 and S2 are crashed')
+    >>> clause(["S1"], "has crashed"), clause(["S1", "S2"], "has crashed")
+    ('S1 has crashed', 'S1 and S2 have crashed')
     """
     verb, _, rest = predicate.partition(" ")
     return f"{join_with_and(names)} {verb if len(names) == 1 else PLURALS.get(verb, verb)} {rest}"
@@ -27,9 +27,9 @@ def clauses_by_server(names: Iterable[ServerId], predicate_of: Callable[[ServerI
     """One clause for each distinct predicate, with all servers that share it.
 
     >>> clauses_by_server(
-    ...     ["S1", "S2", "S3"], lambda name: "is paused" if name == "S2" else "is crashed"
+    ...     ["S1", "S2", "S3"], lambda name: "is paused" if name == "S2" else "has crashed"
     ... )
-    'S1 and S3 are crashed, and S2 is paused'
+    'S1 and S3 have crashed, and S2 is paused'
     """
     ordered = sorted(names, key=lambda name: (predicate_of(name), name))
     *most, last = [

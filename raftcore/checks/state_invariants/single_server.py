@@ -310,8 +310,8 @@ class ReadsInOrder(SingleServerInvariant):
             )
         if leader_state.early_reads and has_committed_in_its_term(me):
             return (
-                f"has committed an entry from its term {me.current_term}, but "
-                f"{len(leader_state.early_reads)} reads are still waiting for that"
+                f"has committed an entry from its term {me.current_term}, but still has "
+                f"{counted(len(leader_state.early_reads), 'read')} waiting for that"
             )
         return ""
 

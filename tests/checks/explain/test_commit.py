@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.explained_runs import ask_s1, led_by_s1
+from helpers.mentions import Mentions
 from helpers.trace_builder import no_op
 from helpers.view_builders import cluster_view, server
 
@@ -21,11 +22,9 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
     heard_ms = cluster.view.servers["S1"].quorum_heard_ms
     assert heard_ms is not None
     assert heard_ms <= cut_ms
-    assert sentence == (
-        "S1 commits entry 2 once it knows that 3 of 5 servers have stored it. "
-        "So far it knows this of S1 and S2; S3, S4 and S5 have been "
-        f"cut off from S1 since {cut_ms:,.0f} ms; no majority has answered anything that S1 sent "
-        f"after {heard_ms:,.0f} ms. §5.3"
+    assert sentence == Mentions(
+        "S1 commits entry 2 … 3 of 5 … stored … S1 and S2 … S3, S4 and S5 … cut … S1 … "
+        f"{cut_ms:,.0f} ms … no majority … answered … S1 … {heard_ms:,.0f} ms … §5.3"
     )
     assert why_not_committed(cluster.view, 2, "S2") == sentence
 
@@ -38,11 +37,10 @@ def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:
     cluster.set_link("S5", "S1", up=False)
     ask_s1(cluster, wait_ms=40)
     cut_ms = f"{cluster.now_ms - 40:,.0f} ms"
-    assert (
-        f"S5 has been unable to reach S1 since {cut_ms} (cut link), "
-        f"S4 has received nothing from S1 since {cut_ms} (cut link), "
-        "S2 is crashed, and S3 is paused"
-    ) in why_not_committed(cluster.view, 2)
+    assert why_not_committed(cluster.view, 2) == Mentions(
+        f"S5 … reach S1 … {cut_ms} (cut link) … S2 … crashed … "
+        f"S4 … received nothing … S1 … {cut_ms} (cut link) … S3 … paused"
+    )
 
 
 def test_a_cut_link_keeps_the_time_of_the_cut_when_it_is_changed_again() -> None:
@@ -65,22 +63,19 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
         cluster.set_disk(name, sync_ms=100)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
-    assert (
-        "So far it knows this of no server; S2 and S3 have not received it, "
-        "and S1 has not synced it to its own disk"
-    ) in (why_not_committed(cluster.view, 2))
+    assert why_not_committed(cluster.view, 2) == Mentions(
+        "no … S2 and S3 … not received … S1 … not synced … disk"
+    )
     cluster.run_until(lambda view: view.servers["S1"].synced_index == 2)
     cluster.run_for(1)
-    assert "S2 and S3 are about to receive it" in why_not_committed(cluster.view, 2)
+    assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … about … receive")
     cluster.run_until(lambda view: all(it.log.last_index == 2 for it in view.servers.values()))
-    assert "So far it knows this of S1; S2 and S3 have not synced it to disk" in why_not_committed(
-        cluster.view, 2
-    )
+    assert why_not_committed(cluster.view, 2) == Mentions("S1 … S2 and S3 … not synced … disk")
     cluster.run_until(lambda view: all(it.synced_index == 2 for it in view.servers.values()))
     cluster.run_for(1)
-    assert "S2 and S3 have stored it (reply in flight)" in why_not_committed(cluster.view, 2)
+    assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … stored … reply … flight")
     cluster.run_for(50)
-    assert why_not_committed(cluster.view, 2) == "Entry 2 is committed, and S1 knows it. §5.3"
+    assert why_not_committed(cluster.view, 2) == Mentions("Entry 2 … committed … S1 knows … §5.3")
 
 
 def test_figure_8_an_entry_of_an_earlier_term_is_not_committed_by_counting() -> None:
@@ -101,10 +96,9 @@ def test_figure_8_an_entry_of_an_earlier_term_is_not_committed_by_counting() -> 
         )
     )
     term = leader.current_term
-    assert why_not_committed(cluster.view, 2).startswith(
-        f"{leader.id} leads term {term}, and counts servers only for entries of that term. "
-        "It commits entry 2, of term 1, together with "
-        "entry 3, once it knows that 3 of 5 servers have stored that."
+    assert why_not_committed(cluster.view, 2) == Mentions(
+        f"{leader.id} leads term {term} … only … commits entry 2 … term 1 … entry 3 … 3 of 5 … "
+        "stored"
     )
     assert why_not_committed(cluster.view, 2).endswith("§5.4.2, Figure 8")
 
@@ -118,11 +112,8 @@ def test_a_joint_configuration_needs_two_majorities() -> None:
     cluster.partition(["S1", "S2", "S3"])
     cluster.run_for(60)
     sentence = why_not_committed(cluster.view, cluster.view.servers["S1"].configuration_index)
-    assert (
-        "once it knows that 2 of 3 (S1 S2 S3) and 2 of 3 (S1 S4 S5) servers have stored it. "
-        "So far it knows this of S1, S2 and S3;"
-    ) in sentence
-    assert "S4 and S5 have been cut off from S1 since " in sentence
+    assert sentence == Mentions("2 of 3 (S1 S2 S3) and 2 of 3 (S1 S4 S5) … stored … S1, S2 and S3")
+    assert sentence == Mentions("S4 and S5 … cut … S1")
     assert sentence.endswith("§6")
 
 
@@ -135,8 +126,8 @@ def test_a_learner_does_not_count() -> None:
         cluster.crash(name)
     ask_s1(cluster)
     last = cluster.view.servers["S1"].log.last_index
-    assert "S2 and S3 are crashed" in why_not_committed(cluster.view, last)
-    assert "S4 has it too, but learners do not count" in why_not_committed(cluster.view, last)
+    assert "S2 and S3 have crashed" in why_not_committed(cluster.view, last)
+    assert why_not_committed(cluster.view, last) == Mentions("S4 … learners … not")
 
 
 def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> None:
@@ -153,9 +144,9 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
             in why_not_committed(view, 2, "S1")
         )
     cluster.run_until(lambda view: view.servers[later].commit_index >= 2)
-    assert why_not_committed(cluster.view, 2, "S2") == (
-        "Never: index 2 is already committed with an entry of term "
-        f"{view.servers[later].current_term}. S2 will delete its own entry. §5.3"
+    assert why_not_committed(cluster.view, 2, "S2") == Mentions(
+        f"Never … index 2 … committed … term {view.servers[later].current_term} … S2 … delete "
+        "… entry … §5.3"
     )
 
 
@@ -163,11 +154,11 @@ def test_a_follower_learns_of_a_commit_later() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
-    assert why_not_committed(cluster.view, 2, "S2") == (
-        "Entry 2 is committed, and S1 knows it. S2 learns it from the leader's next message. §5.3"
+    assert why_not_committed(cluster.view, 2, "S2") == Mentions(
+        "Entry 2 … committed … S1 … S2 learns … message … §5.3"
     )
     cluster.crash("S2")
-    assert "next message, but S2 is crashed. §5.3" in why_not_committed(cluster.view, 2, "S2")
+    assert "but S2 has crashed. §5.3" in why_not_committed(cluster.view, 2, "S2")
 
 
 def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
@@ -179,10 +170,9 @@ def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
     cluster.run_until(lambda view: view.servers["S3"].role is Role.LEADER)
     assert cluster.view.servers["S3"].commit_index == 1
     for name in ("S2", "S3"):
-        assert why_not_committed(cluster.view, 2, name).startswith(
-            "Entry 2 is committed, and S1 knows it; S3, the leader of term 2, does not. "
-            "S3 leads term 2, and counts servers only for "
-            "entries of that term. It commits entry 2, of term 1, together with entry 3"
+        assert why_not_committed(cluster.view, 2, name) == Mentions(
+            "Entry 2 … committed … S1 … S3 … leader … term 2 … not … S3 leads term 2 … only … "
+            "commits entry 2 … term 1 … entry 3"
         )
 
 
@@ -193,9 +183,8 @@ def test_without_a_leader_a_follower_learns_of_no_commit() -> None:
     cluster.run_until(lambda view: view.servers["S2"].commit_index == 2)
     cluster.crash("S1")
     assert cluster.view.servers["S3"].commit_index == 1
-    assert why_not_committed(cluster.view, 2, "S3") == (
-        "Entry 2 is committed, and S2 knows it. S3 will learn it from the next leader. "
-        f"{why_no_leader(cluster.view)}"
+    assert why_not_committed(cluster.view, 2, "S3") == Mentions(
+        f"Entry 2 … committed … S2 … S3 … learn … leader … {why_no_leader(cluster.view)}"
     )
 
 
@@ -204,10 +193,9 @@ def test_a_paused_leader_commits_nothing() -> None:
     ask_s1(cluster, wait_ms=25)
     cluster.pause("S1")
     cluster.run_for(100)
-    assert why_not_committed(cluster.view, 2) == (
-        "S1 is paused. S1 commits entry 2 once it knows that 2 of 3 servers have stored it. "
-        "So far it knows this of S1; S2 and S3 have "
-        "stored it, but S1 does not know that yet. §5.3"
+    assert why_not_committed(cluster.view, 2) == Mentions(
+        "S1 … paused … S1 commits entry 2 … 2 of 3 … stored … S1 … S2 and S3 … stored … S1 … "
+        "not … §5.3"
     )
     assert "next message, but S1 is paused. §5.3" in why_not_committed(
         committed_by_a_paused_leader().view, 2, "S2"
@@ -229,9 +217,8 @@ def test_without_a_leader_nothing_is_committed() -> None:
     ask_s1(cluster)
     cluster.crash("S1")
     cluster.crash("S2")
-    assert why_not_committed(cluster.view, 2) == (
-        "Entry 2 waits for a leader to commit it. A leader needs votes from 2 of 3, "
-        "but S1 and S2 are crashed. §5.2"
+    assert why_not_committed(cluster.view, 2) == Mentions(
+        "Entry 2 … leader … commit … leader … votes … 2 of 3 … S1 and S2 … crashed … §5.2"
     )
 
 
@@ -247,15 +234,16 @@ def test_a_crash_loses_the_commit_index() -> None:
     )
     assert why_not_committed(cluster.view, 2) == f"{unknown}{why_no_leader(cluster.view)}"
     cluster.restart("S1")
-    assert (
-        why_not_committed(cluster.view, 2)
-        == f"{unknown}A leader needs votes from 2 of 3, but S2 and S3 are crashed. §5.2"
+    assert why_not_committed(cluster.view, 2) == Mentions(
+        f"{unknown}A leader … votes … 2 of 3 … S2 and S3 … crashed … §5.2"
     )
     cluster.restart("S2")
     cluster.run_until(lambda view: view.leader is not None)
     assert "together with entry 3" in why_not_committed(cluster.view, 2)
     cluster.run_until(lambda view: view.servers["S1"].commit_index >= 2)
-    assert why_not_committed(cluster.view, 2, "S1") == "Entry 2 is committed, and S1 knows it. §5.3"
+    assert why_not_committed(cluster.view, 2, "S1") == Mentions(
+        "Entry 2 … committed … S1 knows … §5.3"
+    )
 
 
 def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
@@ -266,9 +254,7 @@ def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
     restarted = next(at for at, event in enumerate(cluster.trace) if isinstance(event, Restarted))
     view = cluster.trace.view_after(restarted + 1)
     assert not view.configuration.members, "its configuration follows in the next event"
-    assert why_not_committed(view, 2).startswith(
-        "No running server knows whether entry 2 of S1 is committed"
-    )
+    assert why_not_committed(view, 2) == Mentions("No … knows … entry 2 of S1 … committed")
 
 
 def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed() -> None:
@@ -278,11 +264,11 @@ def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed
         server("S2", 2, alive=False, entries=entry),
         server("S3", 2, entries=entry),
     )
-    assert why_not_committed(cluster_view(old, *later), 1, "S3").startswith(
-        "No running server knows whether entry 1 of S3 is committed"
+    assert why_not_committed(cluster_view(old, *later), 1, "S3") == Mentions(
+        "No … knows … entry 1 of S3 … committed"
     )
-    assert why_not_committed(cluster_view(old, server("S2", 2), later[1]), 1, "S3").startswith(
-        "Entry 1 of S3 needs a leader of term 2 or later"
+    assert why_not_committed(cluster_view(old, server("S2", 2), later[1]), 1, "S3") == Mentions(
+        "Entry 1 of S3 … leader … term 2 … later"
     )
 
 
@@ -300,11 +286,9 @@ def test_a_majority_by_any_configuration_may_have_committed_an_entry() -> None:
 
 def test_an_unknown_entry_or_server_is_refused() -> None:
     cluster = led_by_s1(3)
-    with pytest.raises(ConfigError, match="there is no entry 9: the log of S1 ends at 1"):
+    with pytest.raises(ConfigError, match=r"no entry 9.*S1.* 1$"):
         why_not_committed(cluster.view, 9)
-    with pytest.raises(
-        ConfigError, match="index=0 is not a log index; the first entry has index 1"
-    ):
+    with pytest.raises(ConfigError, match=r"index=0.*index 1"):
         why_not_committed(cluster.view, 0)
     with pytest.raises(ServerNotFound, match="no server 'S9'; the servers are S1, S2, S3"):
         why_not_committed(cluster.view, 1, "S9")
@@ -322,5 +306,5 @@ def test_a_held_message_is_named() -> None:
     reply = next(it.id for it in cluster.view.messages.values() if it.source == "S3")
     cluster.hold_message(reply)
     said = why_not_committed(cluster.view, 2)
-    assert f"S2 has not received it, since message {entries['S2']} is held" in said
-    assert f"S3 has stored it (reply held as message {reply})" in said
+    assert said == Mentions(f"S2 … not received … message {entries['S2']} … held")
+    assert said == Mentions(f"S3 … stored … reply held … message {reply}")

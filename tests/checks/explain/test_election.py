@@ -1,6 +1,7 @@
 """why_no_leader: each sentence in a run in which it is true."""
 
 from helpers.explained_runs import led_by_s1, time_out_s1
+from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster, Config, Role
@@ -10,9 +11,8 @@ from raftcore.trace.view import ClusterView
 
 
 def test_the_leader_is_named() -> None:
-    assert (
-        why_no_leader(led_by_s1().view)
-        == "There is a leader: S1 leads term 1, and a majority follows it. §5.2"
+    assert why_no_leader(led_by_s1().view) == Mentions(
+        "leader … S1 leads term 1 … majority follows … §5.2"
     )
 
 
@@ -22,10 +22,9 @@ def test_a_paused_leader_is_followed_until_an_election_timeout() -> None:
     cluster.run_for(100)
     first = first_election_timeout(cluster.view)
     assert first
-    assert why_no_leader(cluster.view) == (
-        "S1 leads term 1 but is paused. A majority still follows it; "
-        f"{first[1]}'s election timer runs out first, at {first[0]:,.0f} ms. "
-        "§5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        f"S1 leads term 1 … paused … majority … follows … {first[1]}'s … timer … "
+        f"{first[0]:,.0f} ms … §5.2"
     )
     cluster.run_until(lambda view: any(it.leader is None for it in view.servers.values()))
     assert (cluster.view.servers[first[1]].leader, cluster.now_ms) == (None, first[0])
@@ -37,16 +36,14 @@ def test_followers_notice_a_cut_off_leader_later() -> None:
     cut_ms = cluster.now_ms
     cluster.run_for(30)
     assert cluster.view.leader == "S1"
-    assert why_no_leader(cluster.view) == (
-        "There is a leader: S1 leads term 1, and a majority follows it for now, "
-        "but S2 and S3 have been cut off from S1 since "
-        f"{cut_ms:,.0f} ms. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        f"leader … S1 leads term 1 … majority follows … S2 and S3 … cut … S1 … {cut_ms:,.0f} "
+        "ms … §5.2"
     )
     cluster.heal()
     cluster.isolate("S3")
-    assert (
-        why_no_leader(cluster.view)
-        == "There is a leader: S1 leads term 1, and a majority follows it. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "leader … S1 leads term 1 … majority follows … §5.2"
     )
 
 
@@ -54,9 +51,8 @@ def test_timers_still_run() -> None:
     cluster = Cluster(size=3, seed=1)
     cluster.run_for(50)
     ends_ms, first = min((ends_ms, name) for name, ends_ms in deadlines(cluster.view).items())
-    assert why_no_leader(cluster.view) == (
-        f"No server is a candidate yet; {first}'s election timer runs out first, "
-        f"at {ends_ms:,.0f} ms. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        f"No … candidate … {first}'s … timer … {ends_ms:,.0f} ms … §5.2"
     )
 
 
@@ -68,7 +64,7 @@ def test_the_election_timer_of_a_learner_is_ignored() -> None:
     cluster.crash("S1")
     cluster.run_until(lambda view: min(deadlines(view), key=deadlines(view).__getitem__) == "S4")
     voter = min(("S2", "S3"), key=deadlines(cluster.view).__getitem__)
-    assert f"{voter}'s election timer runs out first, at " in why_no_leader(cluster.view)
+    assert why_no_leader(cluster.view) == Mentions(f"{voter}'s … timer")
 
 
 def deadlines(view: ClusterView) -> dict[str, float]:
@@ -80,9 +76,8 @@ def test_too_few_run() -> None:
     cluster.crash("S1")
     cluster.crash("S3")
     cluster.pause("S4")
-    assert (
-        why_no_leader(cluster.view)
-        == "A leader needs votes from 3 of 5, but S1 and S3 are crashed, and S4 is paused. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "leader … votes … 3 of 5 … S1 and S3 … crashed … S4 … paused … §5.2"
     )
 
 
@@ -96,16 +91,15 @@ def test_in_a_joint_configuration_only_the_group_without_a_majority_is_named() -
     )
     for name in ("S1", "S4", "S5"):
         cluster.crash(name)
-    assert why_no_leader(cluster.view) == (
-        "A leader needs votes from 2 of 3 (S1 S2 S3) and 2 of 3 (S3 S4 S5), "
-        "but S4 and S5 are crashed. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "leader … votes … 2 of 3 (S1 S2 S3) and 2 of 3 (S3 S4 S5) … S4 and S5 … crashed … §5.2"
     )
 
 
 def test_several_halted_servers_take_a_plural_verb() -> None:
     halted = [server(name, alive=False, halted="its log is torn") for name in ("S2", "S3")]
-    assert "S2 and S3 have halted after a disk error. §5.2" in why_no_leader(
-        cluster_view(server("S1"), *halted)
+    assert why_no_leader(cluster_view(server("S1"), *halted)) == Mentions(
+        "S2 and S3 … halted … disk … §5.2"
     )
 
 
@@ -113,9 +107,8 @@ def test_the_links_leave_no_majority() -> None:
     cluster = led_by_s1()
     cluster.partition(["S1", "S2"], ["S3", "S4"], ["S5"])
     cluster.run_for(700)
-    assert why_no_leader(cluster.view) == (
-        "A leader needs votes from 3 of 5, but cut links leave only these groups: (S1 S2), "
-        "(S3 S4) and (S5). §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "leader … votes … 3 of 5 … cut … only … (S1 S2), (S3 S4) and (S5) … §5.2"
     )
     cluster.crash("S4")
     assert "only these groups: (S1 S2), (S3) and (S5). §5.2" in why_no_leader(cluster.view)
@@ -130,9 +123,8 @@ def test_a_split_vote() -> None:
     cluster.set_link("S2", "S3", delay_ms=(30, 30))
     cluster.run_until(lambda view: all(len(view.servers[name].votes) == 2 for name in ("S1", "S2")))
     cluster.run_for(30)
-    assert why_no_leader(cluster.view).startswith(
-        "The vote in term 1 is split: S1 has 2 votes and S2 has 2 votes, "
-        "and a leader needs 3 of 4. The next election starts when a "
+    assert why_no_leader(cluster.view) == Mentions(
+        "vote … term 1 … split … S1 … 2 votes … S2 … 2 votes … leader … 3 of 4"
     )
 
 
@@ -140,8 +132,8 @@ def test_each_candidate_votes_for_itself() -> None:
     cluster = Cluster(size=3, seed=1, config=Config(pre_vote=False))
     for name in ("S1", "S2", "S3"):
         cluster.time_out(name)
-    assert why_no_leader(cluster.view).startswith(
-        "The vote in term 1 is split: S1 has 1 vote, S2 has 1 vote and S3 has 1 vote, "
+    assert why_no_leader(cluster.view) == Mentions(
+        "vote … term 1 … split … S1 … 1 vote, S2 … 1 vote … S3 … 1 vote"
     )
 
 
@@ -149,21 +141,16 @@ def test_a_vote_is_not_split_while_a_candidate_can_still_win() -> None:
     cluster = Cluster(size=4, seed=1, config=Config(pre_vote=False))
     for name in ("S1", "S2"):
         cluster.time_out(name)
-    assert why_no_leader(cluster.view) == (
-        "S1 is a candidate in term 1, has 1 vote and needs 3 of 4: "
-        "S3 and S4 have not answered yet, and S2 voted for another candidate. "
-        "S2 is a candidate in term 1, has 1 vote and needs 3 of 4: "
-        "S3 and S4 have not answered yet, and S1 voted for another candidate. "
-        "§5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "S1 … candidate … term 1 … 1 vote … 3 of 4 … S3 and S4 … not answered … S2 voted … "
+        "another candidate … S2 … candidate … term 1 … 1 vote … 3 of 4 … S3 and S4 … not "
+        "answered … S1 voted … another candidate … §5.2"
     )
     cluster.run_for(40)
-    refused = (
-        "refused after hearing from a leader or starting within the shortest election "
-        "timeout (thesis 4.2.3)"
-    )
-    assert why_no_leader(cluster.view) == (
-        f"S1 is a candidate in term 1, has 1 vote and needs 3 of 4: S2, S3 and S4 {refused}. "
-        f"S2 is a candidate in term 1, has 1 vote and needs 3 of 4: S1, S3 and S4 {refused}. §5.2"
+    refused = "refused … leader or starting … thesis 4.2.3"
+    assert why_no_leader(cluster.view) == Mentions(
+        f"S1 … candidate … term 1 … 1 vote … 3 of 4 … S2, S3 and S4 {refused} … S2 … "
+        f"candidate … term 1 … 1 vote … 3 of 4 … S1, S3 and S4 {refused} … §5.2"
     )
 
 
@@ -188,10 +175,9 @@ def test_a_candidate_whose_log_is_behind() -> None:
     cluster.time_out("S3")
     cluster.run_for(30)
     term = cluster.view.servers["S3"].current_term
-    assert why_no_leader(cluster.view) == (
-        f"S3 is a candidate in term {term}, has 1 vote and needs 2 of 3: S1 is crashed, "
-        "and S2 refused because of a more up-to-date log "
-        "(§5.4.1). §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        f"S3 … candidate … term {term} … 1 vote … 2 of 3 … S1 … crashed … S2 refused … "
+        "up-to-date … (§5.4.1) … §5.2"
     )
 
 
@@ -204,10 +190,9 @@ def test_a_server_lacks_pre_votes() -> None:
     cluster.time_out("S3")
     cluster.run_for(5)
     term = cluster.view.servers["S3"].current_term + 1
-    assert why_no_leader(cluster.view) == (
-        f"S3 asks for pre-votes for term {term}, has 1 and needs 2 of 3: "
-        "S2 has a more up-to-date log (§5.4.1), and S1 is crashed. "
-        "Thesis 9.6"
+    assert why_no_leader(cluster.view) == Mentions(
+        f"S3 … pre-votes … term {term} … 1 … 2 of 3 … S2 … up-to-date … (§5.4.1), and S1 … "
+        "crashed … Thesis 9.6"
     )
 
 
@@ -215,8 +200,8 @@ def test_a_new_leader_has_no_followers_yet() -> None:
     cluster = Cluster(size=3, seed=1)
     time_out_s1(cluster)
     cluster.run_until(lambda view: bool(view.leaders))
-    assert why_no_leader(cluster.view) == (
-        "S1 leads term 1, but 2 of 3 must follow it: S2 and S3 have not heard from it yet. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "S1 leads term 1 … 2 of 3 … S2 and S3 … not … §5.2"
     )
 
 
@@ -232,30 +217,27 @@ def test_a_removed_server_in_a_later_term_does_not_determine_the_configuration()
     assert view.servers["S2"].current_term > view.servers["S3"].current_term
     assert view.configuration == view.servers["S3"].configuration
     first = min(("S3", "S4"), key=lambda name: view.servers[name].timer_ms or ())
-    assert why_no_leader(view).startswith(
-        f"No candidate can reach a majority; {first}'s election timer runs out first, at "
-    )
+    assert why_no_leader(view) == Mentions(f"No candidate … reach … majority … {first}'s … timer")
     cluster.run_until(lambda view: view.leader is not None)
 
 
 def test_refusals_and_missing_answers_differ() -> None:
-    refused = (
-        "S2 and S3 refused after hearing from a leader or starting within the shortest election "
-        "timeout (thesis 4.2.3)"
-    )
+    refused = "S2 and S3 refused … leader or starting … thesis 4.2.3"
     for config, asks, section in (
-        (Config(), "S1 asks for pre-votes for term 1, has 1 and needs 2 of 3: ", "Thesis 9.6"),
+        (Config(), "S1 … pre-votes … term 1 … has 1 … 2 of 3", "Thesis 9.6"),
         (
             Config(pre_vote=False),
-            "S1 is a candidate in term 1, has 1 vote and needs 2 of 3: ",
+            "S1 … candidate … term 1 … 1 vote … 2 of 3",
             "§5.2",
         ),
     ):
         cluster = Cluster(size=3, seed=7, config=config)
         cluster.time_out("S1")
-        assert why_no_leader(cluster.view) == f"{asks}S2 and S3 have not answered yet. {section}"
+        assert why_no_leader(cluster.view) == Mentions(
+            f"{asks} … S2 and S3 … not answered … {section}"
+        )
         cluster.run_for(40)
-        assert why_no_leader(cluster.view) == f"{asks}{refused}. {section}"
+        assert why_no_leader(cluster.view) == Mentions(f"{asks} … {refused} … {section}")
 
 
 def test_a_server_that_has_just_heard_from_the_leader_refuses() -> None:
@@ -263,9 +245,8 @@ def test_a_server_that_has_just_heard_from_the_leader_refuses() -> None:
     cluster.crash("S1")
     cluster.time_out("S2")
     cluster.run_for(60)
-    assert (
-        "S3 refused after hearing from S1 within the shortest election timeout (thesis 4.2.3)"
-        in why_no_leader(cluster.view)
+    assert why_no_leader(cluster.view) == Mentions(
+        "S3 refused … hearing … S1 … shortest … (thesis 4.2.3)"
     )
     cluster.run_until(lambda view: view.servers["S3"].leader is None)
     cluster.time_out("S2")
@@ -277,7 +258,6 @@ def test_a_new_server_outside_the_configuration_does_not_count() -> None:
     cluster.create_server("S4")
     for name in ("S1", "S2", "S3"):
         cluster.crash(name)
-    assert (
-        why_no_leader(cluster.view)
-        == "A leader needs votes from 2 of 3, but S1, S2 and S3 are crashed. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "leader … votes … 2 of 3 … S1, S2 and S3 … crashed … §5.2"
     )

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import no_op
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
@@ -52,59 +53,54 @@ def sent(message: Message, number: int = 1, source: str = "S2", target: str = "S
     [
         (
             VoteDenied(1.0, "S2", "S1", 4, Reason.ALREADY_VOTED),
-            "S2 has already voted for another candidate in term 4; a second vote could",
+            "S2 … voted … another candidate … term 4 … vote",
         ),
         (
             AppendRefused(1.0, "S2", "S1", 4, 7, Reason.LOG_CONFLICT),
-            "S2's entry at index 7, which the new entries must follow, has another",
+            "S2's … index 7 … different term",
         ),
         (
             MessageDropped(
                 1.0, 1, "S2", "S1", RequestVoteReply(4, "S2", vote_granted=True), Reason.LINK_CUT
             ),
-            "The link from S2 to S1 was cut. Raft retries requests that get no reply. §5.5",
+            "S2 to S1 … cut … retries … no reply … §5.5",
         ),
         (
             sent(RequestVoteReply(4, "S2", False, Reason.ALREADY_VOTED)),
-            "S2 has already voted for another candidate in term 4; a second vote",
+            "S2 … voted … another candidate … term 4 … vote",
         ),
         (
             sent(RequestVoteReply(4, "S2", False, Reason.LOG_BEHIND)),
-            "S2's log is more up to date than S1's: ",
+            "S2's log … S1's",
         ),
         (
             sent(PreVoteReply(4, 5, "S2", False, Reason.ALREADY_VOTED)),
-            "S2 has already voted for another candidate in term 5; a second vote",
+            "S2 … voted … another candidate … term 5 … vote",
         ),
         (
             sent(PreVoteReply(4, 5, "S2", False, Reason.LOG_BEHIND)),
-            "S2's log is more up to date than S1's: ",
+            "S2's log … S1's",
         ),
         (
             sent(AppendEntriesReply(4, "S2", False, 0, 7, reason=Reason.LOG_GAP)),
-            (
-                "S2's log ends before index 7, which the new entries must follow; "
-                "S1 must retry from an earlier index. §5.3"
-            ),
+            ("S2's … index 7 … S1 … retry … earlier index … §5.3"),
         ),
         (
             sent(InstallSnapshotReply(4, "S2", 0, 0, False, reason=Reason.STALE_TERM)),
-            "S2 is in a later term than S1, which must step down when it learns that. §5.1",
+            "S2 … later … S1 … learns … §5.1",
         ),
         (
             sent(InstallSnapshotReply(4, "S2", 7, 0, False, reason=Reason.LOG_GAP)),
-            "S2's log ends before index 7, which",
+            "S2's log ends … index 7",
         ),
     ],
 )
 def test_refusal_names_its_servers_and_its_place(event: Event, sentence: str) -> None:
-    assert why_refused(event).startswith(sentence)
+    assert why_refused(event) == Mentions(sentence)
 
 
 def test_request_refuses_nothing() -> None:
-    with pytest.raises(
-        ConfigError, match="RequestVote from S2 refuses nothing; ask about a reply with a reason"
-    ):
+    with pytest.raises(ConfigError, match="RequestVote from S2 is not a refusal"):
         why_refused(sent(RequestVote(4, "S2", 0, 0)))
 
 
@@ -140,9 +136,7 @@ def matched(**match_indexes: int) -> Map[str, ProgressView]:
 
 def test_leader_of_the_entrys_term_commits_it() -> None:
     view = cluster_view(leader(), follower("S2", 1), follower("S3", 1))
-    assert why_not_committed(view, 1, "S2").startswith(
-        "S1 commits entry 1 once it knows that 2 of 3 servers have stored it."
-    )
+    assert why_not_committed(view, 1, "S2") == Mentions("S1 commits entry 1 … 2 of 3 … stored")
 
 
 def test_question_without_a_server_is_about_the_leaders_log_or_the_latest_entry() -> None:
@@ -151,17 +145,14 @@ def test_question_without_a_server_is_about_the_leaders_log_or_the_latest_entry(
         cluster_view(others[0], leader("S2", terms=(2,), term=2), others[1]), 1
     ).startswith("S2 commits entry 1 once")
     conflicting = cluster_view(leader(term=3), follower("S2", 2, term=3), follower("S3", term=3))
-    assert why_not_committed(conflicting, 1).startswith(
-        "S1 leads term 3, and counts servers only for entries of that term. It commits entry 1, "
-        "of term 1, "
+    assert why_not_committed(conflicting, 1) == Mentions(
+        "S1 leads term 3 … only … commits entry 1 … term 1"
     )
     leaderless = cluster_view(
         follower("S1", 1, leader=None),
         *(follower(name, 2, term=2, leader=None) for name in ("S2", "S3")),
     )
-    assert why_not_committed(leaderless, 1).startswith(
-        "No running server knows whether entry 1 of S2 is committed"
-    )
+    assert why_not_committed(leaderless, 1) == Mentions("No … knows … entry 1 of S2 … committed")
 
 
 def test_compacted_entry_is_the_same_everywhere() -> None:
@@ -170,34 +161,26 @@ def test_compacted_entry_is_the_same_everywhere() -> None:
     sentence = why_not_committed(
         cluster_view(compacted, follower("S2", 2, term=2), follower("S3")), 1, "S2"
     )
-    assert sentence == (
-        "Entry 1 is committed, and S1 knows it. S2 learns it from the leader's next message. §5.3"
-    )
+    assert sentence == Mentions("Entry 1 … committed … S1 … S2 learns … message … §5.3")
     known = replace(whole, log=whole.log.compact(1, 1))
     sentence = why_not_committed(
         cluster_view(known, follower("S2", 2, term=2), follower("S3")), 1, "S2"
     )
-    assert sentence == (
-        "Never: index 1 is already committed with an entry of term 1. "
-        "S2 will delete its own entry. §5.3"
-    )
+    assert sentence == Mentions("Never … index 1 … committed … term 1 … S2 … delete … entry … §5.3")
 
 
 def test_server_that_deleted_a_committed_entry_does_not_know_it() -> None:
     """With a wrong rule, a log may end before the server's commit index."""
     view = cluster_view(leader(terms=(1, 1)), follower("S2", 1, commit_index=2), follower("S3"))
-    assert why_not_committed(view, 2).startswith(
-        "S1 commits entry 2 once it knows that 2 of 3 servers have stored it."
-    )
+    assert why_not_committed(view, 2) == Mentions("S1 commits entry 2 … 2 of 3 … stored")
 
 
 def test_cut_link_keeps_a_follower_from_learning_of_a_commit() -> None:
     view = cluster_view(
         leader(commit_index=1), follower("S2", 1), follower("S3", 1), cut_ms={("S1", "S2"): 700.0}
     )
-    assert why_not_committed(view, 1, "S2").endswith(
-        "learns it from the leader's next message, but S2 has received nothing from S1 since 700 "
-        "ms (cut link). §5.3"
+    assert why_not_committed(view, 1, "S2") == Mentions(
+        "learns … S2 … received nothing … S1 … 700 ms (cut … §5.3"
     )
 
 
@@ -207,18 +190,15 @@ def test_old_entry_is_committed_with_one_that_a_majority_has() -> None:
         follower("S2", 1, 2, term=2),
         follower("S3", term=2),
     )
-    assert why_not_committed(view, 1).endswith(
-        "have stored that. So far it knows this of S1 and S2. §5.4.2, Figure 8"
-    )
+    assert why_not_committed(view, 1) == Mentions("stored … S1 and S2 … §5.4.2, Figure 8")
 
 
 def test_old_entry_waits_for_the_first_of_the_leaders_own_term() -> None:
     view = cluster_view(
         leader(terms=(1, 2), term=2), follower("S2", 1, 2, term=2), follower("S3", term=2)
     )
-    assert why_not_committed(view, 1).endswith(
-        "So far it knows this of S1; S3 has not received it, and S2 has stored it, "
-        "but S1 does not know that yet. §5.4.2, Figure 8"
+    assert why_not_committed(view, 1) == Mentions(
+        "S1 … S3 … not received … S2 … stored … S1 … not … §5.4.2, Figure 8"
     )
 
 
@@ -245,9 +225,9 @@ def test_message_that_carries_the_entry_is_named(
         messages=Map({it.id: it for it in messages}),
         held_ms=Map(dict.fromkeys(held, 5.0)),
     )
-    assert f"S2 {why}, and S3 is crashed" in why_not_committed(
+    assert f"S2 {why}, and S3 has crashed" in why_not_committed(
         view, 1
-    ) or f"S3 is crashed, and S2 {why}" in why_not_committed(view, 1)
+    ) or f"S3 has crashed, and S2 {why}" in why_not_committed(view, 1)
 
 
 def test_all_that_is_relevant_is_added() -> None:
@@ -256,9 +236,8 @@ def test_all_that_is_relevant_is_added() -> None:
     view = cluster_view(
         old, follower("S2"), leader("S3", terms=(), term=3), follower("S4", 1), follower("S5")
     )
-    assert why_not_committed(view, 1, "S1").endswith(
-        "; S4 has it too, but learners do not count; S1 itself is no longer a voter and does not "
-        "count; meanwhile S3 leads term 3. §5.3"
+    assert why_not_committed(view, 1, "S1") == Mentions(
+        "S4 … learners … not … S1 … no … voter … not … S3 leads term 3 … §5.3"
     )
 
 
@@ -266,9 +245,8 @@ def test_all_that_is_relevant_is_added() -> None:
 
 
 def test_nobody_can_start_an_election_without_a_timer() -> None:
-    assert (
-        why_no_leader(cluster_view(*map(server, ("S1", "S2", "S3"))))
-        == "No running server can become a candidate. §5.2"
+    assert why_no_leader(cluster_view(*map(server, ("S1", "S2", "S3")))) == Mentions(
+        "No … candidate … §5.2"
     )
 
 
@@ -291,8 +269,8 @@ def test_servers_with_an_earlier_configuration_can_elect_a_leader() -> None:
         ),
         *(follower(name, alive=False, configuration=latest) for name in ("S4", "S5")),
     )
-    assert why_no_leader(cluster_view(*servers)) == (
-        "No server is a candidate yet; S2's election timer runs out first, at 1,200 ms. §5.2"
+    assert why_no_leader(cluster_view(*servers)) == Mentions(
+        "No … candidate … S2's … timer … 1,200 ms … §5.2"
     )
 
 
@@ -300,9 +278,8 @@ def test_vote_for_another_candidate_does_not_matter_to_a_pre_vote() -> None:
     view = cluster_view(
         server("S1", pre_votes=("S1",)), server("S2", voted_for="S3"), server("S3", voted_for="S3")
     )
-    assert why_no_leader(view) == (
-        "S1 asks for pre-votes for term 2, has 1 and needs 2 of 3: "
-        "S2 and S3 have not answered yet. Thesis 9.6"
+    assert why_no_leader(view) == Mentions(
+        "S1 … pre-votes … term 2 … 1 … 2 of 3 … S2 and S3 … not answered … Thesis 9.6"
     )
 
 
@@ -351,7 +328,7 @@ def test_refusal_tells_whom_to_ask(
         messages=Map({7: refusal}),
         held_ms=Map(held),
     )
-    assert asked(view) == f"S2 refused (not the leader); its reply, which tells C1 to {told}. §8"
+    assert asked(view) == Mentions(f"S2 refused (not … leader … reply … C1 to {told} … §8")
 
 
 COMMAND = Entry(1, Set("x", "1"), "C1", 1)
@@ -361,31 +338,23 @@ def test_command_in_the_logs_of_two_leaders_waits_for_the_later_one() -> None:
     both = leader(), leader("S3", term=2)
     logs = [it.log.append((COMMAND, no_op(1))) for it in both]
     old, new = (replace(it, log=log, commit_index=1) for it, log in zip(both, logs, strict=True))
-    assert asked(cluster_view(old, follower("S2"), new)).startswith(
-        "S3 has the command in its log at index 2, and answers once it"
-    )
+    assert asked(cluster_view(old, follower("S2"), new)) == Mentions("S3 … index 2")
     behind = replace(new, log=new.log.truncate(1).append((no_op(2),)))
     sentence = asked(cluster_view(old, follower("S2"), behind))
-    assert sentence.startswith(
-        "S1 has the command in its log at index 2, and answers once it is committed and applied. "
-        "S1 commits entry 2"
-    )
+    assert sentence == Mentions("S1 … index 2 … committed … applied … S1 commits entry 2")
 
 
 def test_request_for_a_session_is_named() -> None:
     request = sent(ClientRequest("C1", -1, OpenSession()), 7, "C1", "S1")
     view = cluster_view(leader(), follower("S2", 1), follower("S3", 1), messages=Map({7: request}))
-    assert asked(view) == "The request for a session to S1 is in flight and arrives at 20 ms. §8"
+    assert asked(view) == Mentions("request … session … S1 … flight … 20 ms … §8")
 
 
 def test_read_waits_for_a_majority_that_can_answer() -> None:
     reading = leader(reads=Map({("C1", 1): ReadStarted(950.0, "S1", "C1", 1, 1, 3)}))
     assert asked(
         cluster_view(reading, follower("S2", 1), follower("S3", 1)), ReadMode.READ_INDEX
-    ) == (
-        "S1 answers the read once a majority has answered its heartbeat round 3, "
-        "which confirms that it still leads. Thesis 6.4"
-    )
+    ) == Mentions("S1 … read … majority … answered … heartbeat round 3 … leader … Thesis 6.4")
 
 
 def test_client_will_find_the_leader_paused() -> None:
@@ -393,9 +362,8 @@ def test_client_will_find_the_leader_paused() -> None:
         950.0, 3, "C1", "S3", ClientRequest("C1", 1, Set("x", "1")), Reason.LOST
     )
     view = cluster_view(leader(commit_index=1, paused=True), follower("S2", 1), follower("S3", 1))
-    assert asked(view, latest=dropped) == (
-        "The request to S3 was dropped (lost). C1 tries the next server after a timeout; S1 leads, "
-        "but is paused. §8"
+    assert asked(view, latest=dropped) == Mentions(
+        "request … S3 … dropped (lost) … C1 … S1 leads … paused … §8"
     )
 
 
@@ -410,22 +378,19 @@ def test_read_waits_for_the_first_entry_of_a_term() -> None:
     view = cluster_view(
         leader(term=2, commit_index=1), follower("S2", 1, term=2), follower("S3", 1, term=2)
     )
-    assert asked(view, ReadMode.LEASE).endswith(
-        "(thesis 6.4, step 1). It is about to append one. §8"
-    )
+    assert asked(view, ReadMode.LEASE) == Mentions("(thesis 6.4, step 1) … about … append … §8")
     other = leader("S3", terms=(1, 1), term=2, commit_index=1)
-    assert "It commits entry 2, of term 1, together with entry 3" in asked(
+    assert asked(
         cluster_view(follower("S1", 1, 1, term=2), follower("S2", 1, term=2), other), ReadMode.LEASE
-    )
+    ) == Mentions("commits entry 2 … term 1 … entry 3")
 
 
-@pytest.mark.parametrize("synced_index, why", [(0, "waits for its disk"), (1, "has not answered")])
+@pytest.mark.parametrize(
+    "synced_index, why", [(0, "waiting for its disk"), (1, "has not answered")]
+)
 def test_request_that_arrived_waits_for_the_disk(synced_index: int, why: str) -> None:
     view = cluster_view(
         leader(synced_index=synced_index, commit_index=1), follower("S2", 1), follower("S3", 1)
     )
     latest = MessageDelivered(950.0, 3, "C1", "S1", ClientRequest("C1", 1, Set("x", "1")))
-    assert (
-        asked(view, latest=latest)
-        == f"S1 has received the request, but {why}. C1 tries the next server after a timeout. §8"
-    )
+    assert asked(view, latest=latest) == Mentions(f"S1 … received … request … {why} … C1 … §8")

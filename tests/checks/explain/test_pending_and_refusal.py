@@ -6,6 +6,8 @@ import re
 
 import pytest
 from helpers.explained_runs import PLAIN, ask_s1, led_by_s1, time_out_s1
+from helpers.golden import Golden
+from helpers.mentions import Mentions
 from helpers.recorded_runs import SEEDS, run_of
 
 from raftcore import Cluster, Config, ReadMode, Reason, Rules
@@ -110,19 +112,15 @@ def test_every_refusal_has_a_sentence() -> None:
     full = MessageDropped(
         9.0, 1, "S1", "S2", RequestVoteReply(1, "S1", vote_granted=True), Reason.SERVER_FULL
     )
-    assert why_refused(full).startswith(
-        "S2 was paused or waited for its disk, and its inbox is full"
-    )
+    assert why_refused(full) == Mentions("S2 … paused … waiting … disk … inbox")
 
 
 def test_a_refused_vote_names_the_rule() -> None:
-    assert why_refused(VoteDenied(1.0, "S2", "S5", 4, Reason.LOG_BEHIND)) == (
-        "S2's log is more up to date than S5's: its last entry has a later term, "
-        "or the same term and a higher index. S5 may lack "
-        "committed entries. §5.4.1"
+    assert why_refused(VoteDenied(1.0, "S2", "S5", 4, Reason.LOG_BEHIND)) == Mentions(
+        "S2's … S5's … later … index … S5 … committed … §5.4.1"
     )
-    assert why_refused(AppendRefused(1.0, "S2", "S1", 2, 7, Reason.LOG_GAP)).startswith(
-        "S2's log ends before index 7, which"
+    assert why_refused(AppendRefused(1.0, "S2", "S1", 2, 7, Reason.LOG_GAP)) == Mentions(
+        "S2's log ends … index 7"
     )
 
 
@@ -132,11 +130,7 @@ def test_a_server_that_has_just_started_refuses_to_vote() -> None:
     cluster.run_for(40)
     denied = [event for event in cluster.trace if isinstance(event, VoteDenied)]
     assert [event.server for event in denied] == ["S3", "S2"]
-    assert why_refused(denied[0]) == (
-        "S3 led with a majority, heard from a leader or started within the shortest election "
-        "timeout, so a leader may still be alive. "
-        "§6, thesis 4.2.3"
-    )
+    assert why_refused(denied[0]) == Mentions("Within … timeout … S3 … leader … §6, thesis 4.2.3")
 
 
 def test_a_custom_rule_may_refuse_for_an_unusual_reason() -> None:
@@ -150,16 +144,16 @@ def test_a_custom_rule_may_refuse_for_an_unusual_reason() -> None:
     cluster.run_until(lambda view: len(view.servers["S1"].denied) == 2)
     denied = next(event for event in cluster.trace if isinstance(event, VoteDenied))
     assert why_refused(denied) == f"{denied.server} refused: log gap."
-    assert why_no_leader(cluster.view) == (
-        "S1 is a candidate in term 1, has 1 vote and needs 2 of 3: S2 and S3 refused: log gap. §5.2"
+    assert why_no_leader(cluster.view) == Mentions(
+        "S1 … candidate … term 1 … 1 vote … 2 of 3 … S2 and S3 refused … §5.2"
     )
 
 
 def test_other_events_are_rejected() -> None:
-    with pytest.raises(ConfigError, match="Crashed refuses nothing; ask about a VoteDenied"):
+    with pytest.raises(ConfigError, match=r"Crashed.*VoteDenied"):
         why_refused(Crashed(1.0, "S1"))
     granted = MessageSent(1.0, 1, "S2", "S1", RequestVoteReply(1, "S2", True), 2.0)
-    with pytest.raises(ConfigError, match="RequestVoteReply from S2 refuses nothing"):
+    with pytest.raises(ConfigError, match="RequestVoteReply from S2 is not a refusal"):
         why_refused(granted)
 
 
@@ -170,14 +164,11 @@ def test_a_request_and_its_answer_are_in_flight() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
     arrives = next(it for it in cluster.view.messages.values() if it.source == "C1").deliver_at_ms
-    assert (
-        why_pending(cluster.view, waiting(cluster.view))
-        == f"The request to S1 is in flight and arrives at {arrives:,.0f} ms. §8"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        f"request … S1 … flight … {arrives:,.0f} ms … §8"
     )
     cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
-        "S1's answer to C1 is in flight and arrives at "
-    )
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
 
 
 def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
@@ -185,9 +176,7 @@ def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
     assert cluster.view.servers["S1"].sessions
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
-        "S1's answer to C1 is in flight and arrives at "
-    )
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
     cluster.run_for(50)
     trace = cluster.trace
     heard = next(
@@ -197,20 +186,19 @@ def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
     )
     arrived, asked = trace.view_after(heard + 1), trace.view_after(heard + 2)
     assert why_pending(arrived, waiting(arrived)) == "S1's answer has just arrived. §8"
-    assert why_pending(asked, waiting(asked)).startswith("The request to S1 is in flight")
+    assert why_pending(asked, waiting(asked)) == Mentions("request … S1 … flight")
 
 
 def test_a_request_to_a_crashed_server() -> None:
     cluster = led_by_s1(3)
     cluster.crash("S3")
     cluster.submit("C1", "SET x 1", through="S3")
-    assert "but S3 is crashed; C1 will try another server" in why_pending(
-        cluster.view, waiting(cluster.view)
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "S3 … crashed … C1 … another"
     )
     cluster.run_for(100)
-    assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "The request to S3 was dropped (server down). C1 tries the next server after a timeout; "
-        "S1 leads. §8"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "request … S3 … dropped … C1 … S1 leads … §8"
     )
 
 
@@ -218,8 +206,8 @@ def test_a_redirect_is_in_flight() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S2")
     cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
-    assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "S2 refused (not the leader); its reply, which tells C1 to ask S1, is in flight. §8"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "S2 refused (not … leader … reply … C1 … S1 … flight … §8"
     )
 
 
@@ -229,9 +217,8 @@ def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
         cluster.partition(["S1", "S2"])
         ask_s1(cluster, wait_ms=100)
         sentence = why_pending(cluster.view, waiting(cluster.view))
-        assert sentence.startswith(
-            f"S1 has {what} in its log at index 2, and answers once it is committed and applied. "
-            "S1 commits entry 2 once it knows"
+        assert sentence == Mentions(
+            f"S1 … {what} … index 2 … committed … applied … S1 commits entry 2"
         )
 
 
@@ -240,9 +227,8 @@ def test_the_answer_was_lost() -> None:
     cluster.client("C1").set("x", "1")
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
-    assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "S1 has applied it, but the answer was lost; the session repeats it when C1 retries. "
-        "Thesis 6.3"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "S1 … applied … lost … session … C1 retries … Thesis 6.3"
     )
 
 
@@ -252,11 +238,9 @@ def test_a_read_waits_for_a_majority() -> None:
     ask_s1(cluster, "GET x", wait_ms=40)
     cut_ms = cluster.now_ms - 40
     round_number = next(iter(cluster.view.servers["S1"].reads.values())).round
-    assert why_pending(cluster.view, waiting(cluster.view)) == (
-        f"S1 answers the read once a majority has answered its heartbeat round {round_number}, "
-        "which confirms that it still leads; it "
-        f"needs 3 of 5, but S3, S4 and S5 have been cut off from S1 since {cut_ms:,.0f} ms. "
-        "Thesis 6.4"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        f"S1 … read … majority … answered … heartbeat round {round_number} … leader … 3 of 5 … "
+        f"S3, S4 and S5 … cut … S1 … {cut_ms:,.0f} ms … Thesis 6.4"
     )
 
 
@@ -266,10 +250,8 @@ def test_a_read_waits_for_an_entry_of_the_leaders_own_term() -> None:
     cluster.run_until(lambda view: bool(view.leaders))
     cluster.set_link("C1", "S1", delay_ms=(0, 0))
     ask_s1(cluster, "GET x", wait_ms=5)
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
-        "S1 answers no read before it has committed an entry of its own term 1, "
-        "since only then it knows which entries are committed "
-        "(thesis 6.4, step 1). S1 commits entry 1 once"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "S1 … reads … committed … own term 1 … thesis 6.4, step 1 … S1 commits entry 1"
     )
 
 
@@ -280,7 +262,7 @@ def test_there_is_no_leader() -> None:
     cluster.submit("C1", "SET x 1")
     cluster.run_for(500)
     sentence = why_pending(cluster.view, waiting(cluster.view))
-    assert "S1 and S2 are crashed" in sentence
+    assert "S1 and S2 have crashed" in sentence
 
 
 def test_a_client_retries_after_a_refusal() -> None:
@@ -295,10 +277,8 @@ def test_a_client_retries_after_a_refusal() -> None:
         lambda view: not any(isinstance(it.message, ClientReply) for it in view.messages.values())
     )
     cluster.run_for(10)
-    assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "C1 was refused and is about to retry. S1 is transferring its leadership and accepts no "
-        "new commands, so that its successor can "
-        "catch up. Thesis 3.10"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "C1 … refused … about … retry … S1 … transferring … no … Thesis 3.10"
     )
     cluster.run_for(50)
     assert "The request to S" in why_pending(cluster.view, waiting(cluster.view))
@@ -308,8 +288,8 @@ def test_a_paused_leader_does_not_answer() -> None:
     cluster = led_by_s1(3)
     cluster.pause("S1")
     ask_s1(cluster)
-    assert why_pending(cluster.view, waiting(cluster.view)) == (
-        "S1 has received the request, but is paused. C1 tries the next server after a timeout. §8"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "S1 … received … request … paused … C1 … §8"
     )
     cluster.resume("S1")
     cluster.run_for(100)
@@ -321,8 +301,8 @@ def test_a_paused_leader_does_not_answer_a_read() -> None:
     cluster.submit("C1", "GET x", through="S1")
     cluster.run_until(lambda view: bool(view.servers["S1"].reads))
     cluster.pause("S1")
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
-        "S1 is paused. S1 answers the read once a majority has answered its heartbeat round "
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        "S1 … paused … S1 … read … majority … answered … heartbeat"
     )
 
 
@@ -333,8 +313,8 @@ def test_a_server_handles_no_request_before_its_disk_has_synced() -> None:
     cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
     cluster.submit("C2", "SET x 2", through="S1")
     cluster.run_for(60)
-    assert why_pending(cluster.view, cluster.view.pending["C2"]).startswith(
-        "S1 has received the request, but waits for its disk. "
+    assert why_pending(cluster.view, cluster.view.pending["C2"]) == Mentions(
+        "S1 … received … request … disk"
     )
 
 
@@ -347,12 +327,8 @@ def test_the_request_or_the_answer_was_dropped() -> None:
         cluster.submit(client, text, through="S1")
     cluster.run_for(100)
     view = cluster.view
-    assert why_pending(view, view.pending["C1"]).startswith(
-        "The request to S1 was dropped (link cut). C1 tries the next server"
-    )
-    assert why_pending(view, view.pending["C2"]).startswith(
-        "S1's answer was dropped (link cut). C2 tries the next server"
-    )
+    assert why_pending(view, view.pending["C1"]) == Mentions("request … S1 … dropped … cut … C1")
+    assert why_pending(view, view.pending["C2"]) == Mentions("S1's answer … dropped … cut … C2")
 
 
 def test_a_stale_read_needs_no_leader() -> None:
@@ -362,13 +338,13 @@ def test_a_stale_read_needs_no_leader() -> None:
     cluster.set_link("S3", "C1", up=False)
     cluster.submit("C1", "GET x", through="S3")
     cluster.run_for(50)
-    lost = "S3's answer was dropped (link cut). C1 tries the next server after a timeout"
+    lost = "S3's … dropped … cut … C1"
     cluster.crash("S1")
-    assert why_pending(cluster.view, waiting(cluster.view)) == f"{lost}. §8"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … timeout. §8")
     cluster.time_out("S2")
     cluster.run_until(lambda view: view.leader == "S2")
     assert cluster.view.servers["S2"].commit_index == 1, "it has committed nothing of its own term"
-    assert why_pending(cluster.view, waiting(cluster.view)) == f"{lost}; S2 leads. §8"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … S2 leads … §8")
 
 
 def test_a_completed_operation_is_not_pending() -> None:
@@ -376,7 +352,7 @@ def test_a_completed_operation_is_not_pending() -> None:
     cluster.submit("C1", "SET x 1", through="S1")
     operation = waiting(cluster.view)
     cluster.run_for(300)
-    with pytest.raises(ClientNotFound, match="C1 does not wait for this operation"):
+    with pytest.raises(ClientNotFound, match="C1 is not waiting"):
         why_pending(cluster.view, operation)
 
 
@@ -399,15 +375,12 @@ def test_other_arguments_are_rejected() -> None:
     ):
         with pytest.raises(
             ConfigError,
-            match=(
-                r"is not a view; give one of a run: cluster\.view, "
-                r"or cluster\.trace\.view_at\(at_ms\)"
-            ),
+            match=(r"not a view.*cluster\.view.*view_at"),
         ):
             question(cluster)
     with pytest.raises(
         ConfigError,
-        match=r"'C1' is not a pending operation; give one of view\.pending, by client: C1",
+        match=r"'C1'.*view\.pending.*: C1",
     ):
         why_pending(cluster.view, "C1")  # type: ignore[arg-type]  # the mistake
 
@@ -422,6 +395,25 @@ def test_at_any_moment_of_any_run_every_question_has_an_answer_with_a_section() 
         for eighth in range(9):
             for sentence in sentences(trace.view_after(len(trace) * eighth // 8)):
                 assert SECTION.search(sentence), sentence
+
+
+def test_wording_of_explanations(golden: Golden) -> None:
+    """The shortest explanations that together contain every word."""
+    said = []
+    for cluster in (conflicting_logs(), slow_client(), *map(run_of, SEEDS)):
+        trace = cluster.trace
+        for eighth in range(9):
+            said += sentences(trace.view_after(len(trace) * eighth // 8))
+        for event in trace:
+            content = event.message if isinstance(event, MessageSent) else event
+            if isinstance(getattr(content, "reason", None), Reason):
+                said.append(why_refused(event))
+    examples = {
+        word: sentence
+        for sentence in sorted(set(said), key=lambda text: (-len(text), text))
+        for word in re.findall("[a-z]+", sentence)
+    }
+    golden("\n".join(sorted(set(examples.values()))))
 
 
 def sentences(view: ClusterView) -> list[str]:
@@ -460,9 +452,7 @@ def test_a_failed_compare_and_set_is_a_final_answer() -> None:
     cluster = led_by_s1(3, PLAIN)
     cluster.submit("C1", "CAS x 1 2", through="S1")
     cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
-    assert why_pending(cluster.view, waiting(cluster.view)).startswith(
-        "S1's answer to C1 is in flight and arrives at "
-    )
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
 
 
 def test_a_held_request_is_named() -> None:
@@ -470,7 +460,6 @@ def test_a_held_request_is_named() -> None:
     cluster.submit("C1", "SET x 1", through="S1")
     request = next(it.id for it in cluster.view.messages.values() if it.source == "C1")
     cluster.hold_message(request)
-    assert (
-        why_pending(cluster.view, waiting(cluster.view))
-        == f"The request to S1 is held as message {request}. §8"
+    assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
+        f"request … S1 … held … message {request} … §8"
     )

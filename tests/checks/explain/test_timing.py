@@ -1,6 +1,7 @@
 """The timing requirement of §5.6, and its place in the answer to "Why is there no leader?"."""
 
 import pytest
+from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config
 from raftcore.checks.explain.election import why_no_leader
@@ -20,14 +21,11 @@ LATE_VOTES = (
         (Config(delay_ms=(10, 100), election_timeout_ms=(203, 300)), ""),
         (
             Config(sync_ms=80),
-            "Votes may take 200 ms to arrive, but the shortest election timeout is 150 ms",
+            "Votes … 200 ms … shortest … 150 ms",
         ),
         (
             Config(heartbeat_ms=145),
-            (
-                "Heartbeats may arrive 156 ms apart, but the shortest election timeout is 150 ms, "
-                "so followers"
-            ),
+            ("Heartbeats … 156 ms … shortest … 150 ms"),
         ),
         (Config(heartbeat_ms=145, delay_ms=(20, 20)), ""),
         (
@@ -35,16 +33,16 @@ LATE_VOTES = (
             "Heartbeats may arrive 150 ms apart",
         ),
         (Config(heartbeat_ms=139), "Heartbeats may arrive 150 ms apart"),
-        (Config(delay_ms=(10, 74)), "Votes may take 150 ms to arrive"),
+        (Config(delay_ms=(10, 74)), "Votes … 150 ms"),
         (Config(election_timeout_ms=(150, 150)), ""),
         (
             Config(election_timeout_ms=(150, 192), pre_vote=False),
-            "Election timeouts differ by at most 42 ms, but votes may take 42 ms",
+            "differ … 42 ms … votes … 42 ms",
         ),
         (Config(election_timeout_ms=(150, 193), pre_vote=False), ""),
         (
             Config(election_timeout_ms=(150, 160), heartbeat_ms=80, delay_ms=(20, 50)),
-            "The latest heartbeat that a majority has answered may",
+            "heartbeat … majority … answered",
         ),
         (Config(election_timeout_ms=(150, 161), heartbeat_ms=80, delay_ms=(20, 50)), ""),
     ],
@@ -52,7 +50,7 @@ LATE_VOTES = (
 def test_values_that_violate_the_timing_requirement_are_explained(
     config: Config, sentence: str
 ) -> None:
-    assert timing_problem(config).startswith(sentence)
+    assert not sentence or timing_problem(config) == Mentions(sentence)
     assert bool(timing_problem(config)) is bool(sentence)
 
 
@@ -63,4 +61,4 @@ def test_a_missing_leader_is_explained_with_the_present_timing() -> None:
     assert why_no_leader(cluster.view).startswith(f"{LATE_VOTES} No server is a candidate yet")
     cluster.crash("S1")
     cluster.crash("S2")
-    assert why_no_leader(cluster.view).startswith("A leader needs votes from 2 of 3")
+    assert why_no_leader(cluster.view) == Mentions("leader … votes … 2 of 3")

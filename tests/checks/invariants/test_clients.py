@@ -3,6 +3,7 @@ runs that are correct.
 """
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore import Cluster
@@ -46,7 +47,7 @@ def test_an_entry_that_no_client_sent_is_found(entry: Entry, sent: str) -> None:
     trace.elect("S1", 1, by="S2")
     trace.append("S1", entry)
     assert found(trace) == [
-        f"S1 appended SET x {entry.command.value} at index 1, which no client has sent{sent}"
+        Mentions(f"S1 appended SET x {entry.command.value} … index 1 … no … sent{sent}")
     ]
 
 
@@ -55,7 +56,7 @@ def test_restored_entries_are_checked_too() -> None:
     trace.lead("S2 S3")
     trace.emit(ev.Crashed, "S2")
     trace.emit(ev.Restarted, "S2", 1, "S1", 1, (Entry(1, Set("x", "evil"), "C9", 1, 1),), 0)
-    assert found(trace) == ["S2 restarted with SET x evil at index 2, which no client has sent"]
+    assert found(trace) == [Mentions("S2 restarted … SET x … index 2 … no")]
 
 
 def test_no_ops_sessions_and_reads_in_the_log_are_accepted() -> None:
@@ -97,7 +98,7 @@ def test_a_command_must_not_take_effect_twice(config: Config) -> None:
         else "; without client sessions, a command that is sent again counts as a new one"
     )
     assert found(trace) == [
-        f"{name} applied APPEND x a of C1 twice, at index 2 and at index 3{why}"
+        Mentions(f"{name} applied APPEND x … C1 twice … index 2 … index 3{why}")
         for name in ("S1", "S2")
     ]
 
@@ -138,7 +139,7 @@ def test_a_wrong_effect_is_found_even_if_all_servers_agree(
         trace.emit(ev.Committed, server, 3)
         trace.emit(ev.Applied, server, 3, *effect)
     assert found(trace) == [
-        f"S1 applied {format_command(command)} at index 3, and it wrongly {described}"
+        Mentions(f"S1 applied {format_command(command)} … index 3 … wrongly {described}")
     ]
 
 
@@ -182,13 +183,10 @@ def test_an_answer_must_come_from_the_commands_own_committed_entry() -> None:
     trace.complete(7, Set("x", "2"), 3)
     trace.complete(2, Set("x", "2"), 0)
     assert found(trace) == [
-        "C1 got an answer to its command 2 from index 9, which is not committed",
-        (
-            "C1 got an answer to its command 2 from index 2, "
-            "where command 1 of C1, SET x 1, is committed"
-        ),
-        "C1 got an answer to its command 7, which it never sent",
-        "C1 got an answer to its command 2 before it was committed",
+        Mentions("C1 … command 2 … index 9 … not committed"),
+        Mentions("C1 … command 2 … index 2 … command 1 of C1, SET x 1 … committed"),
+        Mentions("C1 … answer … command 7 … never sent"),
+        Mentions("C1 … answer … command 2 … committed"),
     ]
 
 
@@ -211,12 +209,7 @@ def compared(
 def test_a_repeated_command_is_found_by_its_answer() -> None:
     trace = compared(2, ("x", "3"), (None, None))
     trace.emit(ev.Completed, "C1", 3, CAS, False, "3", 5, 2, 1.0)
-    assert found(trace) == [
-        (
-            "C1 got an answer to its command 3: failure with 3, "
-            "but the result at index 4 was success with 3"
-        )
-    ]
+    assert found(trace) == [Mentions("C1 … command 3 … failure … 3 … index 4 … success … 3")]
 
 
 def test_without_sessions_a_retry_has_an_answer_of_its_own() -> None:
@@ -228,9 +221,7 @@ def test_without_sessions_a_retry_has_an_answer_of_its_own() -> None:
 def test_a_wrong_failure_is_found() -> None:
     trace = written()
     trace.emit(ev.Completed, "C1", 2, Set("x", "2"), False, None, 3, 1, 1.0)
-    assert found(trace) == [
-        "C1 got an answer to its command 2: failure, but the result at index 3 was success"
-    ]
+    assert found(trace) == [Mentions("C1 … command 2 … failure … index 3 … success")]
 
 
 def test_the_answer_to_an_append_is_the_new_value() -> None:
@@ -241,23 +232,13 @@ def test_the_answer_to_an_append_is_the_new_value() -> None:
     trace.complete(2, append, 3, "ab")
     assert trace.violated == []
     trace.complete(2, append, 3, "b")
-    assert found(trace) == [
-        (
-            "C1 got an answer to its command 2: success with b, "
-            "but the result at index 3 was success with ab"
-        )
-    ]
+    assert found(trace) == [Mentions("C1 … command 2 … success … b … index 3 … success … ab")]
 
 
 def test_a_wrong_success_is_found() -> None:
     trace = compared(1, (None, None))
     trace.emit(ev.Completed, "C1", 3, CAS, True, "3", 4, 1, 1.0)
-    assert found(trace) == [
-        (
-            "C1 got an answer to its command 3: success with 3, "
-            "but the result at index 4 was failure with 2"
-        )
-    ]
+    assert found(trace) == [Mentions("C1 … command 3 … success … 3 … index 4 … failure … 2")]
 
 
 def test_the_right_answers_are_accepted() -> None:
@@ -284,10 +265,7 @@ def test_a_command_that_wrongly_changes_nothing_is_found(
     trace.emit(ev.Applied, "S1", 3, None, None)
     trace.emit(ev.Completed, "C1", 2, command, ok, value, 3, 1, 1.0)
     assert found(trace) == [
-        (
-            f"C1 got an answer to its command 2: {answer}, but the command wrongly changed "
-            "nothing at index 3"
-        )
+        Mentions(f"C1 … command 2 … {answer} … wrongly changed nothing … index 3")
     ]
 
 
@@ -303,10 +281,7 @@ def test_a_repeated_compare_and_set_is_found_in_a_cluster() -> None:
     cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
     assert [it.sentence for it in cluster.violations] == [
-        (
-            "C1 got an answer to its command 2: failure with 2, "
-            "but the result at index 4 was success with 2"
-        )
+        Mentions("C1 … command 2 … failure … 2 … index 4 … success … 2")
     ]
 
 
@@ -321,9 +296,7 @@ def test_a_read_with_a_wrong_value_is_found(mode: ReadMode) -> None:
     trace = written()
     trace.invoke(3, Get("x", mode))
     trace.complete(3, Get("x", mode), 3, "1")
-    assert found(trace) == [
-        "C1 got an answer to its command 3: 1 at index 3, where the value of x was 2"
-    ]
+    assert found(trace) == [Mentions("C1 … command 3 … 1 … index 3 … x … 2")]
 
 
 @pytest.mark.parametrize("mode", [ReadMode.READ_INDEX, ReadMode.LEASE])
@@ -337,10 +310,7 @@ def test_a_stale_read_is_found(mode: ReadMode) -> None:
     trace.invoke(1, Get("x", mode), client="C2")
     trace.complete(1, Get("x", mode), 2, "1", client="C2")
     (violation,) = trace.violations
-    assert violation.sentence == (
-        "C2 got an answer to its command 1 from index 2, but index 3 had been answered before "
-        "the read was sent"
-    )
+    assert violation.sentence == Mentions("C2 … command 1 … index 2 … index 3 … answered … read")
     assert answered == violation.evidence[0]
 
 

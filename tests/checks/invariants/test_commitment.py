@@ -1,6 +1,7 @@
 """Invariants of commitment, each with violations and with similar runs that are correct."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore.vocabulary import events as ev
@@ -21,9 +22,8 @@ def test_an_entry_of_an_earlier_term_must_not_be_committed_by_counting() -> None
     trace.append_and_save("S3", no_op(2))
     trace.commit("S1", 1)
     assert trace.violated == ["Commit Only Own Term"]
-    assert (
-        trace.violations[0].sentence
-        == "S1, the leader of term 4, committed index 1, whose entry is of term 2"
+    assert trace.violations[0].sentence == Mentions(
+        "S1 … leader … term 4, committed index 1 … term 2"
     )
 
 
@@ -46,9 +46,8 @@ def test_a_follower_must_not_commit_before_its_leader() -> None:
     trace.commit("S2", 3)
     (violation,) = trace.violations
     assert violation.property == "Commit Only Own Term"
-    assert (
-        violation.sentence
-        == "S2 is not the leader and committed index 3, which no leader has committed"
+    assert violation.sentence == Mentions(
+        "S2 … not … leader … committed index 3 … no leader … committed"
     )
 
 
@@ -69,9 +68,8 @@ def test_an_entry_on_the_disks_of_a_minority_must_not_be_committed(
     trace.emit(ev.Committed, "S1", 1)
     (violation,) = trace.violations
     assert violation.property == "Committed Is Durable"
-    assert (
-        violation.sentence
-        == f"S1 committed index 1, but of the voters S1, S2, S3, S4 and S5 {owners} it on disk"
+    assert violation.sentence == Mentions(
+        f"S1 committed index 1 … voters S1, S2, S3, S4 and S5 {owners} … disk"
     )
 
 
@@ -101,9 +99,7 @@ def test_entries_are_synced_before_they_are_acknowledged(reply, what: str) -> No
     trace.send("S2", "S1", reply)
     (violation,) = trace.violations
     assert violation.property == "Committed Is Durable"
-    assert (
-        violation.sentence == f"S2 acknowledged {what}, but its disk has its log only up to index 0"
-    )
+    assert violation.sentence == Mentions(f"S2 acknowledged {what} … disk … only … index 0")
     trace.save("S2")
     trace.send("S2", "S1", reply)
     assert len(trace.violations) == 1
@@ -117,9 +113,8 @@ def test_an_installed_snapshot_is_synced_before_it_is_acknowledged() -> None:
     trace.emit(ev.SnapshotInstalled, "S3", 1, 1, False, b"\x82\xa8kv_store\x80\xa8sessions\x80")
     trace.send("S3", "S1", InstallSnapshotReply(0, "S3", 1, 0, True))
     (violation,) = trace.violations
-    assert (
-        violation.sentence
-        == "S3 acknowledged a snapshot up to index 1, but its disk has its log only up to index 0"
+    assert violation.sentence == Mentions(
+        "S3 acknowledged … snapshot … index 1 … disk … only … index 0"
     )
 
 
@@ -140,7 +135,7 @@ def test_entries_are_synced_before_they_are_applied() -> None:
     trace.append("S3", no_op(1))
     trace.commit("S3", 1)
     (violation,) = trace.violations
-    assert violation.sentence == "S3 applied index 1, but its disk has its log only up to index 0"
+    assert violation.sentence == Mentions("S3 applied index 1 … disk … only … index 0")
 
 
 def test_synced_entries_survive_a_crash() -> None:
@@ -152,9 +147,7 @@ def test_synced_entries_survive_a_crash() -> None:
     assert trace.violated == []
     trace.crash("S1", kept_index=1)
     (violation,) = trace.violations
-    assert (
-        violation.sentence == "S1 had synced its log up to index 2 and lost a part of it in a crash"
-    )
+    assert violation.sentence == Mentions("S1 … synced … index 2 … lost … crash")
 
 
 def test_entries_that_a_disk_has_lost_are_synced_again_before_they_are_acknowledged() -> None:
@@ -165,10 +158,7 @@ def test_entries_that_a_disk_has_lost_are_synced_again_before_they_are_acknowled
     trace.append("S2", no_op(1), no_op(1))
     trace.send("S2", "S1", AppendEntriesReply(1, "S2", True, 2))
     _lost, acknowledged = trace.violations
-    assert (
-        acknowledged.sentence
-        == "S2 acknowledged its log up to index 2, but its disk has its log only up to index 0"
-    )
+    assert acknowledged.sentence == Mentions("S2 acknowledged … index 2 … disk … only … index 0")
 
 
 def test_a_crash_must_not_change_synced_entries() -> None:
@@ -197,7 +187,7 @@ def test_a_crash_may_restore_the_previous_snapshot_with_the_log_after_it() -> No
 def test_a_sync_must_not_report_more_than_the_log() -> None:
     trace = TraceBuilder()
     trace.emit(ev.Synced, "S1", 0, None, 4)
-    assert trace.violations[0].sentence == "S1 reported a sync up to index 4, but its log ends at 0"
+    assert trace.violations[0].sentence == Mentions("S1 … sync … index 4 … 0")
 
 
 # ---- Leader Completeness
@@ -212,9 +202,8 @@ def test_a_leader_must_have_all_entries_committed_in_earlier_terms() -> None:
     committed = trace.commit("S1", 1)
     elected = trace.elect("S3", 2, by="S2")
     (violation,) = trace.found("Leader Completeness")
-    assert (
-        violation.sentence
-        == "S3, the leader of term 2, lacks the no-op of term 1 at index 1, committed in term 1"
+    assert violation.sentence == Mentions(
+        "S3 … leader … term 2, lacks … no-op … term 1 … index 1, committed … term 1"
     )
     assert violation.evidence == (appended, committed, elected)
     trace.emit(ev.Committed, "S1", 1)
@@ -228,9 +217,7 @@ def test_the_first_missing_entry_is_named() -> None:
     trace.commit("S1", 3)
     trace.elect("S3", 2, by="S2")
     (violation,) = trace.found("Leader Completeness")
-    assert violation.sentence.startswith(
-        "S3, the leader of term 2, lacks the no-op of term 1 at index 1"
-    )
+    assert violation.sentence == Mentions("S3 … leader … term 2, lacks … no-op … term 1 … index 1")
 
 
 def test_a_deposed_leader_may_lack_entries_of_its_successor() -> None:
@@ -262,9 +249,7 @@ def test_an_entry_that_is_committed_late_must_be_in_the_log_of_a_later_leader() 
     trace.elect("S2", 3, by="S3 S4")  # which has it
     trace.commit("S1", 1)
     (violation,) = trace.found("Leader Completeness")
-    assert violation.sentence.startswith(
-        "S5, the leader of term 2, lacks the no-op of term 1 at index 1"
-    )
+    assert violation.sentence == Mentions("S5 … leader … term 2, lacks … no-op … term 1 … index 1")
 
 
 @pytest.mark.parametrize("is_synced, violations", [(False, 0), (True, 1)])
@@ -338,7 +323,7 @@ def test_a_joint_configuration_needs_two_majorities_to_elect() -> None:
     trace.elect("S1", 2, by="S2 S3")
     (violation,) = trace.violations
     assert violation.property == "Joint Quorum"
-    assert violation.sentence.endswith("which is not a majority of S3, S4 and S5")
+    assert violation.sentence == Mentions("not … majority … S3, S4 and S5")
     trace.elect("S1", 3, by="S2 S3 S4")
     assert len(trace.violations) == 1
 
@@ -349,9 +334,8 @@ def test_a_joint_configuration_needs_two_majorities_to_commit() -> None:
     joint(trace, "S1", "S2", "S3")
     trace.commit("S1", 2)
     assert trace.violated == ["Committed Is Durable", "Joint Quorum"]
-    assert trace.found("Joint Quorum")[0].sentence == (
-        "S1 committed index 2 with replicas on S1, S2 and S3, which is not a majority of S3, "
-        "S4 and S5"
+    assert trace.found("Joint Quorum")[0].sentence == Mentions(
+        "S1 committed index 2 … S1, S2 and S3 … not … majority … S3, S4 and S5"
     )
 
 

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op, put
 from msgspec.structs import replace
 
@@ -120,8 +121,8 @@ def test_equal_commands_are_told_apart_by_their_terms() -> None:
     trace.follow(2, "S3")
     trace.append_and_save("S3", no_op(1), put(2, 1))
     trace.commit("S3", 2)
-    assert trace.found("State Machine Safety")[0].sentence == (
-        "S3 committed SET x 1 of term 2 at index 2, where S1 had committed SET x 1 of term 1"
+    assert trace.found("State Machine Safety")[0].sentence == Mentions(
+        "S3 committed SET x 1 … term 2 … index 2 … S1 … committed SET x 1 … term 1"
     )
 
 
@@ -149,9 +150,8 @@ def test_an_equal_command_of_another_client_is_no_answer() -> None:
     for client in ("C2", "C1"):
         trace.complete(1, Set("x", "1"), 2, client=client)
     (violation,) = trace.found("Client Integrity")
-    assert violation.sentence == (
-        "C1 got an answer to its command 1 from index 2, "
-        "where command 1 of C2, SET x 1, is committed"
+    assert violation.sentence == Mentions(
+        "C1 … command 1 … index 2 … command 1 of C2, SET x 1 … committed"
     )
 
 

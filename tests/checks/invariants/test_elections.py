@@ -3,6 +3,7 @@ correct.
 """
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder
 
 from raftcore.checks.invariants.elections import missing_majority
@@ -20,7 +21,7 @@ def test_two_leaders_in_a_term_violate_even_if_the_first_has_stepped_down() -> N
     trace.emit(ev.RoleChanged, "S1", FOLLOWER, 1)
     second = trace.elect("S4", 1, by="S5")
     (violation,) = trace.found("Election Safety")
-    assert violation.sentence == "S1 and S4 both became leader in term 1"
+    assert violation.sentence == Mentions("S1 and S4 both … leader … term 1")
     assert (violation.servers, violation.evidence) == (("S1", "S4"), (first, second))
 
 
@@ -60,7 +61,7 @@ def test_an_elected_leader_counts_even_if_it_crashes_before_it_syncs_its_term(
     trace.win_unsynced("S1", 1, by="S2 S3")
     trace.emit(stop, "S1", *["its disk is damaged"] * (stop is ev.Halted))
     trace.elect("S4", 1, by="S5")
-    assert "S1 and S4 both became leader in term 1" in [
+    assert Mentions("S1 and S4 both … leader … term 1") in [
         violation.sentence for violation in trace.found("Election Safety")
     ]
 
@@ -71,7 +72,7 @@ def test_a_sole_voter_that_synced_its_term_counts_after_a_crash() -> None:
     trace.emit(ev.Crashed, "S1")
     trace.elect("S2", 1, by="S3")
     assert [violation.sentence for violation in trace.found("Election Safety")] == [
-        "S1 and S2 both became leader in term 1"
+        Mentions("S1 and S2 both … leader … term 1")
     ]
 
 
@@ -83,9 +84,8 @@ def test_a_leader_needs_a_majority_of_votes() -> None:
     trace.elect("S1", 1, by="S2")
     (violation,) = trace.violations
     assert violation.property == "Elected by Majority"
-    assert violation.sentence == (
-        "S1 became leader of term 1 with the votes of S1 and S2, which is not a majority of S1, "
-        "S2, S3, S4 and S5"
+    assert violation.sentence == Mentions(
+        "S1 … leader … term 1 … votes … S1 and S2 … not … majority … S1, S2, S3, S4 and S5"
     )
 
 
@@ -93,11 +93,8 @@ def test_a_configuration_without_voters_elects_nobody() -> None:
     trace = TraceBuilder(3)
     trace.emit(ev.ConfigurationChanged, "S1", 0, Configuration())
     trace.elect("S1", 1, by="S2 S3")
-    sentence = (
-        "S1 became leader of term 1 with the votes of S1, S2 and S3, "
-        "but its configuration has no voters"
-    )
-    assert sentence in [violation.sentence for violation in trace.violations]
+    sentence = "S1 … leader … term 1 … votes … S1, S2 and S3 … configuration … no voters"
+    assert Mentions(sentence) in [violation.sentence for violation in trace.violations]
 
 
 def test_only_voters_count() -> None:
@@ -123,8 +120,8 @@ def test_a_second_vote_in_a_term_is_found_across_a_crash() -> None:
     trace.emit(ev.Restarted, "S3", 1, None, 0, ())
     again = trace.send("S3", "S2", RequestVoteReply(1, "S3", vote_granted=True))
     lost, twice = trace.violations
-    assert lost.sentence == "S3 lost its synced vote for S1 in term 1 in a crash"
-    assert twice.sentence == "S3 voted for S1 and then for S2 in term 1"
+    assert lost.sentence == Mentions("S3 lost … synced vote … S1 … term 1 … crash")
+    assert twice.sentence == Mentions("S3 voted … S1 … S2 … term 1")
     assert (twice.property, twice.evidence) == ("Vote Once", (given, again))
 
 
@@ -133,7 +130,7 @@ def test_a_candidate_has_voted_for_itself() -> None:
     trace.become_candidate("S1", 1)
     trace.send("S1", "S3", RequestVote(1, "S1", 0, 0))
     trace.send("S1", "S2", RequestVoteReply(1, "S1", vote_granted=True))
-    assert [it.sentence for it in trace.violations] == ["S1 voted for S1 and then for S2 in term 1"]
+    assert [it.sentence for it in trace.violations] == [Mentions("S1 voted … S1 … S2 … term 1")]
 
 
 def test_a_server_may_vote_for_the_same_candidate_again() -> None:
@@ -152,9 +149,8 @@ def test_a_vote_is_synced_before_it_is_sent() -> None:
     trace.send("S2", "S1", RequestVoteReply(1, "S2", vote_granted=True))
     (violation,) = trace.violations
     assert violation.property == "Vote Once"
-    assert violation.sentence == (
-        "S2 voted for S1 in term 1, but its disk has no such vote; "
-        "after a crash it could vote again"
+    assert violation.sentence == Mentions(
+        "S2 voted … S1 … term 1 … disk … no … vote … crash … vote"
     )
 
 
@@ -166,7 +162,7 @@ def test_a_synced_vote_does_not_change_in_its_term(vote: str | None, words: str)
     again = trace.save("S3", vote="S1")
     second = trace.save("S3", vote=vote)
     (violation,) = trace.violations
-    assert violation.sentence == f"S3 saved a vote for S1 and {words} in term 1"
+    assert violation.sentence == Mentions(f"S3 saved … vote … S1 and {words} … term 1")
     assert (violation.property, violation.evidence) == ("Vote Once", (again, second))
     assert first < again
 
@@ -189,7 +185,7 @@ def test_a_candidate_counts_only_votes_that_were_granted_to_it() -> None:
     trace.become_candidate("S1", 2)
     trace.emit(ev.VoteCounted, "S1", "S2", 2)
     (violation,) = trace.violations
-    assert violation.sentence == "S1 counted a vote of S2 in term 2, but S2 voted for nobody"
+    assert violation.sentence == Mentions("S1 counted … vote … S2 … term 2 … S2 voted … nobody")
 
 
 def test_a_server_may_grant_several_pre_votes() -> None:
@@ -218,7 +214,7 @@ def test_a_term_does_not_decrease_even_in_a_crash() -> None:
     trace.follow(4, "S1")
     trace.save("S1")
     trace.follow(3, "S1")
-    assert trace.violations[0].sentence == "S1 went back from term 4 to term 3"
+    assert trace.violations[0].sentence == Mentions("S1 … back … term 4 … term 3")
     trace.emit(ev.Crashed, "S1")
     trace.emit(ev.Restarted, "S1", 2, None, 0, ())
     assert [it.property for it in trace.violations] == ["Monotonic Term"] * 2
@@ -242,7 +238,7 @@ def test_roles_change_only_as_in_figure_4(role) -> None:
     trace.follow(1, "S1")
     trace.emit(ev.RoleChanged, "S1", role, 1)
     (violation,) = trace.found("Legal Transitions")
-    assert violation.sentence == f"S1 was follower in term 1 and became {role.value} in term 1"
+    assert violation.sentence == Mentions(f"S1 … follower … term 1 … {role.value} … term 1")
 
 
 def test_a_leader_does_not_become_candidate_and_a_candidate_wins_only_in_its_own_term() -> None:

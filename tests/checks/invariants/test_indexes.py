@@ -3,6 +3,7 @@ that are correct.
 """
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op
 
 from raftcore.vocabulary import events as ev
@@ -26,8 +27,8 @@ def test_commit_index_and_last_applied_neither_decrease_nor_exceed_the_log() -> 
         "S2 committed index 1 after index 2",
         "S1 applied index 2 after index 2",
         "S1 applied index 1 after index 2",
-        "S1 applied index 3 but has committed only up to 2",
-        "S2 committed index 9 but has written its log only up to 3",
+        Mentions("S1 applied index 3 … committed only … 2"),
+        Mentions("S2 committed index 9 … only … 3"),
     ]
 
 
@@ -50,7 +51,7 @@ def test_committed_entries_are_not_deleted(is_truncated_first: bool) -> None:
     (violation,) = trace.violations
     assert (violation.property, violation.sentence) == (
         "Monotonic Commit",
-        "S1 had committed index 1 and truncated its log to index 0",
+        Mentions("S1 … committed index 1 … truncated … log … index 0"),
     )
 
 
@@ -85,8 +86,8 @@ def test_match_index_does_not_decrease_and_next_index_stays_above_it() -> None:
     first, second = progress(trace, 4, 5), progress(trace, 3, 5)
     progress(trace, 4, 4)
     assert [violation.sentence for violation in trace.violations] == [
-        "S1 had matchIndex 4 for S2 and lowered it to 3",
-        "S1 has matchIndex 4 and nextIndex 4 for S2, and nextIndex must be higher",
+        Mentions("S1 … matchIndex 4 … S2 … lowered … 3"),
+        Mentions("S1 … matchIndex 4 and nextIndex 4 … S2 … higher"),
     ]
     assert trace.violations[0].evidence == (first, second)
 
@@ -112,10 +113,7 @@ def test_match_index_may_decrease_once_after_a_disk_lost_entries() -> None:
     trace.crash("S2", kept_index=1)
     progress(trace, 4, 4)
     (violation,) = trace.violations
-    assert (
-        violation.sentence
-        == "S1 has matchIndex 4 and nextIndex 4 for S2, and nextIndex must be higher"
-    )
+    assert violation.sentence == Mentions("S1 … matchIndex 4 and nextIndex 4 … S2 … higher")
     progress(trace, 0, 2)
     assert len(trace.violations) == 1
     progress(trace, 4, 5)

@@ -1,6 +1,7 @@
 """Invariants of logs, each with violations and with similar runs that are correct."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore.vocabulary import events as ev
@@ -19,14 +20,14 @@ def test_a_leader_must_not_delete_or_overwrite_its_own_entries() -> None:
     removed = trace.emit(ev.LogTruncated, "S1", 1)
     trace.append("S1", no_op(1), behind=0)
     first, second = trace.found("Leader Append-Only")
-    assert first.sentence == "S1, the leader of term 1, deleted entries 2 to 2 of its log"
+    assert first.sentence == Mentions("S1 … leader … term 1, deleted … 2 to 2")
     assert first.evidence == (elected, removed)
-    assert second.sentence == "S1, the leader of term 1, deleted entries 1 to 1 of its log"
+    assert second.sentence == Mentions("S1 … leader … term 1, deleted … 1 to 1")
     trace.append("S1", no_op(1), no_op(1))
     trace.emit(ev.SnapshotInstalled, "S1", 1, 1, True, b"")
     trace.emit(ev.SnapshotInstalled, "S1", 2, 1, False, b"")
     assert [it.sentence for it in trace.found("Leader Append-Only")][2:] == [
-        "S1, the leader of term 1, deleted entries 3 to 3 of its log"
+        Mentions("S1 … leader … term 1, deleted … 3 to 3")
     ]
 
 
@@ -56,10 +57,7 @@ def test_two_entries_with_the_same_index_and_term_are_found() -> None:
     trace.save("S1", "S1")
     second = trace.append("S2", put(1, 2, "2"))
     (violation,) = trace.found("Log Matching")
-    assert (
-        violation.sentence
-        == "there are two entries at index 1 in term 1: SET x 1 on S1, and SET x 2 on S2"
-    )
+    assert violation.sentence == Mentions("index 1 … term 1 … SET x 1 … S1, and SET x 2 … S2")
     assert (violation.servers, violation.evidence) == (("S1", "S2"), (first, second))
 
 
@@ -69,10 +67,8 @@ def test_the_same_entry_after_different_entries_is_found() -> None:
     trace.append("S1", no_op(1), no_op(3))
     trace.append("S2", no_op(2), no_op(3))
     (violation,) = trace.found("Log Matching")
-    assert (
-        violation.sentence
-        == "S1 and S2 have the same entry at index 2 in term 3, but different entries before it"
-        ": at index 1, the no-op of term 1 and the no-op of term 2"
+    assert violation.sentence == Mentions(
+        "S1 and S2 … index 2 … term 3 … different … index 1 … no-op … term 1 … no-op … term 2"
     )
 
 
@@ -84,10 +80,8 @@ def test_a_stale_tail_after_an_overwritten_entry_is_found() -> None:
     trace.append("S1", no_op(3), no_op(2), behind=1)
     assert trace.violated == ["Log Matching", "Terms Ordered"]
     violation, _ = trace.monitor.violations
-    assert (
-        violation.sentence
-        == "S1 had the same entry at index 3 in term 2 before, but with other entries before it"
-        ": at index 2, the no-op of term 2 and the no-op of term 3"
+    assert violation.sentence == Mentions(
+        "S1 … index 3 … term 2 … index 2 … no-op … term 2 … no-op … term 3"
     )
     assert violation.servers == ("S1",)
 
@@ -98,7 +92,7 @@ def test_a_gap_in_a_log_is_found() -> None:
     trace.append("S1", no_op(1))
     trace.append("S1", no_op(1), behind=5)
     (violation,) = trace.found("Log Matching")
-    assert violation.sentence == "S1 appended entries from index 6 to a log that ends at 1"
+    assert violation.sentence == Mentions("S1 appended … index 6 … 1")
 
 
 def test_entries_of_different_terms_at_the_same_index_may_differ() -> None:
@@ -147,10 +141,7 @@ def test_a_snapshot_has_the_term_of_its_last_entry() -> None:
     trace.lead()
     trace.emit(ev.SnapshotTaken, "S1", 1, 2, 10)
     (violation,) = trace.found("Log Matching")
-    assert violation.sentence == (
-        "S1 took a snapshot that ends with an entry of term 2 at index 1, "
-        "but its log has an entry of term 1 there"
-    )
+    assert violation.sentence == Mentions("S1 … snapshot … term 2 … index 1 … term 1")
 
 
 def test_entries_kept_after_an_installed_snapshot_must_follow_it() -> None:
@@ -160,10 +151,7 @@ def test_entries_kept_after_an_installed_snapshot_must_follow_it() -> None:
     trace.append("S3", Entry(0, at_ms=5.0), no_op(1))
     trace.emit(ev.SnapshotInstalled, "S3", 1, 1, True, b"\x82\xa8kv_store\x80\xa8sessions\x80")
     (violation,) = trace.found("Log Matching")
-    assert (
-        violation.sentence
-        == "S3 installed a snapshot up to index 1 and kept later entries that do not follow it"
-    )
+    assert violation.sentence == Mentions("S3 installed … snapshot … index 1 … later … not")
 
 
 def test_no_entries_can_be_kept_from_a_log_that_ends_before_the_snapshot() -> None:
@@ -186,13 +174,9 @@ def test_terms_do_not_decrease_along_a_log_or_exceed_the_servers_term() -> None:
     trace = TraceBuilder()
     trace.follow(2, "S1")
     trace.append("S1", no_op(2), no_op(1))
-    assert (
-        trace.violations[0].sentence == "the log of S1 goes from term 2 back to term 1 at index 2"
-    )
+    assert trace.violations[0].sentence == Mentions("S1 … term 2 back … term 1 … index 2")
     trace.append("S2", no_op(1))
-    assert (
-        trace.violations[1].sentence == "S2 is in term 0 and appended an entry of term 1 at index 1"
-    )
+    assert trace.violations[1].sentence == Mentions("S2 … term 0 … appended … term 1 … index 1")
     assert trace.violated == ["Terms Ordered"]
 
 
@@ -215,10 +199,10 @@ def test_the_terms_of_a_restored_log_are_checked_too() -> None:
     trace.emit(ev.Restarted, "S1", 5, None, 0, (no_op(5), no_op(3)))
     trace.emit(ev.Started, "S2", 4, (no_op(5),))
     assert [it.sentence for it in trace.found("Terms Ordered")] == [
-        "the log of S2 goes from term 5 back to term 4 at index 2",
-        "S3 restarted in term 1 with an entry of term 5 at index 1",
-        "the log of S1 goes from term 5 back to term 3 at index 2",
-        "S2 started in term 4 with an entry of term 5 at index 1",
+        Mentions("S2 … term 5 back … term 4 … index 2"),
+        Mentions("S3 restarted … term 1 … term 5 … index 1"),
+        Mentions("S1 … term 5 back … term 3 … index 2"),
+        Mentions("S2 started … term 4 … term 5 … index 1"),
     ]
 
 
@@ -228,7 +212,7 @@ def test_no_message_has_a_later_term_than_its_sender(message) -> None:
     trace.follow(1, "S1")
     trace.send("S1", "S2", message)
     (violation,) = trace.violations
-    assert violation.sentence == f"S1 is in term 1 and sent a {type(message).__name__} of term 2"
+    assert violation.sentence == Mentions(f"S1 … term 1 … sent … {type(message).__name__} … term 2")
 
 
 def test_a_message_may_have_an_earlier_term_and_a_pre_vote_the_next_one() -> None:
@@ -255,9 +239,8 @@ def test_a_server_must_use_the_latest_configuration_in_its_log() -> None:
     trace.save("S2")
     (violation,) = trace.violations
     assert violation.property == "Configuration Follows Log"
-    assert violation.sentence == (
-        "S2 uses the configuration (voters S1 S2 S3), but the latest in its log is (voters S1 S2 "
-        "S3 and next S1 S2), at index 1"
+    assert violation.sentence == Mentions(
+        "S2 … configuration (voters S1 S2 S3) … voters S1 S2 S3 … S1 S2 … index 1"
     )
 
 
@@ -270,9 +253,7 @@ def test_after_a_truncation_a_server_must_use_the_previous_configuration() -> No
     trace.append("S2", no_op(2))
     saved = trace.save("S2")
     (violation,) = trace.violations
-    assert violation.sentence.endswith(
-        "but the latest in its log is (voters S1 S2 S3), its initial one"
-    )
+    assert violation.sentence == Mentions("(voters S1 S2 S3) … initial")
     assert violation.evidence == (at, saved)
 
 

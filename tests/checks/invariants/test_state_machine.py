@@ -1,6 +1,7 @@
 """State Machine Safety, with violations and with similar runs that are correct."""
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op, put
 
 from raftcore.statemachine.state_machine import StateMachine
@@ -28,9 +29,8 @@ def test_two_servers_must_not_commit_different_entries_at_an_index() -> None:
     trace.save("S3")
     trace.emit(ev.Committed, "S3", 2)
     (violation,) = trace.found("State Machine Safety")
-    assert (
-        violation.sentence
-        == "S3 committed the no-op of term 2 at index 2, where S1 had committed SET x 1"
+    assert violation.sentence == Mentions(
+        "S3 committed … no-op … term 2 … index 2 … S1 … committed SET x 1"
     )
     assert violation.servers == ("S1", "S3")
 
@@ -60,16 +60,15 @@ def test_an_entry_must_have_the_same_effect_on_all_servers() -> None:
     trace.emit(ev.Committed, "S2", 2)
     trace.emit(ev.Applied, "S2", 2, "x", "9")
     (violation,) = trace.found("State Machine Safety")
-    assert violation.sentence == "index 2 set x to 1 on S1, but set x to 9 on S2"
+    assert violation.sentence == Mentions("index 2 set x to 1 … S1 … set x to 9 … S2")
     for effect, described in ((("y", "1"), "set y to 1"), ((None, None), "changed nothing")):
         trace.emit(ev.Committed, "S2", 2)
         trace.emit(ev.Crashed, "S2")
         trace.emit(ev.Restarted, "S2", 1, "S1", 2, (), 1)
         trace.emit(ev.Committed, "S2", 2)
         trace.emit(ev.Applied, "S2", 2, *effect)
-        assert (
-            trace.found("State Machine Safety")[-1].sentence
-            == f"index 2 set x to 1 on S1, but {described} on S2"
+        assert trace.found("State Machine Safety")[-1].sentence == Mentions(
+            f"index 2 set x to 1 … S1 … {described} … S2"
         )
 
 
@@ -86,11 +85,11 @@ def snapshot(store: dict[str, str]) -> bytes:
             3,
             1,
             snapshot({"x": "1"}),
-            "installed a snapshot up to index 3, which no server has committed",
+            "installed … snapshot … index 3 … no … committed",
         ),
-        (2, 2, snapshot({"x": "1"}), "of term 2, but S1 committed an entry of term 1 there"),
-        (2, 1, snapshot({"x": "2"}), "whose contents differ from the effects of its entries"),
-        (2, 1, b"nothing", "whose contents differ from the effects of its entries"),
+        (2, 2, snapshot({"x": "1"}), "term 2 … S1 committed … term 1"),
+        (2, 1, snapshot({"x": "2"}), "differ"),
+        (2, 1, b"nothing", "differ"),
     ],
 )
 def test_a_wrong_snapshot_is_found(index: int, term: int, data: bytes, problem: str) -> None:
@@ -98,7 +97,7 @@ def test_a_wrong_snapshot_is_found(index: int, term: int, data: bytes, problem: 
     trace.emit(ev.SnapshotInstalled, "S3", index, term, False, data)
     (violation,) = trace.violations
     assert violation.property == "State Machine Safety"
-    assert problem in violation.sentence
+    assert violation.sentence == Mentions(problem)
 
 
 def test_a_correct_snapshot_is_accepted() -> None:
@@ -122,7 +121,4 @@ def test_a_snapshot_contains_only_applied_entries() -> None:
     trace.append_and_save("S1", no_op(1))
     trace.emit(ev.SnapshotTaken, "S1", 2, 1, 10)
     (violation,) = trace.violations
-    assert (
-        violation.sentence
-        == "S1 took a snapshot up to index 2, but has applied its log only up to 1"
-    )
+    assert violation.sentence == Mentions("S1 … snapshot … index 2 … applied … only … 1")

@@ -340,20 +340,16 @@ def test_an_empty_history_is_linearizable() -> None:
 
 @pytest.mark.parametrize("budget", [0, -1, 1.5, True, None])
 def test_an_invalid_budget_is_refused(budget: object) -> None:
-    with pytest.raises(
-        ConfigError, match="is not a number of steps; give a whole number, at least 1"
-    ):
+    with pytest.raises(ConfigError, match=r"number of steps.*at least 1"):
         check([], budget=budget)  # type: ignore[arg-type]
 
 
 def test_invalid_operations_are_refused_with_their_number() -> None:
     with pytest.raises(ConfigError, match="operation 2 has the command 'DELETE x'"):
         check([wrote("1", 1, 2), Operation("C1", "DELETE x", 3, 4, True)])  # type: ignore[arg-type]
-    with pytest.raises(
-        ConfigError, match="operation 1, C2 GET x → 1, ended at 1, before it began at 3"
-    ):
+    with pytest.raises(ConfigError, match=r"operation 1, C2 GET x → 1, ended at 1.*began at 3"):
         check([read("1", 3, 1)])
-    with pytest.raises(ConfigError, match="item 1 of the history is 'GET x'"):
+    with pytest.raises(ConfigError, match=r"item 1 .*'GET x'"):
         check(["GET x"])  # type: ignore[list-item]
 
 

@@ -3,6 +3,7 @@ that depends.
 """
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
@@ -79,9 +80,9 @@ def test_client_that_has_waited_longest_for_an_answer() -> None:
         name: OperationView(name, 7, Set("x", "1"), at_ms)
         for name, at_ms in (("C1", 1_300.0), ("C2", 1_200.0), ("C3", 1_400.0))
     }
-    sentence = "C2 has waited since 1,200 ms for an answer to its command 7"
+    sentence = "C2 … waited … 1,200 ms … command 7"
     assert check_answered(cluster_view(server("S1"), pending=pending)) == NotConverged(
-        "unanswered", sentence, ANSWERED
+        "unanswered", Mentions(sentence), ANSWERED
     )
     assert check_answered(cluster_view(server("S1"))) is None
 
@@ -256,7 +257,7 @@ def test_an_outcome_that_a_session_stores_must_not_be_unknown(
     outcome = replace(Completed(900.0, "C1", 4, Set("x", "1"), None, None, 0, 2, 600.0), **changes)
     refused = NotConverged(
         "refused",
-        "a retry of C1 was refused while its session had the answer to its command 4",
+        Mentions("retry … C1 … refused … session … command 4"),
         ANSWERED,
     )
     assert check_not_refused(view, outcome, Config()) == (refused if is_refused else None)

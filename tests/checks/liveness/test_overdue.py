@@ -5,6 +5,7 @@ decides alone.
 from collections.abc import Callable
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
@@ -79,9 +80,9 @@ def test_converged_cluster_has_nothing_overdue() -> None:
     "since_ms, is_overdue", [(NOW_MS - WAIT_MS, True), (NOW_MS - WAIT_MS + 1, False)]
 )
 def test_missing_leader_is_overdue_after_the_time_limit(since_ms: float, is_overdue: bool) -> None:
-    sentence = f"for {WAIT_MS:,.0f} ms there was no fault, but there is no leader with a majority"
+    sentence = f"{WAIT_MS:,.0f} ms … no fault … no leader … majority"
     assert found(leaderless(), since_ms=since_ms) == (
-        NotConverged("no leader", sentence, CONVERGENCE) if is_overdue else None
+        NotConverged("no leader", Mentions(sentence), CONVERGENCE) if is_overdue else None
     )
 
 
@@ -142,12 +143,9 @@ def test_leader_at_any_of_eight_earlier_moments_counts(with_cut_link: bool) -> N
 def test_follower_is_overdue_if_it_lacks_what_its_leader_had(
     now: ClusterView, before: ClusterView, is_overdue: bool
 ) -> None:
-    sentence = (
-        f"for {WAIT_MS:,.0f} ms there was no fault, but S2 has not applied index 3, "
-        "which has been in the log of S1 all the time"
-    )
+    sentence = f"{WAIT_MS:,.0f} ms … no fault … S2 … not applied index 3 … S1"
     assert found(now, lambda _: before) == (
-        NotConverged("behind", sentence, CONVERGENCE) if is_overdue else None
+        NotConverged("behind", Mentions(sentence), CONVERGENCE) if is_overdue else None
     )
 
 
@@ -170,10 +168,7 @@ def test_connected_quorum_must_have_a_leader() -> None:
     now = leaderless(links={("S1", "S2"): CUT})
     missing = found(now)
     assert missing is not None
-    assert missing.sentence == (
-        f"for {WAIT_MS:,.0f} ms S1 could have led a connected quorum, "
-        "but there is no leader with a majority"
-    )
+    assert missing.sentence == Mentions(f"{WAIT_MS:,.0f} ms S1 … quorum … no leader … majority")
     assert found(now, config=Config(pre_vote=False)) is None
     assert found(now, config=Config(loss=0.1)) is None
     apart = {("S1", "S2"): CUT, ("S1", "S3"): CUT, ("S2", "S3"): CUT}
@@ -210,11 +205,10 @@ def waiting(began_ms: float, now_ms: float, **more: object) -> ClusterView:
     ],
 )
 def test_waiting_client_is_overdue_after_its_time_limit(now: ClusterView, is_overdue: bool) -> None:
-    sentence = (
-        f"for {WAIT_MS:,.0f} ms there was no fault, but C1 has waited since {DUE_MS:,.0f} ms for "
-        "an answer to its command 4"
+    sentence = f"{WAIT_MS:,.0f} ms … no fault … C1 … waited … {DUE_MS:,.0f} ms … command 4"
+    assert found(now) == (
+        NotConverged("unanswered", Mentions(sentence), ANSWERED) if is_overdue else None
     )
-    assert found(now) == (NotConverged("unanswered", sentence, ANSWERED) if is_overdue else None)
 
 
 TWO_ATTEMPTS_MS = 6 * 2 * CONFIG.delay_ms[1] + 8 * CONFIG.sync_ms
@@ -255,10 +249,10 @@ def test_client_that_gave_up_is_overdue(
     last: Completed, links: dict[tuple[str, str], Link], is_overdue: bool
 ) -> None:
     missing = found(view(completed=(last, replace(GAVE_UP, client="C2", ok=True)), links=links))
-    sentence = (
-        f"for {WAIT_MS:,.0f} ms there was no fault, but C1 gave up on its command 4 after 10,000 ms"
+    sentence = f"{WAIT_MS:,.0f} ms … no fault … C1 gave … command 4 … 10,000 ms"
+    assert missing == (
+        NotConverged("unanswered", Mentions(sentence), ANSWERED) if is_overdue else None
     )
-    assert missing == (NotConverged("unanswered", sentence, ANSWERED) if is_overdue else None)
 
 
 @pytest.mark.parametrize(

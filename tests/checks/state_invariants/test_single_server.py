@@ -7,6 +7,8 @@ from collections.abc import Callable
 from math import inf
 
 import pytest
+from helpers.golden import Golden
+from helpers.mentions import Mentions
 from helpers.node_states import (
     NOW_MS,
     THREE,
@@ -80,9 +82,9 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Indexes In Order",
         follower,
         put(synced_index=4),
-        "counts its log as synced up to 4, but it ends at 3",
+        "synced … 4 … 3",
     ),
-    ("Indexes In Order", follower, put(current_term=1), "is in term 1, but its log ends in term 2"),
+    ("Indexes In Order", follower, put(current_term=1), "term 1 … log ends … term 2"),
     (
         "Indexes In Order",
         follower,
@@ -93,31 +95,31 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Indexes In Order",
         follower,
         lambda me: setattr(me.log, "last_term", 1),
-        "has last_term 1, but its last entry is of term 2",
+        "last_term 1 … term 2",
     ),
     (
         "Snapshot Matches Log",
         follower,
         put(snapshot=snapshot(2, 2)),
-        "a snapshot up to 2 of term 2, but its log has term 1 there",
+        "snapshot … 2 … term 2 … term 1",
     ),
     (
         "Snapshot Matches Log",
         follower,
         put(snapshot=snapshot(3, 1), commit_index=3, last_applied=3),
-        "a snapshot up to 3 of term 1, but its log has term 2 there",
+        "snapshot … 3 … term 1 … term 2",
     ),
     (
         "Snapshot Matches Log",
         lambda: compacted(THREE),
         put(snapshot=snapshot(2, 1, Configuration(("S1",)))),
-        "another configuration",
+        "configuration differs",
     ),
     (
         "Latest Configuration In Use",
         follower,
         put(configuration=Configuration(("S1",))),
-        "does not use the configuration at index 0",
+        "not … configuration … index 0",
     ),
     (
         "Latest Configuration In Use",
@@ -129,60 +131,60 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Latest Configuration In Use",
         follower,
         lambda me: me.log.configurations.append((2, THREE)),
-        "at index 2, where its log has another entry",
+        "index 2 … log … different",
     ),
     (
         "Votes Match Role",
         candidate,
         put(voted_for="S2"),
-        "is candidate in term 2, but voted for S2",
+        "candidate … term 2 … voted … S2",
     ),
-    ("Votes Match Role", leader, put(voted_for=None), "is leader in term 2, but voted for nobody"),
-    ("Votes Match Role", candidate, put(votes={"S2"}), "does not count its own vote"),
-    ("Votes Match Role", leader, put(pre_votes={"S1"}), "is leader, but counts pre-votes of S1"),
+    ("Votes Match Role", leader, put(voted_for=None), "leader … term 2 … voted … nobody"),
+    ("Votes Match Role", candidate, put(votes={"S2"}), "not … vote"),
+    ("Votes Match Role", leader, put(pre_votes={"S1"}), "leader … pre-votes … S1"),
     (
         "Votes Match Role",
         follower,
         put(pre_votes={"S2"}),
-        "is follower, but counts pre-votes of S2",
+        "follower … pre-votes … S2",
     ),
     (
         "Leader State Only On Leader",
         leader,
         put(leader_state=None, deadline_ms=NOW_MS + 200),
-        "is leader, but has no leader's state",
+        "leader … no … state",
     ),
     (
         "Leader State Only On Leader",
         follower,
         put(leader_state=LeaderState(0.0)),
-        "is follower, but has a leader's state",
+        "follower … state",
     ),
     (
         "Leader State Only On Leader",
         follower,
         put(progress={"S2": Progress(1)}),
-        "is follower, but tracks the progress of S2",
+        "follower … tracks … progress … S2",
     ),
     (
         "Leader State Only On Leader",
         leader,
         lambda me: me.progress.pop("S3"),
-        "replicates to S2 and S3, but tracks the progress of S2",
+        "S2 and S3 … tracks … progress … S2",
     ),
     (
         "Leader State Only On Leader",
         leader,
         put(leader_id="S2"),
-        "is leader, but considers S2 the leader",
+        "leader … S2 … leader",
     ),
     (
         "Leader State Only On Leader",
         follower,
         put(leader_id="S1"),
-        "is follower, but considers S1 the leader",
+        "follower … S1 … leader",
     ),
-    ("Leader State Only On Leader", candidate, put(leader_id="S2"), "is candidate, but follows S2"),
+    ("Leader State Only On Leader", candidate, put(leader_id="S2"), "candidate … follows S2"),
     ("Progress In Order", leader, put_progress(next_index=3), "matchIndex 3 and nextIndex 3"),
     ("Progress In Order", leader, put_progress(next_index=5), "its own log ends at 3"),
     ("Progress In Order", leader, put_progress(match_index=-1), "matchIndex -1"),
@@ -190,19 +192,19 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Progress In Order",
         leader,
         put_progress(state=SNAPSHOT),
-        "it is sending a snapshot and has none",
+        "snapshot … none",
     ),
     (
         "Progress In Order",
         leader,
         put_progress(snapshot=snapshot(2, 1)),
-        "it has a snapshot and is not sending it",
+        "snapshot … not",
     ),
     (
         "Progress In Order",
         leader,
         put_progress(state=SNAPSHOT, snapshot=snapshot(2, 1), offset=5),
-        "5 of 4 bytes of the snapshot have arrived",
+        "5 of 4 … snapshot",
     ),
     (
         "Progress In Order",
@@ -214,25 +216,25 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Progress In Order",
         leader,
         lambda me: me.progress["S3"].in_flight.extend([2, 3]),
-        "2 messages are in flight, with a limit of 1",
+        "2 … flight … 1",
     ),
     (
         "Rounds In Order",
         leader,
         lambda me: leader_state(me).answered.update(S2=4),
-        "counts round 4 as answered by S2, but its latest round is 3",
+        "round 4 … answered … S2 … 3",
     ),
     (
         "Rounds In Order",
         leader,
         lambda me: leader_state(me).answered.update(S1=2),
-        "is in round 3, but has itself answered round 2",
+        "round 3 … answered round 2",
     ),
     (
         "Rounds In Order",
         leader,
         lambda me: leader_state(me).sent.append((4, NOW_MS)),
-        "keeps 2 rounds from 3 to 4, but its latest round is 3",
+        "2 … 3 to 4 … 3",
     ),
     (
         "Rounds In Order",
@@ -250,13 +252,13 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Reads In Order",
         leader,
         lambda me: leader_state(me).reads.append(read(4)),
-        "wait for rounds 4 to 4, but its latest round is 3",
+        "4 to 4 … 3",
     ),
     (
         "Reads In Order",
         leader,
         lambda me: leader_state(me).reads.extend([read(3), read(2)]),
-        "wait for rounds 3 to 2",
+        "reads … rounds 3 to 2",
     ),
     (
         "Deadlines In Bounds",
@@ -264,30 +266,30 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         put(deadline_ms=NOW_MS + 301),
         "has a timer until 1301.000 ms",
     ),
-    ("Deadlines In Bounds", follower, put(deadline_ms=inf), "has a timer until inf ms"),
+    ("Deadlines In Bounds", follower, put(deadline_ms=inf), "timer … inf ms"),
     (
         "Deadlines In Bounds",
         follower,
         put(deadline_ms=NOW_MS + 100),
-        "has a timer until 1100.000 ms, but the shortest",
+        "timer … 1100.000 ms … shortest",
     ),
     (
         "Deadlines In Bounds",
         follower,
         put(leader_heard_ms=NOW_MS + 1, deadline_ms=NOW_MS + 200),
-        "heard from a leader at 1001.000 ms",
+        "leader … 1001.000 ms",
     ),
     (
         "Deadlines In Bounds",
         leader,
         put_leader_state(quorum_heard_ms=NOW_MS + 1),
-        "heard from a quorum at 1001.000 ms",
+        "quorum … 1001.000 ms",
     ),
     (
         "Deadlines In Bounds",
         leader,
         put_leader_state(quorum_heard_ms=NOW_MS + 1e-4),
-        "heard from a quorum at 1000.0001 ms, but it is 1000.0 ms",
+        "quorum … 1000.0001 ms … 1000.0 ms",
     ),
     (
         "Deadlines In Bounds",
@@ -299,25 +301,25 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
         "Deadlines In Bounds",
         leader,
         put_leader_state(transfer=LeaderTransfer("S2", NOW_MS + 301)),
-        "transfers its leadership until 1301.000 ms",
+        "leadership until 1301.000 ms",
     ),
     (
         "Deadlines In Bounds",
         leader,
         put_leader_state(change=ConfChange(THREE, 3, NOW_MS + 1)),
-        "started a membership change at 1001.000 ms",
+        "started … 1001.000 ms",
     ),
     (
         "Deadlines In Bounds",
         leader,
         lambda me: leader_state(me).sent.append((leader_state(me).sent.pop()[0], NOW_MS + 1)),
-        "sent rounds from 1001.000 ms to 1001.000 ms, but it is 1000.000 ms",
+        "1001.000 ms … 1001.000 ms … 1000.000 ms",
     ),
     (
         "Deadlines In Bounds",
         leader,
         lambda me: leader_state(me).sent.appendleft((2, NOW_MS)),
-        "sent rounds from 1000.000 ms to 995.000 ms",
+        "sent … 1000.000 ms … 995.000 ms",
     ),
 ]
 
@@ -333,8 +335,17 @@ def test_a_wrong_state_violates_its_invariant(
     me = state()
     assert not violations(me)
     spoil(me)
-    assert sentence in violations(me)[name]
+    assert violations(me)[name] == Mentions(sentence)
     assert list(violations(me)) == [name]
+
+
+def test_wording_of_state_violations(golden: Golden) -> None:
+    sentences = []
+    for name, state, spoil, _ in BROKEN:
+        me = state()
+        spoil(me)
+        sentences.append(f"{name}: {violations(me)[name]}")
+    golden("\n".join(sentences))
 
 
 def reconfigured() -> NodeState:
@@ -401,7 +412,7 @@ def test_every_wrong_state_differs_from_the_last_one_that_was_checked(
 
 def test_there_are_no_votes_in_term_0() -> None:
     me = NodeState("S1", THREE, Config(), lambda: 0.5, HardState(0, "S2"))
-    assert violations(me)["Votes Match Role"] == "S1 has voted or is a candidate in term 0"
+    assert violations(me)["Votes Match Role"] == Mentions("S1 … voted … candidate … term 0")
 
 
 def test_no_read_waits_for_a_first_commit_that_has_happened() -> None:
@@ -409,7 +420,7 @@ def test_no_read_waits_for_a_first_commit_that_has_happened() -> None:
     leader_state(me).early_reads.append(ClientRequest("C1", 1, Get("x")))
     assert not violations(me)
     me.commit_index = 3
-    assert "1 reads still wait for that" in violations(me)["Reads In Order"]
+    assert "1 read waiting" in violations(me)["Reads In Order"]
 
 
 def test_every_single_server_invariant_is_tested_here() -> None:

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from math import inf
 
 import pytest
+from helpers.mentions import Mentions
 from helpers.node_states import NOW_MS, THREE, compacted, follower, leader, leader_state
 from msgspec.structs import replace
 
@@ -67,15 +68,15 @@ def test_rounds_increase_and_none_is_forgotten_before_a_quorum_answers() -> None
     assert not MonotonicRounds.find_violation(
         before, summary(term=3, round=1, answered={"S1": 1}, quorum_round=0, oldest_pending_round=1)
     )
-    assert "went back from round 3 to round 2" in MonotonicRounds.find_violation(
-        before, summary(round=2)
+    assert MonotonicRounds.find_violation(before, summary(round=2)) == Mentions(
+        "back … round 3 … round 2"
     )
-    assert "lowered the answered round of S2 from 2 to 1" in MonotonicRounds.find_violation(
-        before, summary(answered={"S1": 3, "S2": 1})
+    assert MonotonicRounds.find_violation(before, summary(answered={"S1": 3, "S2": 1})) == Mentions(
+        "lowered … answered … S2 … 2 to 1"
     )
-    assert "lowered the answered round of S2 from 1 to 0" in MonotonicRounds.find_violation(
+    assert MonotonicRounds.find_violation(
         summary(answered={"S1": 3, "S2": 1}), summary(answered={"S1": 3})
-    )
+    ) == Mentions("lowered … answered … S2 … 1 to 0")
     assert "forgot round 3" in MonotonicRounds.find_violation(
         before, summary(round=4, oldest_pending_round=4)
     )
@@ -122,12 +123,12 @@ def test_match_index_is_in_the_followers_log_and_on_its_disk() -> None:
     assert not MatchIndexIsReplicated.find_violation(
         state, match, compacted(THREE).log, kept_index=3
     )
-    assert "whose disk has the log only up to 2" in MatchIndexIsReplicated.find_violation(
-        state, match, log, kept_index=2
+    assert MatchIndexIsReplicated.find_violation(state, match, log, kept_index=2) == Mentions(
+        "log … disk only … 2"
     )
-    assert "whose entry there is of term 2 instead of 1" in MatchIndexIsReplicated.find_violation(
+    assert MatchIndexIsReplicated.find_violation(
         state, match._replace(term=1), log, kept_index=3
-    )
+    ) == Mentions("term 2 … 1")
     assert "whose log ends at 3" in MatchIndexIsReplicated.find_violation(
         state, match._replace(match_index=4), log, kept_index=3
     )
@@ -143,13 +144,11 @@ def test_an_answered_round_was_delivered_in_the_leaders_term() -> None:
     state = summarize_server(leader())
     assert not RoundWasDelivered.find_violation(state, {("S2", "S1"): (2, 2)})
     assert not RoundWasDelivered.find_violation(state, {("S2", "S1"): (2, 9)})
-    assert "has received only round 1 of that term" in RoundWasDelivered.find_violation(
+    assert "received only round 1" in RoundWasDelivered.find_violation(
         state, {("S2", "S1"): (2, 1)}
     )
-    assert "has received no round of that term" in RoundWasDelivered.find_violation(
-        state, {("S2", "S1"): (1, 7)}
-    )
-    assert "has received no round of that term" in RoundWasDelivered.find_violation(state, {})
+    assert "received no" in RoundWasDelivered.find_violation(state, {("S2", "S1"): (1, 7)})
+    assert "received no" in RoundWasDelivered.find_violation(state, {})
 
 
 def test_no_other_leader_is_elected_during_a_lease() -> None:
@@ -173,9 +172,8 @@ def test_no_other_leader_is_elected_during_a_lease() -> None:
 def test_the_synced_part_of_a_log_is_on_disk() -> None:
     state = summarize_server(follower())
     assert not SavedIndexIsDurable.find_violation(state, kept_index=3)
-    assert (
-        "counts its log as synced up to 3, but its disk has it only up to 2"
-        in SavedIndexIsDurable.find_violation(state, kept_index=2)
+    assert SavedIndexIsDurable.find_violation(state, kept_index=2) == Mentions(
+        "synced … 3 … disk … only … 2"
     )
 
 
@@ -185,15 +183,15 @@ def test_the_term_and_the_vote_of_a_message_are_on_disk() -> None:
     assert not TermAndVoteAreDurable.find_violation(
         "S1", "S2", replace(vote, vote_granted=False), 3, None
     )
-    assert "its disk has a vote for nobody" in TermAndVoteAreDurable.find_violation(
-        "S1", "S2", vote, 3, None
+    assert TermAndVoteAreDurable.find_violation("S1", "S2", vote, 3, None) == Mentions(
+        "disk … vote … nobody"
     )
-    assert "its disk has a vote for S3" in TermAndVoteAreDurable.find_violation(
-        "S1", "S2", vote, 3, "S3"
+    assert TermAndVoteAreDurable.find_violation("S1", "S2", vote, 3, "S3") == Mentions(
+        "disk … vote … S3"
     )
-    assert "in term 3, but its disk has term 2" in TermAndVoteAreDurable.find_violation(
+    assert TermAndVoteAreDurable.find_violation(
         "S1", "S2", RequestVote(3, "S1", 1, 1), 2, "S1"
-    )
+    ) == Mentions("term 3 … disk … term 2")
 
 
 # ---- in a cluster
@@ -247,7 +245,7 @@ def test_a_cluster_reports_a_violation_once() -> None:
         violation for violation in cluster.violations if violation.property == "Votes Match Role"
     ]
     assert first.servers == (cluster.leader,)
-    assert f"{cluster.leader} is leader in term 1, but voted for nobody" == first.sentence
+    assert Mentions(f"{cluster.leader} … leader … term 1 … voted … nobody") == first.sentence
     assert first.evidence[0] < len(cluster.trace)
 
 

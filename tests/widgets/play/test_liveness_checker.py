@@ -327,8 +327,8 @@ def promote_nobody(me: NodeState) -> None:
 @pytest.mark.parametrize(
     "rule, sentence, waits",
     [
-        (take_no_step, "has neither completed nor given up the membership change", 2),
-        (promote_nobody, "has neither completed nor given up the membership change", 5),
+        (take_no_step, "has neither completed nor abandoned the membership change", 2),
+        (promote_nobody, "has neither completed nor abandoned the membership change", 5),
         (stay_joint, "the joint configuration has not ended", 2),
         (advance_change, "", 2),
     ],

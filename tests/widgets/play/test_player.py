@@ -158,7 +158,7 @@ def test_after_a_rule_returned_none_the_run_can_be_viewed_and_forked_but_not_con
         )
         stopped_ms, player = cluster.now_ms, Player.of(cluster)
         lab.play()
-        wait_until(lambda: "interrupted half-way through a step" in lab.notice and not lab.playing)
+        wait_until(lambda: "interrupted halfway through a step" in lab.notice and not lab.playing)
         assert cluster.now_ms == stopped_ms
 
         handle_command(player, {"type": "GoToTime", "at_ms": stopped_ms - 5})

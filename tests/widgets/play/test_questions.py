@@ -67,7 +67,7 @@ def test_leaders_operations_and_refusals_are_explained(split: Cluster):
         ({"type": "AskAboutEntry", "server": "S9", "index": 1}, "no server 'S9'"),
         ({"type": "AskAboutClient", "client": "C7"}, "C7 is not waiting"),
         ({"type": "AskAboutEvent", "position": -1}, "no event -1 in this run"),
-        ({"type": "AskAboutEvent", "position": 0}, "refuses nothing"),
+        ({"type": "AskAboutEvent", "position": 0}, "not a refusal"),
     ],
 )
 def test_a_question_about_something_that_has_gone_says_so(

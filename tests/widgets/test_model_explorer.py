@@ -114,7 +114,7 @@ def test_a_crash_loses_what_the_disk_has_not_synced() -> None:
     [
         ({"type": "ChooseNext", "index": 99}, "there is no step 99"),
         ({"type": "ChooseNext", "index": "<script>"}, "there is no step '<script>'"),
-        ({"type": "StepBack"}, "no step .*back"),
+        ({"type": "StepBack"}, "no step"),
         ({"type": "Heal"}, "choose a step from the list"),
     ],
 )

@@ -295,7 +295,7 @@ def test_without_plotly_a_function_is_drawn_as_plain_lines(
     assert {"a < b", "-2", "0", "1,300 ms"} <= set(picture.itertext())
     [line] = picture.findall("{*}path")
     assert line.attrib["d"].startswith("M22")  # after the gap
-    with pytest.raises(ModuleNotFoundError, match="need plotly"):
+    with pytest.raises(ModuleNotFoundError, match="needs plotly"):
         _ = plot.data
     commits = LivePlot(cluster, "commit_index")
     wait_until(lambda: commits.state)

@@ -249,5 +249,5 @@ def test_undo_in_a_cell_is_refused_while_a_fork_is_made(
     monkeypatch.setattr(Forks, "advance", lambda *_: None)
     with Lab(cluster, playing=False) as lab:
         lab._player.fork()
-        with pytest.raises(ControlError, match="a fork is being made"):
+        with pytest.raises(ControlError, match=r"fork .*wait"):
             lab.undo()

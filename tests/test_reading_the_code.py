@@ -9,9 +9,22 @@ GUIDE = (ROOT / "docs" / "reading_the_code.md").read_text(encoding="utf-8")
 TEXT, TRANSCRIPT, _ = re.split(r"```(?:text)?\n", GUIDE)
 
 
+def linked_code(text: str) -> str:
+    files = set(re.findall(r"\]\((\.\./raftcore/[\w/]+\.py)\)", text))
+    return "".join((ROOT / "docs" / file).read_text(encoding="utf-8") for file in files)
+
+
+def test_the_first_evening_covers_figure_2_in_fewer_than_1200_lines_and_skips_nothing():
+    first, _ = TEXT.split("## A second evening")
+    code = linked_code(first)
+    assert all(f"def {name}(" in code for name in ("step", "answer_append_entries", "merge"))
+    assert code.count("\n") < 1_200
+    assert "ignore" not in first
+    assert all(f"[`{name}`](" in first for name in re.findall(r"`(\w+\.py)`", first))
+
+
 def test_each_name_is_in_a_file_that_the_guide_links():
-    files = re.findall(r"\]\((\.\./raftcore/[\w/]+\.py)\)", TEXT)
-    code = "".join((ROOT / "docs" / file).read_text(encoding="utf-8") for file in files)
+    code = linked_code(TEXT)
     names = re.findall(r"`(\w+)`", TEXT)
     assert len(names) > 30
     assert [name for name in names if not re.search(rf"\b{name}\b", code)] == []

@@ -11,7 +11,7 @@ from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import reads, stickiness, transfer
-from raftcore.consensus.extensions.leader_state import LeaderState
+from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook

@@ -1,10 +1,11 @@
-"""The Raft algorithm, without clock, network, disk or threads.
+"""The Raft algorithm, without a clock, a network, a disk or threads.
 
-`election` and `replication` have the rules of Figure 2, and `extensions` has all else. Your
-own rules may call them. docs/reading_the_code.md is a guide.
+`election` and `replication` have the rules of Figure 2, and `extensions` has the rest. Your own
+rules may call them. docs/reading_the_code.md is a guide.
 """
 
 from raftcore.consensus import election, replication
+from raftcore.consensus.base_state import SnapshotTransfer
 from raftcore.consensus.extensions import (
     membership,
     pre_vote,
@@ -17,7 +18,7 @@ from raftcore.consensus.extensions.reads import await_round
 from raftcore.consensus.extensions.snapshots import install_snapshot
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import Ready
-from raftcore.consensus.state import NodeState, SnapshotTransfer
+from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.quorum import has_majority, is_quorum, quorum_index

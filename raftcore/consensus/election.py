@@ -40,19 +40,16 @@ def deny_vote(me: NodeState, reason: Reason) -> RequestVoteReply:
 
 
 def handle_request_vote_reply(me: NodeState, reply: RequestVoteReply) -> None:
-    """Count a vote.
-
-    A vote for an earlier term, or one that arrives after the election is decided, is ignored.
-    """
+    """Count a vote, unless it is for an earlier term or the election is already decided."""
     of_this_election = me.role is CANDIDATE and reply.term == me.current_term
     if of_this_election and reply.vote_granted:
         me.count_vote(reply.voter_id)
 
 
 def start_leading(me: NodeState) -> None:
-    """Become leader and append a no-op entry (§8).
+    """Become the leader and append a no-op entry (§8).
 
-    With it, entries of earlier terms can be committed (§5.4.2).
+    Committing that entry also commits the entries from earlier terms (§5.4.2).
     """
     me.become_leader()
     me.log.append(Entry(me.current_term, at_ms=me.now_ms))

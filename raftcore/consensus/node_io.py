@@ -7,31 +7,15 @@ from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.extension_messages import (
-    InstallSnapshot,
-    InstallSnapshotReply,
-    PreVote,
-    PreVoteReply,
-    TimeoutNow,
-)
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import (
-    AppendEntries,
-    AppendEntriesReply,
-    ClientReply,
-    ClientRequest,
-    Entry,
-    Envelope,
-    RequestVote,
-    RequestVoteReply,
-)
+from raftcore.vocabulary.messages import ClientRequest, Entry, Envelope, Message
 from raftcore.vocabulary.persistent_state import Record, Snapshot
 
 
 class DeadlineReached(Struct, frozen=True, gc=False):
     """The last Ready's deadline has passed: an election timeout, or a leader's next heartbeat.
 
-    forced: an action lets the election timer run out early.
+    forced: an action made the election timer expire early.
     """
 
     forced: bool = False
@@ -55,36 +39,20 @@ class SnapshotReady(Struct, frozen=True, gc=False):
 
 
 class ProposeConfChange(Struct, frozen=True, gc=False):
-    """A request to the leader to change the configuration, after `why_no_change` has allowed it."""
+    """A request that the leader change the configuration (§6)."""
 
     configuration: Configuration
 
 
 class ProposeTransfer(Struct, frozen=True, gc=False):
-    """A request to the leader to transfer its leadership, which `why_no_transfer` has allowed."""
+    """A request that the leader transfer its leadership (thesis 3.10)."""
 
     target: ServerId
 
 
-Stimulus: TypeAlias = (
-    AppendEntries
-    | AppendEntriesReply
-    | RequestVote
-    | RequestVoteReply
-    | ClientRequest
-    | ClientReply
-    | InstallSnapshot
-    | InstallSnapshotReply
-    | PreVote
-    | PreVoteReply
-    | TimeoutNow
-    | Saved
-    | DeadlineReached
-    | ProposalBatch
-    | SnapshotReady
-    | ProposeConfChange
-    | ProposeTransfer
-)
+Operation: TypeAlias = SnapshotReady | ProposeConfChange | ProposeTransfer
+
+Stimulus: TypeAlias = Message | DeadlineReached | Saved | ProposalBatch | Operation
 
 
 class Ready(Struct, gc=False):
@@ -94,7 +62,8 @@ class Ready(Struct, gc=False):
         RPCs").
     send: messages and their targets.
     install: a leader's snapshot that replaces the state machine's state, or None.
-    apply: committed entries for the state machine; the first one has index `apply_from`.
+    apply: committed entries for the state machine (Figure 2: "if commitIndex > lastApplied"); the
+        first one has index `apply_from`.
     reads: requests to answer from the state machine.
     events: what happened in this step.
     deadline_ms: when to step with DeadlineReached, unless a later Ready changes it.

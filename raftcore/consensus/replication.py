@@ -1,15 +1,16 @@
 """Log replication (§5.3) and the commitment rule (§5.4.2).
 
 A leader probes with one message at a time until it knows where a follower's log agrees with its
-own; each refusal skips a whole conflicting term. After that it pipelines. Each reply carries all
-that is needed to interpret it, so late, repeated and reordered replies do no harm. A reply counts
-only in the term of its request.
+own; each refusal skips a whole conflicting term. After that it pipelines. Each reply carries
+everything needed to interpret it, so late, repeated and reordered replies do no harm. A reply
+counts only in the term of its request.
 """
 
+from raftcore.consensus.base_state import refuse
 from raftcore.consensus.extensions.snapshots import send_chunk, start_install_snapshot
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.state import NodeState, refuse
+from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER, PROBE, REPLICATE, SNAPSHOT, Index, ServerId
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -21,6 +22,41 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.quorum import quorum_index
 from raftcore.vocabulary.reasons import STALE_TERM, Reason
 
+# ---- follower
+
+
+def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
+    """AppendEntries RPC, receiver (Figure 2). The step numbers are the paper's."""
+    if request.term < me.current_term:  # 1
+        return AppendEntriesReply(me.current_term, me.id, False, reason=STALE_TERM)
+
+    me.follow(request.leader_id, request.round)
+    if not me.log.has(request.prev_log_index, request.prev_log_term):  # 2
+        is_gap = request.prev_log_index > me.log.last_index
+        return reject_append(me, request, Reason.LOG_GAP if is_gap else Reason.LOG_CONFLICT)
+
+    last_new_index = me.log.merge(request.prev_log_index, request.entries)  # 3, 4
+    if request.leader_commit > me.commit_index:  # 5
+        me.commit_to(min(request.leader_commit, last_new_index))
+    return AppendEntriesReply(me.current_term, me.id, True, last_new_index, round=request.round)
+
+
+def reject_append(me: NodeState, request: AppendEntries, reason: Reason) -> AppendEntriesReply:
+    """Refuse because of the log; name the conflicting term and its first index (end of §5.3)."""
+    conflict_term, conflict_index = me.log.conflict_at(request.prev_log_index)
+    return AppendEntriesReply(
+        me.current_term,
+        me.id,
+        success=False,
+        match_index=0,
+        prev_log_index=request.prev_log_index,
+        conflict_term=conflict_term,
+        conflict_index=conflict_index,
+        reason=reason,
+        round=request.round,
+    )
+
+
 # ---- leader
 
 
@@ -31,7 +67,7 @@ def answer_client_request(me: NodeState, request: ClientRequest) -> ClientReply 
     """
     if me.role is not LEADER:
         return refuse(me, request, Reason.NOT_LEADER, me.leader_id)
-    if me.leader_state and me.leader_state.transfer:  # or its target may never catch up
+    if me.leader_state and me.leader_state.transfer:  # or the target may never catch up
         return refuse(me, request, Reason.TRANSFERRING)  # thesis 3.10
     client, number, session = request.client_id, request.sequence_num, request.session_id
     me.log.append(Entry(me.current_term, request.command, client, number, session, me.now_ms))
@@ -39,9 +75,9 @@ def answer_client_request(me: NodeState, request: ClientRequest) -> ClientReply 
 
 
 def start_append_entries(me: NodeState, follower: ServerId) -> None:
-    """Send a follower the entries that it lacks, up to the limit in flight (§5.3).
+    """Send a follower the entries that it lacks, up to the limit on messages in flight (§5.3).
 
-    If they are compacted away, send a snapshot (§7).
+    If they have been compacted, send a snapshot instead (§7).
     """
     progress, config = me.progress[follower], me.config
     next_index, last_index = progress.next_index, me.log.last_index
@@ -97,7 +133,7 @@ def send_entries(
 def handle_append_entries_reply(me: NodeState, reply: AppendEntriesReply) -> None:
     """Update nextIndex and matchIndex (Figure 2, leaders), and the answered round (thesis 6.4).
 
-    A reply to a request of an earlier term is ignored, even if the follower was already in this
+    A reply to a request from an earlier term is ignored, even if the follower was already in this
     term when it refused.
     """
     follower, leader_state = reply.follower_id, me.leader_state
@@ -106,8 +142,7 @@ def handle_append_entries_reply(me: NodeState, reply: AppendEntriesReply) -> Non
         return
     if reply.term != me.current_term or reply.reason is STALE_TERM:
         return
-    if reply.round > leader_state.answered.get(follower, 0):
-        leader_state.answered[follower] = reply.round
+    leader_state.note_answer(follower, reply.round)
     if reply.success:
         known = reply.match_index <= progress.match_index and progress.state is REPLICATE
         if not known and progress.update_match(reply.match_index, leader_state.round):
@@ -122,7 +157,7 @@ _LOG_REASONS = (Reason.LOG_GAP, Reason.LOG_CONFLICT)
 def handle_refusal(me: NodeState, progress: Progress, reply: AppendEntriesReply) -> None:
     """Decrement nextIndex and retry (Figure 2, leaders).
 
-    A refusal at or below matchIndex is normally a late one, and ignored. If the request was sent
+    A refusal at or below matchIndex is normally late, and is ignored. If the request was sent
     after the leader learned matchIndex, and the follower's log is the reason, then the follower has
     lost entries that it had acknowledged, for example because its disk lied. The leader then
     forgets matchIndex.
@@ -146,7 +181,7 @@ def backtrack(log: Log, reply: AppendEntriesReply) -> Index:
 def advance_commit_index(me: NodeState) -> None:
     """Commit the highest index that a quorum has saved (§5.3).
 
-    Its entry must be of the leader's own term (§5.4.2, Figure 8).
+    The entry there must be from the leader's own term (§5.4.2, Figure 8).
     """
     if me.commit_index == me.log.last_index:
         return
@@ -155,38 +190,3 @@ def advance_commit_index(me: NodeState) -> None:
     index = quorum_index(me.configuration, reached)
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_to(index)
-
-
-# ---- follower
-
-
-def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
-    """AppendEntries RPC, receiver (Figure 2). The step numbers are the paper's."""
-    if request.term < me.current_term:  # 1
-        return AppendEntriesReply(me.current_term, me.id, False, reason=STALE_TERM)
-
-    me.follow(request.leader_id, request.round)
-    if not me.log.has(request.prev_log_index, request.prev_log_term):  # 2
-        is_gap = request.prev_log_index > me.log.last_index
-        return reject_append(me, request, Reason.LOG_GAP if is_gap else Reason.LOG_CONFLICT)
-
-    last_new_index = me.log.merge(request.prev_log_index, request.entries)  # 3, 4
-    if request.leader_commit > me.commit_index:  # 5
-        me.commit_to(min(request.leader_commit, last_new_index))
-    return AppendEntriesReply(me.current_term, me.id, True, last_new_index, round=request.round)
-
-
-def reject_append(me: NodeState, request: AppendEntries, reason: Reason) -> AppendEntriesReply:
-    """Refuse because of the log; name the conflicting term and its first index (end of §5.3)."""
-    conflict_term, conflict_index = me.log.conflict_at(request.prev_log_index)
-    return AppendEntriesReply(
-        me.current_term,
-        me.id,
-        success=False,
-        match_index=0,
-        prev_log_index=request.prev_log_index,
-        conflict_term=conflict_term,
-        conflict_index=conflict_index,
-        reason=reason,
-        round=request.round,
-    )

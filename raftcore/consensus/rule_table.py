@@ -1,4 +1,4 @@
-"""The table of the rules that a server follows.
+"""The table of rules that a server follows.
 
 A student's function or a planted bug can replace any of them: `Rules(answer_request_vote=mine)`
 """
@@ -120,7 +120,7 @@ class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     @property
     def custom(self) -> list[str]:
         """The names of the rules that were replaced."""
-        # as nearly always, and much faster than the loop
+        # the usual case, and much faster than the loop
         if all(map(is_, astuple(self), self.__struct_defaults__)):
             return []
         places = zip(self.__struct_fields__, self.__struct_defaults__, strict=True)
@@ -137,7 +137,7 @@ def rule_types(name: str) -> tuple[list[Any], Any]:
 def _check(name: str, rule: object) -> None:
     if not callable(rule):
         raise ConfigError(
-            f"{name}={short_repr(rule)} is not a rule; give a function: Rules({name}=mine)"
+            f"{name}={short_repr(rule)} is not a rule; pass a function: Rules({name}=mine)"
         )
     arguments, _ = rule_types(name)
     try:
@@ -152,5 +152,5 @@ def _check(name: str, rule: object) -> None:
             kind.__name__ if isinstance(kind, type) else "a message" for kind in arguments
         )
         raise ConfigError(
-            f"the rule {name} is given ({kinds}), and {called}{parameters} does not accept that"
+            f"the rule {name} gets ({kinds}), but {called}{parameters} does not accept that"
         ) from None

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.inferred_events import ReportedState
-from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, REPLICATE, ServerId
+from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, SNAPSHOT, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -57,16 +57,14 @@ def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedStat
     if progress is None or leader_state is None or reply.term != me.current_term:
         return
     if reply.reason is not STALE_TERM:  # else it answers a request of an earlier term
-        answered = leader_state.answered
-        answered[reply.follower_id] = max(reply.round, answered.get(reply.follower_id, 0))
+        leader_state.note_answer(reply.follower_id, reply.round)
     next_before = {follower: next_index for follower, next_index, *_ in before.progress}
-    if progress.next_index < next_before.get(reply.follower_id, 1):
-        progress.in_flight.clear()
-        progress.state = PROBE if progress.state is REPLICATE else progress.state
+    is_lowered = progress.next_index < next_before.get(reply.follower_id, 1)
+    if is_lowered and progress.state is not SNAPSHOT:
+        progress.probe_from(progress.next_index)
     progress.forget_arrived()
     if reply.success and progress.state is PROBE and progress.match_index == reply.match_index:
-        progress.state = REPLICATE
-        progress.in_flight.clear()  # if it was lost, nothing else would tell
+        progress.start_pipelining()
 
 
 def _hear_leader(me: NodeState, request: AppendEntries, known_leader: ServerId | None) -> None:
@@ -76,11 +74,7 @@ def _hear_leader(me: NodeState, request: AppendEntries, known_leader: ServerId |
     """
     is_current = request.term == me.current_term and request.leader_id == me.leader_id
     if is_current and me.leader_heard_ms != me.now_ms:
-        me.leader_heard_ms = me.now_ms
-        me.leader_round = max(me.leader_round, request.round)
-        if request.leader_id != known_leader:
-            me.first_round = request.round
-        me.pre_votes = set()
+        me.on_leader_heard(request.round, is_new=request.leader_id != known_leader)
 
 
 def _complete_append_reply(

@@ -7,7 +7,7 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 from msgspec.structs import asdict, fields
 
-from raftcore.consensus.extensions.leader_state import PendingRead
+from raftcore.consensus.leader_state import PendingRead
 from raftcore.custom_rules.errors import safe_repr
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,

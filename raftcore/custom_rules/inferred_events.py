@@ -99,7 +99,7 @@ def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> 
     _emit_snapshot(me, before.snapshot, emitted)
     if me.leader_state:  # the end of a leadership emits these itself
         _emit_ends(me, before, now, emitted)
-    me.emit_transfer_result()
+    me.on_leader_known()
 
 
 def emit_lost_votes(

@@ -10,7 +10,8 @@ from copy import copy
 from typing import Any, TypeVar, cast, overload
 
 from raftcore.consensus.log import Log
-from raftcore.consensus.state import NodeState
+from raftcore.consensus.log_store import LogStore
+from raftcore.consensus.state import STATE_FIELDS, NodeState
 from raftcore.vocabulary.messages import Entry
 
 T = TypeVar("T")
@@ -82,7 +83,7 @@ def copy_state(me: NodeState) -> NodeState:
 
     Its election timeouts are not drawn from the run's random stream.
     """
-    state = _copy_slots(me)
+    state = _copy_fields(me, STATE_FIELDS)
     state.log = _copy_log(me.log)
     state.draw = lambda: 0.5
     state.votes, state.pre_votes, state.reads = set(me.votes), set(me.pre_votes), list(me.reads)
@@ -105,7 +106,7 @@ def copy_state(me: NodeState) -> NodeState:
 
 
 def _copy_log(log: Log) -> Log:
-    copied = _copy_slots(log)
+    copied = _copy_fields(log, LogStore.__slots__)
     copied.entries = (
         log.entries[:]
         if len(log.entries) <= LONG_LOG
@@ -116,8 +117,8 @@ def _copy_log(log: Log) -> Log:
     return copied
 
 
-def _copy_slots(thing: T) -> T:
+def _copy_fields(thing: T, names: Iterable[str]) -> T:
     copied: Any = object.__new__(type(thing))
-    for name in type(thing).__slots__:  # type: ignore[attr-defined]  # both classes have them
+    for name in names:
         setattr(copied, name, getattr(thing, name))
     return cast("T", copied)

@@ -4,13 +4,13 @@ from collections.abc import Mapping
 from operator import attrgetter
 from typing import Any
 
-from raftcore.consensus.extensions.leader_state import LeaderState
+from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
-from raftcore.consensus.state import NodeState, SnapshotTransfer
+from raftcore.consensus.state import STATE_FIELDS, NodeState
 from raftcore.custom_rules.errors import safe_repr
 from raftcore.custom_rules.type_checks import type_check
-from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.messages import ClientRequest, Entry
+from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot, is_snapshot_data
 
 READ_ONLY_FIELDS = (
@@ -27,23 +27,13 @@ READ_ONLY_FIELDS = (
 )
 """Fields that rules must not write: the server's name, configuration and clock."""
 
-FIELD_TYPES: Mapping[str, Any] = {
-    "voted_for": ServerId | None,
-    "leader_id": ServerId | None,
-    "transfer_target": ServerId | None,
-    "snapshot": Snapshot | None,
-    "installed_snapshot": Snapshot | None,
-    "incoming_snapshot": SnapshotTransfer | None,
-    "leader_state": LeaderState | None,
-    "votes": set[ServerId],
-    "pre_votes": set[ServerId],
-    "progress": dict[ServerId, Progress],
-    "removed_peers": tuple[ServerId, ...],
-    "reads": list[ClientRequest],
-}
-"""The types of fields whose type can't be derived from the current value."""
+_WRITABLE_FIELDS = tuple(name for name in STATE_FIELDS if name not in READ_ONLY_FIELDS)
 
-_WRITABLE_FIELDS = tuple(slot for slot in NodeState.__slots__ if slot not in READ_ONLY_FIELDS)
+FIELD_TYPES: Mapping[str, Any] = {
+    name: STATE_FIELDS[name] for name in _WRITABLE_FIELDS if name not in ("log", "outbox", "events")
+}
+"""The types of the writable fields, except those whose contents are checked separately."""
+
 _MUTABLE_FIELDS = {"votes", "pre_votes", "progress", "leader_state", "reads"}
 _read_only_values, _writable_values = attrgetter(*READ_ONLY_FIELDS), attrgetter(*_WRITABLE_FIELDS)
 
@@ -102,7 +92,7 @@ class StateWrites:
 
 
 def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
-    kind = FIELD_TYPES.get(name) or (float if name.endswith("_ms") else type(was))
+    kind = FIELD_TYPES.get(name) or type(was)
     if isinstance(now, LeaderState):  # a custom rule may use a subclass
         kind = type(now)
     flaw = type_check(kind)(now)

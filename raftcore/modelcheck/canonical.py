@@ -17,7 +17,7 @@ from msgspec.structs import astuple
 from raftcore.consensus.log import Log
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import Ready
-from raftcore.consensus.state import NodeState
+from raftcore.consensus.state import STATE_FIELDS
 from raftcore.modelcheck.server_harness import DiskFiles, HarnessDisk
 from raftcore.server import Server
 from raftcore.storage.wal import WriteAheadLog, generations
@@ -43,7 +43,7 @@ _CONSTANT_FIELDS = {"config", "draw"}
 _TRANSFER_FIELDS = {"first_round", "transfer_target"}  # a model has no leadership transfers
 _STATE = tuple(
     slot
-    for slot in NodeState.__slots__
+    for slot in STATE_FIELDS
     if slot not in _EMPTY_BETWEEN_STEPS | _TIME_FIELDS | _TRANSFER_FIELDS | _CONSTANT_FIELDS
 )
 """The fields of Figure 2 and its extensions.

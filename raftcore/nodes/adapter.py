@@ -7,6 +7,7 @@ timers. All other reads go through the log.
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeAlias
 
+from raftcore.consensus.base_state import refuse
 from raftcore.consensus.node_io import (
     DeadlineReached,
     ProposalBatch,
@@ -18,7 +19,6 @@ from raftcore.consensus.node_io import (
     Stimulus,
 )
 from raftcore.consensus.rule_table import Rules
-from raftcore.consensus.state import refuse
 from raftcore.nodes import protocol
 from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.mirror import Mirror

@@ -6,7 +6,7 @@ mirror never guesses and never corrects. It raises RuleError where no event coul
 
 from math import inf
 
-from raftcore.consensus.extensions.leader_state import rescaled_moment
+from raftcore.consensus.leader_state import rescaled_moment
 from raftcore.consensus.state import NodeState
 from raftcore.nodes import protocol
 from raftcore.nodes.errors import node_error

@@ -67,7 +67,7 @@ REFUSED: list[
         None,
         lambda cluster: cluster.change_membership({"S1", "S2", "S3"}),
         ControlError,
-        "voters and learners already",
+        "already has these voters",
     ),
     (None, lambda cluster: cluster.add_server("S2"), ControlError, "S2 is already a voter"),
     (None, lambda cluster: cluster.add_server("X"), ConfigError, "can't be a server's name"),
@@ -95,7 +95,7 @@ REFUSED: list[
         None,
         lambda cluster: cluster.transfer_leadership(cluster.leader or ""),
         ControlError,
-        "is the leader already",
+        "already the leader",
     ),
     (None, lambda cluster: cluster.transfer_leadership("S7"), ServerNotFound, "no server 'S7'"),
     (

@@ -11,9 +11,9 @@ from helpers.raft_network import WITHOUT_SNAPSHOTS, RaftNetwork, network_led_by_
 from msgspec import Struct
 
 from raftcore import Cluster
-from raftcore.consensus.extensions import leader_state as leaders_state
+from raftcore.consensus import leader_state as leaders_state
 from raftcore.consensus.node_io import DeadlineReached
-from raftcore.consensus.state import NodeState
+from raftcore.consensus.state import STATE_FIELDS, NodeState
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import Config
@@ -44,10 +44,10 @@ def times_of(value: Any, name: str = "") -> Iterator[tuple[str, float]]:
     if isinstance(value, float) and name != "clock_rate":
         yield name, value
     elif isinstance(value, NodeState):
-        for slot in value.__slots__:
+        for slot in STATE_FIELDS:
             if slot != "config":
                 yield from times_of(getattr(value, slot), slot)
-    elif type(value) in STRUCTS:
+    elif isinstance(value, tuple(STRUCTS)):
         for field in value.__struct_fields__:
             yield from times_of(getattr(value, field), field)
     elif isinstance(value, dict):
@@ -98,7 +98,7 @@ def test_every_stored_time_is_converted_when_the_clock_rate_changes(rate: float)
         (name, pytest.approx(old / rate)) for (name, old), _ in durations
     ]
 
-    fields = [name for kind in STRUCTS for name in kind.__struct_fields__] + [*NodeState.__slots__]
+    fields = [name for kind in STRUCTS for name in kind.__struct_fields__] + [*STATE_FIELDS]
     assert {name for name in fields if name.endswith("_ms")} | {"sent"} == {
         name for name, _ in before
     }, "a field of time that nobody tests"

@@ -95,7 +95,9 @@ def test_term_before_the_first_entry_is_known() -> None:
 def test_gaps_and_compaction_outside_the_log_are_refused() -> None:
     it = log("1 1 2")
     it.compact(1)
-    with pytest.raises(ValueError, match="the log ends at index 3, so it can't go on at index 5"):
+    with pytest.raises(
+        ValueError, match="the log ends at index 3, so it can't continue at index 5"
+    ):
         it.replace_from(5, (Entry(2),))
     for index in (0, 4):
         with pytest.raises(

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from helpers.raft_network import WITHOUT_SNAPSHOTS, RaftNetwork, network_led_by_s1
 
+from raftcore.consensus.extensions.snapshots import switch_to_snapshot
 from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, SNAPSHOT
 from raftcore.vocabulary.commands import ReadMode
@@ -244,7 +245,7 @@ def test_late_refusal_does_not_restart_a_snapshot_of_a_later_leadership() -> Non
     progress = network.state("S1").progress["S2"]
     snapshot = network.state("S1").snapshot
     assert snapshot
-    progress.send_snapshot(snapshot, 0.0)
+    switch_to_snapshot(progress, snapshot, 0.0)
     network.step("S1", InstallSnapshotReply(3, "S2", 3, 4, installed=False, round=1))
     network.take_messages()
     network.step(

@@ -3,8 +3,8 @@
 import pytest
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
-from raftcore.consensus.extensions.leader_state import LeaderTransfer
 from raftcore.consensus.extensions.transfer import why_no_transfer
+from raftcore.consensus.leader_state import LeaderTransfer
 from raftcore.consensus.node_io import DeadlineReached, ProposeTransfer
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.commands import Set
@@ -289,8 +289,8 @@ def test_target_may_lose_the_election() -> None:
 @pytest.mark.parametrize(
     "asked, target, why",
     [
-        ("S2", "S3", "does not lead"),
-        ("S1", "S1", "is the leader already"),
+        ("S2", "S3", "not the leader"),
+        ("S1", "S1", "already the leader"),
         ("S1", "S4", "learner"),
         ("S1", "S9", "not a voter"),
     ],

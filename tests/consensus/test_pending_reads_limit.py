@@ -9,7 +9,7 @@ from helpers.raft_network import RaftNetwork, network_led_by_s1
 
 from raftcore import Cluster
 from raftcore.consensus.extensions import reads
-from raftcore.consensus.extensions.leader_state import EXACT_ROUNDS, LeaderState
+from raftcore.consensus.leader_state import EXACT_ROUNDS, LeaderState
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config

@@ -2,7 +2,11 @@
 
 from collections import deque
 
-from raftcore.consensus.extensions.snapshots import needed_by_followers
+from raftcore.consensus.extensions.snapshots import (
+    needed_after,
+    needed_by_followers,
+    switch_to_snapshot,
+)
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT
@@ -16,15 +20,15 @@ SNAPSHOT_OF_5 = Snapshot(5, 1, Configuration(("S1", "S2")), b"data")
 
 def test_forget_match_resets_match_index_and_catching_up() -> None:
     progress = Progress(next_index=9, match_index=8, catching_up=True)
-    assert progress.needed_after == 8
+    assert needed_after(progress) == 8
 
     progress.forget_match()
-    assert (progress.match_index, progress.needed_after) == (0, None)
+    assert (progress.match_index, needed_after(progress)) == (0, None)
 
 
-def test_send_snapshot_starts_at_offset_0_and_clears_in_flight() -> None:
+def test_switch_to_snapshot_starts_at_offset_0_and_clears_in_flight() -> None:
     progress = Progress(next_index=9, state=REPLICATE, in_flight=deque([8]), offset=3)
-    progress.send_snapshot(SNAPSHOT_OF_5, 0.0)
+    switch_to_snapshot(progress, SNAPSHOT_OF_5, 0.0)
 
     assert (progress.state, progress.snapshot, progress.offset, list(progress.in_flight)) == (
         SNAPSHOT,
@@ -32,12 +36,12 @@ def test_send_snapshot_starts_at_offset_0_and_clears_in_flight() -> None:
         0,
         [],
     )
-    assert progress.needed_after == 5
+    assert needed_after(progress) == 5
 
 
 def test_reply_from_before_the_snapshot_does_not_end_it() -> None:
     progress = Progress(next_index=9)
-    progress.send_snapshot(SNAPSHOT_OF_5, 0.0)
+    switch_to_snapshot(progress, SNAPSHOT_OF_5, 0.0)
 
     assert progress.update_match(4, known_round=2)
     assert (progress.state, progress.match_index) == (SNAPSHOT, 4)
@@ -48,7 +52,11 @@ def test_reply_from_before_the_snapshot_does_not_end_it() -> None:
 def test_follower_without_snapshot_is_not_catching_up() -> None:
     progress = Progress(next_index=9)
     assert progress.update_match(8, known_round=1)
-    assert (progress.state, progress.catching_up, progress.needed_after) == (REPLICATE, False, None)
+    assert (progress.state, progress.catching_up, needed_after(progress)) == (
+        REPLICATE,
+        False,
+        None,
+    )
 
 
 def test_probed_follower_replicates_though_its_match_is_known() -> None:

@@ -9,7 +9,7 @@ import pytest
 from helpers.node_states import NOW_MS, THREE, follower, leader, leader_state, snapshot
 from msgspec.structs import replace
 
-from raftcore.consensus.extensions.leader_state import ConfChange, LeaderTransfer
+from raftcore.consensus.leader_state import ConfChange, LeaderTransfer
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.completion import complete

@@ -1,6 +1,6 @@
 """States of single servers, made by hand."""
 
-from raftcore.consensus.extensions.leader_state import LeaderState
+from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState

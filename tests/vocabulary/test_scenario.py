@@ -307,7 +307,7 @@ def test_a_function_of_raftcore_that_is_no_rule_is_neither_called_nor_copied() -
     [
         # inspect.signature raises TypeError for it
         ("raftcore.vocabulary.keywords:KeywordsOnly", "is_quorum"),
-        ("raftcore.consensus.extensions.leader_state:ConfChange", "is_quorum"),
+        ("raftcore.consensus.leader_state:ConfChange", "is_quorum"),
         ("raftcore.course.submissions.project_runner:main", "server"),
         ("raftcore.course.submissions.project_runner:main", "no_such_rule"),
     ],

@@ -38,6 +38,8 @@ def _is_sentence(node: cst.CSTNode) -> bool:
 
 class _Visitor(file_mutation.MutationVisitor):
     def _skip_node_and_children(self, node: cst.CSTNode) -> bool:
+        if isinstance(node, cst.ClassDef):  # also a dataclass
+            return False
         if (
             isinstance(node, cst.FunctionDef)
             and node.decorators

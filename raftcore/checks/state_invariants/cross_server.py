@@ -8,7 +8,7 @@ from raftcore.checks.coverage.elections import vote_granted
 from raftcore.checks.coverage.log import follower_matched, log_synced
 from raftcore.checks.state_invariants.base import StateInvariant
 from raftcore.checks.state_invariants.two_state import Match, ServerSummary
-from raftcore.consensus.extensions.leader_state import LeaderState
+from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import Address, Index, ServerId, Term
 from raftcore.vocabulary.messages import Entry, Message, RequestVoteReply

@@ -13,8 +13,8 @@ from raftcore.checks.coverage.log import entry_committed, follower_matched, log_
 from raftcore.checks.coverage.membership import membership_change
 from raftcore.checks.format import contrast_times, counted, describe_configuration, join_with_and
 from raftcore.checks.state_invariants.base import StateInvariant, StateViolation, rounding_ms
-from raftcore.consensus.extensions.leader_state import LeaderState
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
+from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, PROBE, SNAPSHOT

@@ -5,8 +5,8 @@ since any two majorities overlap (4.1); any other change uses a joint configurat
 takes each step only after the previous one is committed.
 """
 
-from raftcore.consensus.extensions.leader_state import ConfChange
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
+from raftcore.consensus.leader_state import ConfChange
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import MembershipChangeEnded
@@ -14,14 +14,10 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
 MAX_CATCH_UP_ROUNDS = 10
-"""Rounds that new servers have to catch up (thesis 4.2.1)."""
+"""The maximum number of rounds in which new servers must catch up (thesis 4.2.1)."""
 
 MAX_TIMEOUTS_PER_ROUND = 10
-"""Election timeouts that one round may take.
-
-After that, a new server is considered down or too slow.
-"""
-
+"""After this many election timeouts in one round, a new server counts as down or too slow."""
 
 CHANGE_IN_PROGRESS = "another membership change is in progress; wait until it is done"
 
@@ -29,25 +25,25 @@ CHANGE_IN_PROGRESS = "another membership change is in progress; wait until it is
 def why_no_change(me: NodeState, wanted: Configuration) -> str:
     """Why this server can't start a change to `wanted`, as a sentence; "" if it can."""
     if me.leader_state is None:
-        return f"{me.id} does not lead"
+        return f"{me.id} is not the leader"
     if not wanted.voters:
         return "a cluster without voters can't decide anything; keep at least one"
     both = [name for name in wanted.learners if name in wanted.voters]
     if both:
-        return f"{both[0]} can't be a voter and a learner at once; name it once"
+        return f"{both[0]} can't be a voter and a learner at once; list it only once"
     uncommitted = me.log.configuration_index > me.commit_index
     if me.leader_state.change or me.configuration.is_joint or uncommitted:
         return CHANGE_IN_PROGRESS
-    # else two leaders could change it at once (raft-dev, 2015)
+    # otherwise two leaders could change it at once (raft-dev, 2015)
     if not has_committed_in_its_term(me):
         return f"{me.id} has not committed an entry of its own term yet; wait until it has"
     if wanted == me.configuration:
-        return "the cluster has these voters and learners already"
+        return "the cluster already has these voters and learners"
     return ""
 
 
 def start_change(me: NodeState, wanted: Configuration) -> None:
-    """Remember the wanted configuration. `advance_change` takes all steps."""
+    """Remember the wanted configuration. `advance_change` takes the steps toward it."""
     assert me.leader_state
     me.leader_state.change = ConfChange(wanted, me.log.last_index, me.now_ms)
 
@@ -105,10 +101,8 @@ def joint(now: Configuration, wanted: Configuration) -> Configuration:
 def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId, ...]) -> bool:
     """Whether the new servers received a round's entries within an election timeout.
 
-    Then they will not delay commits (thesis 4.2.1).
-
-    Starts the next round if they took longer, and gives the change up after too many rounds or too
-    much time.
+    If so, they will not delay commits (thesis 4.2.1). If they took longer, this starts the next
+    round. It abandons the change after too many rounds or too much time.
     """
     took_ms = me.now_ms - change.began_ms
     behind = [
@@ -142,10 +136,7 @@ def end_change(me: NodeState, why: str = "") -> None:
 
 
 def is_removed(me: NodeState) -> bool:
-    """Whether a configuration without this server's vote is committed.
-
-    Then a leader's work is done (thesis 4.2.2).
-    """
+    """Whether this server's removal from the voters is committed (thesis 4.2.2)."""
     return not me.is_voter and me.log.configuration_index <= me.commit_index
 
 

@@ -7,7 +7,7 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def start_pre_vote(me: NodeState) -> None:
-    """Ask every other voter whether it would vote for this server; start no term (thesis 9.6)."""
+    """Ask every other voter whether it would vote for this server, without starting a term."""
     me.reset_election_timer()
     me.leader_id = None
     me.pre_votes = set()
@@ -24,12 +24,12 @@ def start_pre_vote(me: NodeState) -> None:
 def answer_pre_vote(me: NodeState, request: PreVote) -> PreVoteReply:
     """Answer whether this server would grant the vote.
 
-    The answer changes neither its term, nor its vote, nor its timer.
+    Answering does not change its term, its vote or its timer.
 
-    If this server is asking for pre-votes too, it withdraws in favour of the lower server name,
-    since two candidates may split the vote (§5.2). It does so once in a term: the other server may
-    reach no majority, and this one may be the only server that can. The thesis has no such rule. It
-    only affects when a server stands for election, never whom it votes for.
+    If this server is asking for pre-votes too, it withdraws in favor of the lower server name,
+    since two candidates may split the vote (§5.2). It does so once per term: the other server may
+    not reach a majority, and this one may be the only server that can. The thesis has no such rule.
+    It only affects when a server stands for election, never who it votes for.
     """
     reason = None
     if request.next_term < me.current_term:
@@ -54,7 +54,7 @@ def deny_pre_vote(me: NodeState, request: PreVote, reason: Reason) -> PreVoteRep
 def handle_pre_vote_reply(me: NodeState, reply: PreVoteReply) -> None:
     """Count a pre-vote.
 
-    One for an earlier attempt is ignored: its voter may hear from a leader by now.
+    A pre-vote for an earlier attempt is ignored: the voter may have heard from a leader since.
     """
     of_this_attempt = reply.next_term == me.current_term + 1 and reply.asked_ms == me.asked_ms
     if me.pre_votes and of_this_attempt and reply.vote_granted:

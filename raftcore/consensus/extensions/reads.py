@@ -7,8 +7,9 @@ later leader existed when that round was sent. This confirms reads (ReadIndex, 6
 lease (6.4.1) and tells a leader whether it is cut off (6.2).
 """
 
-from raftcore.consensus.extensions.leader_state import MAX_PENDING_READS, LeaderState, PendingRead
-from raftcore.consensus.state import NodeState, refuse
+from raftcore.consensus.base_state import refuse
+from raftcore.consensus.leader_state import MAX_PENDING_READS, LeaderState, PendingRead
+from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.events import QuorumHeard, ReadStarted
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
@@ -50,10 +51,8 @@ def has_committed_in_its_term(me: NodeState) -> bool:
 def holds_lease(me: NodeState, leader_state: LeaderState) -> bool:
     """Whether no other server can have been elected (thesis 6.4.1).
 
-    A majority refuses its votes until the lease ends.
-
-    A leadership transfer starts an election regardless of that, so a leader that has started one
-    has no lease any more.
+    A majority refuses to vote until the lease ends. A leadership transfer starts an election
+    anyway, so a leader that has started one no longer has a lease.
     """
     confirm_rounds(me, leader_state)
     unexpired = me.now_ms < leader_state.lease_until_ms
@@ -84,7 +83,7 @@ def start_round(me: NodeState) -> None:
 
 
 def confirm_rounds(me: NodeState, leader_state: LeaderState) -> None:
-    """Release the reads and extend the lease, by the latest round that a majority has answered."""
+    """Release reads and extend the lease, up to the latest round that a majority has answered."""
     confirmed_round = quorum_index(me.configuration, leader_state.answered)
     while leader_state.reads and leader_state.reads[0].round <= confirmed_round:
         me.reads.append(leader_state.reads.popleft().request)
@@ -107,7 +106,7 @@ def extend_lease(me: NodeState, leader_state: LeaderState, heard_ms: float) -> N
 
 
 def start_early_reads(me: NodeState) -> None:
-    """Queue the reads that arrived before an entry of this leader's term was committed."""
+    """Queue the reads that arrived before an entry from this leader's term was committed."""
     if me.leader_state and me.leader_state.early_reads and has_committed_in_its_term(me):
         while me.leader_state.early_reads:
             await_round(me, me.leader_state, me.leader_state.early_reads.popleft())
@@ -116,9 +115,8 @@ def start_early_reads(me: NodeState) -> None:
 def has_lost_majority(me: NodeState) -> bool:
     """Whether no majority has answered this leader for an election timeout.
 
-    Then it must step down (check-quorum, thesis 6.2).
-
-    A sole voter is a majority by itself, however long it was paused or waited for its disk.
+    If so, it must step down (check-quorum, thesis 6.2). A sole voter is a majority by itself,
+    however long it was paused or waited for its disk.
     """
     if not me.config.check_quorum or me.leader_state is None:
         return False

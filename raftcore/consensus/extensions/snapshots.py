@@ -5,8 +5,10 @@ a follower acknowledged. Chunks are sent one at a time, and each reply gives the
 received, so lost, repeated and reordered messages do no harm.
 """
 
-from raftcore.consensus.log import up_to
-from raftcore.consensus.state import NodeState, SnapshotTransfer
+from raftcore.consensus.base_state import SnapshotTransfer
+from raftcore.consensus.log_store import up_to
+from raftcore.consensus.progress import Progress
+from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import SNAPSHOT, Index, ServerId
 from raftcore.vocabulary.events import SnapshotInstalled, SnapshotTaken
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
@@ -14,7 +16,7 @@ from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import STALE_TERM
 
 MIN_LOG_BYTES = 16 << 20
-"""Values of this size may be in a log, however small the store is."""
+"""A log may hold this many bytes of values, however small the store is."""
 
 EXPANSION_FACTOR = 4
 """How many times larger than the store a log may become (thesis 5.1.2)."""
@@ -23,9 +25,9 @@ EXPANSION_FACTOR = 4
 
 
 def max_log_bytes(store_bytes: int) -> int:
-    """The bytes of applied values that a log may have beside a store of this size.
+    """How many bytes of applied values a log may hold when the store has this size.
 
-    They grow with the store, so that snapshots remain a small part of what is written.
+    The limit grows with the store, so that snapshots remain a small part of what is written.
     """
     return max(MIN_LOG_BYTES, EXPANSION_FACTOR * store_bytes)
 
@@ -49,14 +51,12 @@ def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
 
 
 def max_entries_in_flight(me: NodeState) -> int:
-    """The highest number of entries in flight to one follower."""
+    """The maximum number of entries in flight to one follower."""
     return me.config.max_entries_per_message * me.config.max_messages_in_flight
 
 
 def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
-    """The indexes after which followers that catch up by snapshot need all entries.
-
-    Without them they would need another snapshot.
+    """The indexes after which followers need every entry, to avoid yet another snapshot.
 
     A follower that has fallen behind by more entries than could have been sent during the transfer
     is too slow or down, and is left out. This bounds the log.
@@ -66,24 +66,39 @@ def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
     in_flight = max_entries_in_flight(me)
     needed = []
     for progress in me.progress.values():
-        needed_after = progress.needed_after
-        if needed_after is None or needed_after < me.log.base_index:
+        after = needed_after(progress)
+        if after is None or after < me.log.base_index:
             continue
-        lag = index - needed_after
+        lag = index - after
         keeps_up = lag <= in_flight * chunks
         if keeps_up:
-            needed.append(needed_after)
+            needed.append(after)
         progress.catching_up = progress.catching_up and keeps_up and lag > in_flight
     return needed
+
+
+def needed_after(progress: Progress) -> Index | None:
+    """The index after which a follower needs every entry, if it is catching up by snapshot."""
+    if progress.snapshot:
+        return progress.snapshot.last_included_index
+    return progress.match_index if progress.catching_up else None
 
 
 # ---- leader
 
 
+def switch_to_snapshot(progress: Progress, snapshot: Snapshot, now_ms: float) -> None:
+    """Choose the snapshot to send to a follower. Entries wait until it is installed."""
+    progress.state = SNAPSHOT
+    progress.snapshot, progress.snapshot_ms = snapshot, now_ms
+    progress.offset = 0
+    progress.in_flight.clear()
+
+
 def start_install_snapshot(me: NodeState, follower: ServerId) -> None:
-    """Start to send the snapshot to a follower whose next entry is compacted away."""
+    """Start sending the snapshot to a follower whose next entry has been compacted."""
     assert me.snapshot, "a log is compacted only into a snapshot"
-    me.progress[follower].send_snapshot(me.snapshot, me.now_ms)
+    switch_to_snapshot(me.progress[follower], me.snapshot, me.now_ms)
     me.emit_progress(follower)
     send_chunk(me, follower)
 
@@ -91,14 +106,14 @@ def start_install_snapshot(me: NodeState, follower: ServerId) -> None:
 def send_chunk(me: NodeState, follower: ServerId) -> None:
     """Send the next chunk of the snapshot.
 
-    The latest snapshot replaces the one before if the follower has not answered for an election
-    timeout. If it did at once, a busy leader that takes snapshots often would not understand the
-    replies to the one before.
+    The leader switches to its latest snapshot only if the follower has not answered for an election
+    timeout. If it switched at once, a busy leader that often takes snapshots would not understand
+    the replies about the previous one.
     """
     progress = me.progress[follower]
     is_silent = me.now_ms - progress.snapshot_ms >= me.max_timeout_ms
     if progress.offset == 0 and me.snapshot and is_silent:
-        progress.send_snapshot(me.snapshot, me.now_ms)
+        switch_to_snapshot(progress, me.snapshot, me.now_ms)
     snapshot, leader_state = progress.snapshot, me.leader_state
     assert snapshot
     assert leader_state
@@ -120,15 +135,14 @@ def send_chunk(me: NodeState, follower: ServerId) -> None:
 def handle_install_snapshot_reply(me: NodeState, reply: InstallSnapshotReply) -> None:
     """Send the next chunk, or continue with entries once the snapshot is installed.
 
-    A reply to an earlier term is ignored.
+    A reply from an earlier term is ignored.
     """
     progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
     if progress is None or leader_state is None:
         return
     if reply.term != me.current_term or reply.reason is STALE_TERM:
         return
-    if reply.round > leader_state.answered.get(reply.follower_id, 0):
-        leader_state.answered[reply.follower_id] = reply.round
+    leader_state.note_answer(reply.follower_id, reply.round)
     progress.snapshot_ms = me.now_ms
     sent = progress.snapshot
     is_current = sent is not None and reply.last_included_index == sent.last_included_index

@@ -1,4 +1,4 @@
-"""Leader stickiness (thesis 4.2.3): a server that hears a leader grants no vote."""
+"""Leader stickiness (thesis 4.2.3): a server that hears from a leader does not vote."""
 
 from raftcore.consensus.extensions.reads import confirm_rounds
 from raftcore.consensus.state import NodeState
@@ -9,10 +9,8 @@ from raftcore.vocabulary.messages import RequestVote
 def hears_leader(me: NodeState, request: RequestVote | PreVote) -> bool:
     """Whether this server heard from a leader within the minimum election timeout.
 
-    Then it refuses to vote (thesis 4.2.3).
-
-    The refusal also holds for a term that this server has already entered, since the leader's lease
-    depends on it (thesis 6.4.1). It does not hold for an election that the leader asked for itself.
+    If so, it refuses to vote (thesis 4.2.3), even in a term that it has already entered, since the
+    leader's lease depends on that (thesis 6.4.1). An election that the leader asked for is exempt.
     """
     if not me.config.leader_guard or (isinstance(request, RequestVote) and request.transferred):
         return False

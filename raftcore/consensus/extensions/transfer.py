@@ -10,8 +10,8 @@ from math import inf
 
 from msgspec.structs import replace
 
-from raftcore.consensus.extensions.leader_state import LeaderState, LeaderTransfer
 from raftcore.consensus.extensions.reads import start_round
+from raftcore.consensus.leader_state import LeaderState, LeaderTransfer
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import FOLLOWER, ServerId
 from raftcore.vocabulary.events import TransferEnded, TransferStarted
@@ -24,10 +24,10 @@ from raftcore.vocabulary.messages import RequestVote
 def why_no_transfer(me: NodeState, target: ServerId) -> str:
     """Why this server can't transfer its leadership to `target`, as a sentence; "" if it can."""
     if me.leader_state is None:
-        return f"{me.id} does not lead"
+        return f"{me.id} is not the leader"
     current = me.leader_state.transfer
     if target == me.id:
-        return "" if current else f"{target} is the leader already; name another server"
+        return "" if current else f"{target} is already the leader; name another server"
     if target in me.configuration.learners:
         return f"{target} is a learner, and a learner can't lead; make it a voter first"
     if target not in me.configuration.all_voters:
@@ -44,7 +44,7 @@ def why_no_transfer(me: NodeState, target: ServerId) -> str:
 def start_transfer(me: NodeState, target: ServerId) -> None:
     """Start a transfer, which replaces one in progress.
 
-    It is cancelled after an election timeout. `target` is this server: only cancel.
+    It is cancelled after an election timeout. If `target` is this server, this only cancels.
     """
     assert me.leader_state
     cancel_transfer(me, me.leader_state)
@@ -105,7 +105,7 @@ def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
 def mark_as_transferred(me: NodeState) -> None:
     """End leader stickiness: the leader asked for this election (thesis 4.2.3).
 
-    It ends here, and by the requests for votes also at the voters.
+    It ends on this server now, and on each voter when the request for its vote arrives.
     """
     me.leader_heard_ms = -inf
     me.outbox = [

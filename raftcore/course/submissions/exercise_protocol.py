@@ -5,18 +5,18 @@ below, and are never trusted. No question contains what Raft's own rule does.
 """
 
 from collections import deque
+from dataclasses import fields
 from functools import cache
 from typing import Any, Generic, TypeVar, get_args, get_origin
 
 from msgspec import Struct, convert, defstruct, msgpack
 
-from raftcore.consensus.log import NO_BATCH
-from raftcore.consensus.state import NodeState, SnapshotTransfer
-from raftcore.custom_rules.state_writes import FIELD_TYPES, READ_ONLY_FIELDS
-from raftcore.vocabulary.basic_types import Index, Role
+from raftcore.consensus.base_state import SnapshotTransfer
+from raftcore.consensus.log_store import NO_BATCH, LogStore
+from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.state_writes import FIELD_TYPES
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import Entry, Envelope
+from raftcore.vocabulary.messages import Envelope
 
 Returned = TypeVar("Returned")
 
@@ -25,26 +25,8 @@ DRAWN = 0.5
 
 MAX_DRAWS = 100
 
-_TYPES: dict[str, Any] = {
-    **FIELD_TYPES,
-    "configuration": Configuration,
-    "role": Role,
-    "withdrew_pre_vote": bool,
-}
-_FIELDS = {
-    name: _TYPES.get(name, float if name.endswith("_ms") else int)
-    for name in NodeState.__slots__
-    if name not in (*READ_ONLY_FIELDS, "log", "outbox", "events")
-}
-_LOG_FIELDS: dict[str, Any] = {
-    **dict.fromkeys(("base_index", "base_term", "last_index", "last_term"), int),
-    **dict.fromkeys(("changed_from", "version"), int),
-    "truncated": bool,
-    "configuration": Configuration,
-    "configurations": list[tuple[Index, Configuration]],
-    "entries": list[Entry],
-}
-_Fields = defstruct("_Fields", list(_FIELDS.items()), array_like=True)
+_LOG_FIELDS = {field.name: field.type for field in fields(LogStore) if field.name != "_batch"}
+_Fields = defstruct("_Fields", list(FIELD_TYPES.items()), array_like=True)
 _LogFields = defstruct("_LogFields", list(_LOG_FIELDS.items()), array_like=True)
 
 
@@ -60,9 +42,9 @@ class State(Struct, frozen=True):
     @classmethod
     def of(cls, me: NodeState, draws: int) -> "State":
         """What a rule has left in a copy of the state."""
-        fields = _Fields(*(getattr(me, name) for name in _FIELDS))
+        own = _Fields(*(getattr(me, name) for name in FIELD_TYPES))
         log = _LogFields(*(getattr(me.log, name) for name in _LOG_FIELDS))
-        return cls(fields, log, me.outbox, me.events, draws)  # type: ignore[arg-type]
+        return cls(own, log, me.outbox, me.events, draws)  # type: ignore[arg-type]
 
     def write_into(self, me: NodeState) -> None:
         """Change the real state as the rule has changed the copy."""

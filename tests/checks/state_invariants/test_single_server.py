@@ -28,7 +28,7 @@ from raftcore.checks.state_invariants.single_server import (
     check_server,
     inputs_of_any_role,
 )
-from raftcore.consensus.extensions.leader_state import (
+from raftcore.consensus.leader_state import (
     ConfChange,
     LeaderState,
     LeaderTransfer,

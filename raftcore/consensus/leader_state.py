@@ -1,7 +1,4 @@
-"""What only a leader keeps.
-
-Heartbeat rounds, its lease, pending reads, and a transfer or membership change in progress.
-"""
+"""What a leader keeps for the extensions: rounds, a lease, reads, transfers and changes."""
 
 from collections import deque
 from math import inf
@@ -11,10 +8,46 @@ from msgspec import Struct, field
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientRequest
+from raftcore.vocabulary.persistent_state import Snapshot
+
+
+class SnapshotProgress(Struct, kw_only=True):
+    """The base class of Progress: how much of `snapshot` a follower has received (§7).
+
+    snapshot_ms: when the leader started sending it, or last got a reply to one of its chunks.
+    offset: how many bytes the follower holds, as the leader learned in round `offset_round`.
+    catching_up: whether the follower has installed a snapshot and may still lack many of the
+        entries after it.
+    """
+
+    snapshot: Snapshot | None = None
+    snapshot_ms: float = -inf
+    offset: int = 0
+    offset_round: int = 0
+    catching_up: bool = False
+
+    def needs_snapshot(self, match_index: Index) -> bool:
+        """Whether a follower whose log matches up to this index still needs `snapshot`."""
+        return self.snapshot is not None and match_index < self.snapshot.last_included_index
+
+    def update_offset(self, offset: int, answered_round: int, known_round: int) -> bool:
+        """Record how many bytes of the snapshot the follower holds; return whether that is new.
+
+        `known_round` is the leader's latest round.
+
+        A smaller offset than before is accepted only in a reply to a message that was sent after
+        the leader learned the larger one: then the follower has crashed and lost the data. Any
+        other smaller offset comes from a late reply, and resending from there would send the same
+        data many times.
+        """
+        if offset == self.offset or (offset < self.offset and answered_round <= self.offset_round):
+            return False
+        self.offset, self.offset_round = offset, known_round
+        return True
 
 
 class LeaderTransfer(Struct, frozen=True):
-    """A leadership transfer in progress (thesis 3.10), and when it is cancelled."""
+    """A leadership transfer in progress (thesis 3.10), and when it times out."""
 
     target: ServerId
     deadline_ms: float
@@ -23,9 +56,9 @@ class LeaderTransfer(Struct, frozen=True):
 class ConfChange(Struct):
     """A requested membership change whose new servers are still catching up (thesis 4.2.1).
 
-    target_index: the leader's last index when the current round of catching up began; the round is
-        complete when they hold it.
-    rounds: how many rounds were begun.
+    target_index: the leader's last index when the current catch-up round began; the round is
+        complete when they have that entry.
+    rounds: how many rounds have been started.
     """
 
     wanted: Configuration
@@ -45,14 +78,10 @@ class PendingRead(Struct, frozen=True):
 
 
 EXACT_ROUNDS = 100
-"""Up to this number of unanswered rounds, a leader keeps the time of each.
-
-Beyond it, the number kept grows logarithmically.
-"""
-
+"""A leader keeps the times of this many unanswered rounds, and logarithmically more beyond that."""
 
 MAX_PENDING_READS = 10_000
-"""Reads that may wait at a leader; further ones are refused."""
+"""The maximum number of reads waiting at a leader; further ones are refused."""
 
 
 def rescaled_moment(at_ms: float, now_ms: float, factor: float) -> float:
@@ -74,15 +103,15 @@ class LeaderState(Struct):
     answered: the latest round that each server has answered; the leader's own entry is `round`.
     sent: (round, time) of the rounds that no majority has answered yet, oldest first; beyond
         EXACT_ROUNDS only some of them.
-    quorum_heard_ms: when the latest message was sent that a majority has answered; at first, the
-        time of the election.
+    quorum_heard_ms: the send time of the latest message that a majority has answered; at first,
+        the time of the election.
     lease_until_ms: until then no other server can be elected, if clocks drift no more than
         configured (thesis 6.4.1).
     early_reads: reads that arrived before this leader committed an entry of its own term.
     reads: reads that wait for a round, oldest first.
     transferred: whether this leader ever sent a TimeoutNow; such an election ignores the lease, so
         the lease is void from then on.
-    check_quorum_from_ms: until then it does not step down, since rounds that were sent under other
+    check_quorum_from_ms: until then it does not step down, since rounds sent under the previous
         timeouts say nothing about the new ones.
     """
 
@@ -98,6 +127,11 @@ class LeaderState(Struct):
     transferred: bool = False
     change: ConfChange | None = None
     check_quorum_from_ms: float = -inf
+
+    def note_answer(self, follower: ServerId, answered_round: int) -> None:
+        """Record that a follower has answered this round. A late reply changes nothing."""
+        if answered_round > self.answered.get(follower, 0):
+            self.answered[follower] = answered_round
 
     def remember_round(self, now_ms: float) -> None:
         """Record when the latest round is sent.
@@ -118,10 +152,7 @@ class LeaderState(Struct):
         sent.append((self.round, now_ms))
 
     def rescale(self, now_ms: float, factor: float) -> None:
-        """Multiply the distance of every stored time from `now_ms` by `factor`.
-
-        This follows a change of the clock's rate.
-        """
+        """Multiply each stored time's distance from `now_ms` by `factor`, for a new clock rate."""
         self.quorum_heard_ms = rescaled_moment(self.quorum_heard_ms, now_ms, factor)
         self.lease_until_ms = rescaled_moment(self.lease_until_ms, now_ms, factor)
         self.check_quorum_from_ms = rescaled_moment(self.check_quorum_from_ms, now_ms, factor)

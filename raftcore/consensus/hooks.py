@@ -1,0 +1,216 @@
+"""Where the extensions join `RaftNode.step`: their own inputs, and the extra duties of a leader."""
+
+from typing import Protocol, assert_never
+
+from raftcore.consensus.extensions.membership import start_change
+from raftcore.consensus.extensions.pre_vote import deny_pre_vote
+from raftcore.consensus.extensions.reads import confirm_rounds, start_early_reads, start_round
+from raftcore.consensus.extensions.transfer import (
+    mark_as_transferred,
+    start_transfer,
+    why_no_transfer,
+)
+from raftcore.consensus.node_io import Operation, ProposeConfChange, ProposeTransfer, SnapshotReady
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.events import MembershipChangeEnded, TransferEnded, VoteDenied
+from raftcore.vocabulary.extension_messages import (
+    ExtensionRpc,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import RequestVote
+from raftcore.vocabulary.reasons import Reason
+
+
+class Node(Protocol):
+    """What the extensions use of RaftNode."""
+
+    state: NodeState
+    rules: Rules
+
+    def count_votes(self) -> None: ...
+    def send_heartbeats(self) -> None: ...
+    def replicate(self) -> None: ...
+    def continue_replication(self, follower: ServerId) -> None: ...
+    def advance_commit(self) -> None: ...
+
+
+def dispatch(node: Node, stimulus: ExtensionRpc | Operation) -> None:
+    """Handle an input that Figure 2 does not have."""
+    me, rules = node.state, node.rules
+    match stimulus:
+        # snapshots (§7)
+        case SnapshotReady():
+            rules.take_snapshot(me, stimulus.index, stimulus.data)
+        case InstallSnapshot():
+            me.send(stimulus.leader_id, rules.answer_install_snapshot(me, stimulus))
+        case InstallSnapshotReply():
+            rules.handle_install_snapshot_reply(me, stimulus)
+            node.continue_replication(stimulus.follower_id)
+        # membership changes (§6)
+        case ProposeConfChange():
+            _start_change(node, stimulus.configuration)
+        # pre-vote (thesis 9.6)
+        case PreVote():
+            _answer_pre_vote(node, stimulus)
+        case PreVoteReply():
+            rules.handle_pre_vote_reply(me, stimulus)
+            _count_pre_votes(node)
+        # leadership transfer (thesis 3.10)
+        case ProposeTransfer():
+            _start_transfer(node, stimulus.target)
+        case TimeoutNow():
+            _answer_timeout_now(node, stimulus)
+        case _:
+            assert_never(stimulus)
+
+
+# ---- leaders
+
+
+def on_elected(me: NodeState) -> None:
+    """Start the first heartbeat round. The messages with the no-op entry carry it."""
+    start_round(me)
+    assert me.leader_state
+    me.leader_state.round_is_sent = True
+
+
+def is_cut_off(node: Node) -> bool:
+    """Whether this leader must step down because no majority answers it (thesis 6.2)."""
+    me, leader_state = node.state, node.state.leader_state
+    assert leader_state
+    confirm_rounds(me, leader_state)
+    return me.now_ms >= leader_state.check_quorum_from_ms and node.rules.has_lost_majority(me)
+
+
+def before_heartbeats(node: Node) -> None:
+    """Start the next heartbeat round, and continue a transfer or a membership change."""
+    me, leader_state = node.state, node.state.leader_state
+    assert leader_state
+    start_round(me)
+    if leader_state.transfer:
+        node.rules.advance_transfer(me)
+    if leader_state.change or me.configuration.next_voters:
+        _advance_change(node)
+
+
+def after_heartbeats(me: NodeState) -> None:
+    """Mark the round as sent. It was the last one for servers whose removal is committed."""
+    if me.leader_state:
+        me.leader_state.round_is_sent = True
+        if me.leader_state.reads:  # a sole voter needs no reply
+            confirm_rounds(me, me.leader_state)
+    if me.removed_peers and me.log.configuration_index <= me.commit_index:
+        for peer in me.removed_peers:
+            del me.progress[peer]
+        me.removed_peers = ()
+
+
+def advance_transfer_and_change(node: Node) -> None:
+    """Continue a transfer or a membership change that may have been waiting for a follower."""
+    node.rules.advance_transfer(node.state)
+    _advance_change(node)
+    node.replicate()
+
+
+def after_commit(node: Node, before: Index) -> None:
+    """Continue the reads and changes that were waiting for the commit index to pass `before`."""
+    me, log_end = node.state, node.state.log.last_index
+    assert me.leader_state
+    if me.leader_state.early_reads:
+        start_early_reads(me)
+        node.send_heartbeats()
+    was_pending = before < me.log.configuration_index
+    if was_pending or me.configuration.is_joint or me.leader_state.change:
+        _advance_change(node)
+        if me.log.last_index > log_end:
+            node.replicate()
+
+
+# ---- membership changes (§6)
+
+
+def _start_change(node: Node, wanted: Configuration) -> None:
+    """Start a membership change, if it is still possible: the proposal may have waited."""
+    me = node.state
+    if why_not := node.rules.why_no_change(me, wanted):
+        me.emit(MembershipChangeEnded(me.now_ms, me.id, why_not))
+    else:
+        start_change(me, wanted)
+        _advance_change(node)
+    node.replicate()
+
+
+def _advance_change(node: Node) -> None:
+    """Continue a membership change.
+
+    Then retry commits and reads, because a new configuration may need fewer servers for them.
+    """
+    me, log_end = node.state, node.state.log.last_index
+    node.rules.advance_change(me)
+    if me.leader_state and me.log.last_index > log_end:
+        if me.leader_state.reads:
+            confirm_rounds(me, me.leader_state)
+        node.advance_commit()
+
+
+# ---- leader stickiness (thesis 4.2.3) and pre-vote (thesis 9.6)
+
+
+def stays_with_leader(node: Node, request: RequestVote | PreVote, term: Term) -> bool:
+    """Whether to refuse because a leader was just heard. An earlier term is refused as stale."""
+    return term >= node.state.current_term and node.rules.hears_leader(node.state, request)
+
+
+def start_pre_vote(node: Node) -> None:
+    node.rules.start_pre_vote(node.state)
+    _count_pre_votes(node)
+
+
+def _answer_pre_vote(node: Node, request: PreVote) -> None:
+    me, candidate, term = node.state, request.candidate_id, request.next_term
+    reply: PreVoteReply | None
+    if stays_with_leader(node, request, term):
+        reply = deny_pre_vote(me, request, Reason.LEADER_HEARD)
+    else:
+        reply = node.rules.answer_pre_vote(me, request)
+    if reply:
+        me.send(candidate, reply)
+    if reply and reply.reason:
+        me.emit(VoteDenied(me.now_ms, me.id, candidate, term, reply.reason, pre_vote=True))
+
+
+def _count_pre_votes(node: Node) -> None:
+    me = node.state
+    if me.pre_votes and node.rules.is_quorum(me.configuration, me.pre_votes):
+        node.rules.start_election(me)
+        node.count_votes()
+
+
+# ---- leadership transfer (thesis 3.10)
+
+
+def _start_transfer(node: Node, target: ServerId) -> None:
+    """Start a leadership transfer, if it is still possible: the proposal may have waited."""
+    me = node.state
+    current = me.leader_state and me.leader_state.transfer
+    if not why_no_transfer(me, target):
+        start_transfer(me, target)
+        node.rules.advance_transfer(me)
+    elif target != me.id and not (current and current.target == target):
+        me.emit(TransferEnded(me.now_ms, me.id, target, done=False))
+    node.replicate()
+
+
+def _answer_timeout_now(node: Node, request: TimeoutNow) -> None:
+    me = node.state
+    if node.rules.answer_timeout_now(me, request):
+        node.rules.start_election(me)
+        mark_as_transferred(me)
+        node.count_votes()

@@ -1,0 +1,187 @@
+"""How a log stores its entries. Those up to `base_index` have been compacted (§7).
+
+The log records what has changed since the last save, so no rule has to. It also tracks the cluster
+configuration, which applies as soon as its entry is in the log (§6).
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from raftcore.vocabulary.basic_types import Index, Term
+from raftcore.vocabulary.commands import value_bytes
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.persistent_state import Snapshot
+
+NO_BATCH: tuple[Index, tuple[Entry, ...]] = (-1, ())
+
+
+@dataclass(slots=True, init=False, eq=False, repr=False)
+class LogStore:
+    """The base class of Log."""
+
+    entries: list[Entry]  # those after base_index
+    base_index: Index
+    base_term: Term
+    last_index: Index  # 0 in an empty log, like last_term
+    last_term: Term
+    configuration: Configuration  # the latest one, committed or not (§6)
+    configurations: list[tuple[Index, Configuration]]  # the first one applies at base_index
+    version: int  # changes with every modification
+    changed_from: Index  # the first index written since forget_changes, or 0
+    truncated: bool  # whether entries were removed since then
+    _batch: tuple[Index, tuple[Entry, ...]]
+
+    def __init__(
+        self,
+        entries: Iterable[Entry] = (),
+        base_index: Index = 0,
+        base_term: Term = 0,
+        configuration: Configuration = Configuration(),  # noqa: B008  # it is immutable
+    ) -> None:
+        self.version = 0
+        self.reset(base_index, base_term, configuration)
+        self._extend(tuple(entries))
+        self.forget_changes()
+
+    def reset(self, base_index: Index, base_term: Term, configuration: Configuration) -> None:
+        """Replace the whole log with a snapshot's last index, term and configuration."""
+        self.version += 1
+        self.entries = []
+        self.base_index = self.last_index = base_index
+        self.base_term = self.last_term = base_term
+        self.configuration = configuration
+        self.configurations = [(base_index, configuration)]
+        self._batch = NO_BATCH
+        self.forget_changes()
+
+    def forget_changes(self) -> None:
+        """Mark everything as saved: reset `changed_from` and `truncated`."""
+        self.changed_from = 0
+        self.truncated = False
+
+    @property
+    def configuration_index(self) -> Index:
+        return self.configurations[-1][0]
+
+    def configuration_at(self, index: Index) -> Configuration:
+        """The configuration that applied when `index` was the last entry."""
+        return next(found for at, found in reversed(self.configurations) if at <= index)
+
+    def term_at(self, index: Index) -> Term:
+        """The term of the entry at `index`, which must be in `base_index`..`last_index`."""
+        if index > self.base_index:
+            return self.entries[index - self.base_index - 1].term
+        return self.base_term
+
+    def after(self, index: Index, limit: int) -> tuple[Entry, ...]:
+        """Up to `limit` entries after `index`, which must not be less than `base_index`."""
+        begin = index - self.base_index
+        return tuple(self.entries[begin : begin + limit])
+
+    def batch(self, index: Index, limit: int, limit_bytes: int) -> tuple[Entry, ...]:
+        """The entries after `index` for one message, at least one.
+
+        There are at most `limit` of them, and their values total at most `limit_bytes`.
+
+        The latest result is cached, because a leader asks for the same entries for each follower,
+        with the same limits.
+        """
+        if self._batch[0] != index:
+            self._batch = index, up_to(self.after(index, limit), limit_bytes)
+        return self._batch[1]
+
+    def append(self, entry: Entry) -> Index:
+        """Append one entry and return its index."""
+        index = self.last_index + 1
+        self._mark(index)
+        self.entries.append(entry)
+        self.last_index, self.last_term = index, entry.term
+        if type(entry.command) is Configuration:
+            self._adopt(index, entry.command)
+        return index
+
+    def compact(self, index: Index) -> None:
+        """Remove the entries up to `index`, which a snapshot covers.
+
+        Raises ValueError if the log does not hold that index.
+        """
+        if not self.base_index <= index <= self.last_index:
+            raise ValueError(
+                f"the log holds the indexes from {self.base_index} to {self.last_index}, "
+                f"so it can't be compacted up to {index}"
+            )
+        self.version += 1
+        term, configuration = self.term_at(index), self.configuration_at(index)
+        del self.entries[: index - self.base_index]
+        self.base_index, self.base_term = index, term
+        later = [(at, found) for at, found in self.configurations if at > index]
+        self.configurations = [(index, configuration), *later]
+        if self.changed_from:  # compacted entries can't be saved any more
+            self.changed_from = max(self.changed_from, index + 1)
+
+    def replace_from(self, index: Index, entries: tuple[Entry, ...]) -> None:
+        """Remove everything from `index` on and append these entries there.
+
+        Compacted entries were committed, and are kept. Raises ValueError if there would be a gap
+        before `index`.
+
+        >>> log = LogStore([Entry(1), Entry(2), Entry(3)])
+        >>> log.replace_from(3, ()), log.last_index, log.last_term
+        (None, 2, 2)
+        """
+        if index <= self.base_index:
+            index, entries = self.base_index + 1, entries[self.base_index + 1 - index :]
+        if index > self.last_index + 1:
+            raise ValueError(
+                f"the log ends at index {self.last_index}, so it can't continue at index {index}"
+            )
+        self._mark(index)
+        if index <= self.last_index:
+            del self.entries[index - self.base_index - 1 :]
+            self.last_index = index - 1
+            self.last_term = self.term_at(index - 1)
+            self.truncated = True
+            # §6: a removed entry's configuration no longer applies
+            while self.configuration_index >= index:
+                self.configurations.pop()
+            self.configuration = self.configurations[-1][1]
+        self._extend(entries)
+
+    def _extend(self, entries: tuple[Entry, ...]) -> None:
+        self.entries.extend(entries)
+        for index, entry in enumerate(entries, self.last_index + 1):
+            if type(entry.command) is Configuration:
+                self._adopt(index, entry.command)
+        if entries:
+            self.last_index += len(entries)
+            self.last_term = entries[-1].term
+
+    def _adopt(self, index: Index, configuration: Configuration) -> None:
+        self.configuration = configuration
+        self.configurations.append((index, configuration))
+
+    def _mark(self, index: Index) -> None:
+        self.version += 1
+        self._batch = NO_BATCH
+        if not self.changed_from or index < self.changed_from:
+            self.changed_from = index
+
+
+def up_to(entries: tuple[Entry, ...], limit_bytes: int) -> tuple[Entry, ...]:
+    """The first entries whose values total at most `limit_bytes`, but at least one."""
+    total = 0
+    for count, entry in enumerate(entries):
+        total += value_bytes(entry.command)
+        if total > limit_bytes:
+            return entries[: max(count, 1)]
+    return entries
+
+
+def log_base(
+    snapshot: Snapshot | None, bootstrap: Configuration
+) -> tuple[Index, Term, Configuration]:
+    """The index and term before the first entry of the log, and the configuration there."""
+    if snapshot is None:
+        return 0, 0, bootstrap
+    return snapshot.last_included_index, snapshot.last_included_term, snapshot.configuration

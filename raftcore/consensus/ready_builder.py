@@ -1,0 +1,91 @@
+"""Turns what a step has changed into a Ready.
+
+It compares the state with what was last saved, so no rule can forget to save a change.
+"""
+
+from raftcore.consensus.node_io import Ready
+from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.events import Committed, EntriesAppended, LogTruncated
+from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffix, Record
+
+
+class ReadyBuilder:
+    """Remembers what earlier Readys have saved, and the commit index that they have emitted."""
+
+    def __init__(self, state: NodeState) -> None:
+        self.state = state
+        self._saved_term, self._saved_vote = state.current_term, state.voted_for
+        self._saved_snapshot = state.snapshot
+        self._saved_version = state.log.version
+        self._emitted_commit = state.commit_index
+
+    def build(self) -> Ready:
+        """Collect what the rules have changed and sent since the last step."""
+        me = self.state
+        has_changed = (
+            me.log.version != self._saved_version
+            or me.current_term != self._saved_term
+            or me.voted_for != self._saved_vote
+        )
+        save = self._records_to_save() if has_changed else ()
+        apply_from = me.last_applied + 1
+        if me.installed_snapshot:  # its own event says how far it commits
+            self._emitted_commit = me.last_applied
+        is_applied = me.commit_index == me.last_applied == self._emitted_commit
+        apply = () if is_applied else self._newly_committed()
+        ready = Ready(
+            save,
+            me.outbox,
+            me.installed_snapshot,
+            apply,
+            apply_from,
+            me.reads,
+            me.events,
+            me.deadline_ms,
+        )
+        me.outbox, me.reads, me.events = [], [], []
+        me.installed_snapshot = None
+        return ready
+
+    def _newly_committed(self) -> tuple[Entry, ...]:
+        me, applied = self.state, self.state.last_applied
+        if me.commit_index != self._emitted_commit:  # a leader has already emitted it
+            self.emit_commit()
+        if me.commit_index < applied:  # a custom rule lowered it; applied entries stay applied
+            return ()
+        me.last_applied = me.commit_index
+        return me.log.after(applied, me.commit_index - applied)
+
+    def emit_commit(self) -> None:
+        """Emit the commit index, no matter which rule set it."""
+        me = self.state
+        self._emitted_commit = me.commit_index
+        me.emit(Committed(me.now_ms, me.id, me.commit_index))
+
+    def _records_to_save(self) -> list[Record]:
+        me = self.state
+        self._saved_version = me.log.version
+        records: list[Record] = []
+        if me.current_term != self._saved_term or me.voted_for != self._saved_vote:
+            self._saved_term, self._saved_vote = me.current_term, me.voted_for
+            records.append(HardState(me.current_term, me.voted_for))
+        if me.log.changed_from:
+            records.append(self._log_change())
+        if me.snapshot and me.snapshot is not self._saved_snapshot:
+            self._saved_snapshot = me.snapshot
+            entries = me.log.after(me.snapshot_index, me.log.last_index)
+            records = [Checkpoint(HardState(me.current_term, me.voted_for), me.snapshot, entries)]
+        if me.log.configuration is not me.configuration:
+            me.adopt_configuration()
+        return records
+
+    def _log_change(self) -> LogSuffix:
+        me, log = self.state, self.state.log
+        first_index, entries = log.changed_from, log.after(log.changed_from - 1, log.last_index)
+        if log.truncated:
+            me.synced_index = min(me.synced_index, first_index - 1)
+            me.emit(LogTruncated(me.now_ms, me.id, first_index - 1))
+        me.emit(EntriesAppended(me.now_ms, me.id, first_index, entries))
+        log.forget_changes()
+        return LogSuffix(first_index, entries)

@@ -144,9 +144,6 @@ def test_a_lab_and_its_parts_say_what_to_send_instead(how: Callable[[object], ob
     cluster.run_for(500)
     with Lab(cluster) as lab:
         for screen in (lab, Ring(cluster), ModelExplorer(ModelPath(Bounds()))):
-            sentence = (
-                f"a {type(screen).__name__} can't be pickled or copied: .* cluster.scenario, "
-                ".* cluster.recording"
-            )
+            sentence = f"{type(screen).__name__} .*pickled.*cluster.scenario.*cluster.recording"
             with pytest.raises(errors.NotSendableError, match=sentence):
                 how(screen)

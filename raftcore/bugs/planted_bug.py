@@ -79,7 +79,9 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
                 check_not_refused(cluster.view, outcome, cluster.config)
                 for outcome in cluster.view.completed
             )
-            return next((it.sentence for it in (check_answered(cluster.view), *refused) if it), "")
+            return next(
+                (found.sentence for found in (check_answered(cluster.view), *refused) if found), ""
+            )
         if self.property == "Linearizability":
             result = check(history(cluster))
             return result.sentence if result.verdict is Verdict.NOT_LINEARIZABLE else ""

@@ -112,18 +112,20 @@ def load_node(name: str) -> NodeType:
 
 def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
     """A line for each part, and for each named scenario that was run."""
-    for part in dict.fromkeys(it.part for it in results):
-        own = [it for it in results if it.part == part]
-        not_run = [it for it in own if not it.was_run]
+    for part in dict.fromkeys(result.part for result in results):
+        own = [result for result in results if result.part == part]
+        not_run = [result for result in own if not result.was_run]
         rest = f"; {len(not_run)} {not_run[0].sentence}" if not_run else ""
-        yield f"{part}: {sum(it.passed for it in own)} of {len(own)} passed{rest}"
-        if part == RANDOM and (failed := [it for it in own if it.was_run and not it.passed]):
-            yield f"  FAILED with seeds {', '.join(str(it.seed) for it in failed)}"
-        for it in own:
-            if it.was_run and part != RANDOM:
-                like = f" (like {it.like})" if it.like else ""
-                verdict = "ok" if it.passed else "FAILED"
-                yield f"  {verdict:7}{it.name:25}{SCENARIOS[it.name].description}{like}"
+        yield f"{part}: {sum(result.passed for result in own)} of {len(own)} passed{rest}"
+        if part == RANDOM and (
+            failed := [result for result in own if result.was_run and not result.passed]
+        ):
+            yield f"  FAILED with seeds {', '.join(str(result.seed) for result in failed)}"
+        for result in own:
+            if result.was_run and part != RANDOM:
+                like = f" (like {result.like})" if result.like else ""
+                verdict = "ok" if result.passed else "FAILED"
+                yield f"  {verdict:7}{result.name:25}{SCENARIOS[result.name].description}{like}"
 
 
 def _details(result: ScenarioResult, folder: Path) -> Iterator[str]:
@@ -143,13 +145,13 @@ def _details(result: ScenarioResult, folder: Path) -> Iterator[str]:
 def junit_xml(results: Sequence[ScenarioResult]) -> bytes:
     """One test suite for each part. It has no times, so the same results give the same bytes."""
     root = ET.Element("testsuites")
-    for part in dict.fromkeys(it.part for it in results):
-        own = [it for it in results if it.part == part]
+    for part in dict.fromkeys(result.part for result in results):
+        own = [result for result in results if result.part == part]
         suite = ET.SubElement(root, "testsuite", name=part, tests=str(len(own)))
-        for it in own:
-            case = ET.SubElement(suite, "testcase", classname=part, name=it.title)
-            if not it.passed:
-                kind, message = "failure" if it.was_run else "skipped", it.sentence
+        for result in own:
+            case = ET.SubElement(suite, "testcase", classname=part, name=result.title)
+            if not result.passed:
+                kind, message = "failure" if result.was_run else "skipped", result.sentence
                 ET.SubElement(case, kind, message=NOT_IN_XML.sub("?", message))
         suite.set("failures", str(len(suite.findall("*/failure"))))
         suite.set("skipped", str(len(suite.findall("*/skipped"))))

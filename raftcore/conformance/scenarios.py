@@ -83,7 +83,7 @@ def no_majority(script: Script) -> None:
     for source, target in permutations(["S1", "S2"], 2):
         script.cluster.set_link(source, target, duplication=1)
     script.run(2_000)
-    script.cluster.partition(*([it] for it in script.servers))
+    script.cluster.partition(*([server] for server in script.servers))
     script.run(600)  # all become candidates, and must try again
     script.cluster.heal()
     script.leader()
@@ -302,16 +302,17 @@ def crashes_after_votes(script: Script) -> None:
 
     def voters(view: ClusterView) -> list[ServerId]:
         return [
-            it.id
-            for it in view.servers.values()
-            if it.voted_for not in (None, it.id) and (it.id, it.current_term) not in restarted
+            server.id
+            for server in view.servers.values()
+            if server.voted_for not in (None, server.id)
+            and (server.id, server.current_term) not in restarted
         ]
 
     restarted: set[tuple[ServerId, int]] = set()
     script.make_unreliable(150)
     for _ in range(20):
         if not script.run(300, voters):
-            script.reboot(*(it.id for it in script.cluster.view.leaders))
+            script.reboot(*(server.id for server in script.cluster.view.leaders))
         for voter in voters(script.cluster.view):
             restarted.add((voter, script.cluster.view.servers[voter].current_term))
             script.run(5)
@@ -371,7 +372,7 @@ def _churn(script: Script) -> None:
     cluster, random = script.cluster, script.random
     for _ in range(15):
         script.submit(3)
-        down = [it.id for it in cluster.view.servers.values() if not it.alive]
+        down = [server.id for server in cluster.view.servers.values() if not server.alive]
         if len(down) > random.randrange(2):
             cluster.restart(random.choice(down))
         else:

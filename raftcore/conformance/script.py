@@ -59,7 +59,7 @@ class Script:
 
     def others(self, *servers: ServerId) -> list[ServerId]:
         """All servers but these."""
-        return [it for it in self.servers if it not in servers]
+        return [server for server in self.servers if server not in servers]
 
     # ---- time
 
@@ -85,7 +85,7 @@ class Script:
             raise node_error(f"after {waited_ms:,.0f} ms, {sentence}{more}", name)
 
     def _never_commits(self, view: ClusterView) -> bool:
-        is_long = any(it.log.last_index > MAX_BEFORE_COMMIT for it in view.leaders)
+        is_long = any(server.log.last_index > MAX_BEFORE_COMMIT for server in view.leaders)
         return is_long and not self.cluster.totals.commit_index
 
     # ---- faults
@@ -158,7 +158,7 @@ class Script:
 
     def _expect_answers(self) -> None:
         def why_not(view: ClusterView) -> str:
-            if all(it.answer for it in self._submitted):
+            if all(operation.answer for operation in self._submitted):
                 return ""
             leader = view.latest_leader
             return "a client still has no answer, although a majority is connected: " + (
@@ -173,7 +173,7 @@ class Script:
     def expect_applied(self, among: Group = ()) -> None:
         """Expect an answer to each command, and these servers, or all, to apply them."""
         self._expect_answers()
-        index = max(it.answer.index for it in self._submitted if it.answer)
+        index = max(operation.answer.index for operation in self._submitted if operation.answer)
         self._wait(NOT_APPLIED, partial(_why_not_applied, among or self.servers, index))
 
     # ---- limits
@@ -189,9 +189,11 @@ class Script:
     def expect_bytes(self, limit: int, when: str) -> None:
         """Expect all messages between servers to have at most this size, as MessagePack."""
         sent = sum(
-            len(msgpack.encode(it.message))
-            for it in self.cluster.trace
-            if type(it) is MessageSent and it.source in self.servers and it.target in self.servers
+            len(msgpack.encode(event.message))
+            for event in self.cluster.trace
+            if type(event) is MessageSent
+            and event.source in self.servers
+            and event.target in self.servers
         )
         if sent > limit:
             raise node_error(
@@ -213,13 +215,13 @@ class Script:
 
 def _latest_leader(group: Group, view: ClusterView) -> ServerId:
     """The leader of the highest term among these servers, or ""."""
-    leaders = [(it.current_term, it.id) for it in view.leaders if it.id in group]
+    leaders = [(server.current_term, server.id) for server in view.leaders if server.id in group]
     return max(leaders, default=(0, ""))[1]
 
 
 def _why_no_leader(group: Group, view: ClusterView) -> str:
     if not (name := _latest_leader(group, view)):
-        term = max(view.servers[it].current_term for it in group)
+        term = max(view.servers[other].current_term for other in group)
         return (
             f"there is no leader among {', '.join(group)}, although no message between them is "
             f"lost; their latest term is {term}"

@@ -32,7 +32,7 @@ from raftcore.vocabulary.validation import as_list
 from raftcore.workers import count_cores
 
 RANDOM = "random"
-PARTS = (*dict.fromkeys(it.part for it in SCENARIOS.values()), RANDOM)
+PARTS = (*dict.fromkeys(scenario.part for scenario in SCENARIOS.values()), RANDOM)
 
 RUNS = 30
 """The default number of random runs."""
@@ -138,7 +138,7 @@ def check_node(
             with closing(map_seeds(work, list(failures), min(count, len(failures)))) as shrunk:
                 for place, found in shrunk:
                     results[place] = _with_failure(results[place], found)
-        show(f"{sum(it.passed for it in results)} of {len(results)} passed")
+        show(f"{sum(result.passed for result in results)} of {len(results)} passed")
     return results
 
 
@@ -155,8 +155,12 @@ def _jobs(only: object, seed: object, runs: object) -> list[_Job]:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
     if count is None or count < 0:
         raise ConfigError(f"runs={short_repr(runs)} must be a whole number, 0 or more")
-    named = [it for it in SCENARIOS.values() if it.part in names or it.name in names]
-    jobs = [_Job(it.part, it.name, first) for it in named]
+    named = [
+        scenario
+        for scenario in SCENARIOS.values()
+        if scenario.part in names or scenario.name in names
+    ]
+    jobs = [_Job(scenario.part, scenario.name, first) for scenario in named]
     jobs += [_Job(RANDOM, RANDOM, first + n) for n in range(count if RANDOM in names else 0)]
     if not jobs:
         raise ConfigError("runs=0 leaves nothing to test; give 1 or more, or choose another part")
@@ -230,7 +234,7 @@ def _results(
         first.setdefault(kind, result.title)
     ran, not_run = results[: len(outcomes)], results[len(outcomes) :]
     sentence = f"not run, because {ran[-1].title} ran into a limit"
-    return ran + [replace(it, sentence=sentence, was_run=False) for it in not_run]
+    return ran + [replace(job, sentence=sentence, was_run=False) for job in not_run]
 
 
 def _with_failure(result: ScenarioResult, found: Counterexample) -> ScenarioResult:
@@ -251,7 +255,9 @@ def _shrunk(
 ) -> Counterexample:
     """The failure with few actions. It has no rules, so that it can leave a worker process."""
     failure, seed = failures[place], jobs[place].seed
-    shrinkable = [n for n, it in failures.items() if it.violation.property not in EXPECTATIONS]
+    shrinkable = [
+        n for n, failed in failures.items() if failed.violation.property not in EXPECTATIONS
+    ]
     if place in shrinkable[:MAX_SHRUNK]:
         found = minimize(seed, failure, rules, max_replays=MAX_REPLAYS)
     else:

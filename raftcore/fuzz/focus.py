@@ -24,8 +24,7 @@ ENDINGS = ("partial_partitions", *RECOVERIES)
 
 CUSTOM_SHARE = 0.85
 """The share of runs that focus on a part with a custom rule, weighted by how many of its rules are
-custom.
-A rule may also break another part.
+custom. A rule may also break another part.
 """
 
 
@@ -122,7 +121,7 @@ def draw_focused(
     custom: the names of the rules that were replaced. excluded: kinds of faults that no run has.
     """
     possible = [focus for focus in FOCUSES.values() if focus.faults[0] not in excluded]
-    shares = [sum(rule in custom for rule in it.rules) / len(it.rules) for it in possible]
+    shares = [sum(rule in custom for rule in focus.rules) / len(focus.rules) for focus in possible]
     if any(shares) and random.random() < CUSTOM_SHARE:
         [main] = random.choices(possible, shares)
     else:

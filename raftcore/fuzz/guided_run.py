@@ -46,7 +46,7 @@ class GuidedRun(RandomRun):
         has_ending = any(getattr(mix, kind) for kind in ENDINGS)
         for _ in range(random.choice(ROUNDS_BEFORE_ENDING if has_ending else ROUNDS)):
             links = self.cluster.view.links.values()
-            if stays_unreliable and not any(it.duplication or it.reordering for it in links):
+            if stays_unreliable and not any(link.duplication or link.reordering for link in links):
                 aimed.make_links_unreliable(self._server())
             self.run_faults(rounds=1)
             # faults add up, and little happens without a leader

@@ -140,7 +140,9 @@ def _refused_by_raft(scenario: Scenario) -> Refused:
 
 def _no_violation(scenario: Scenario) -> tuple[str, str]:
     """The import and the assertion that no invariant is violated that correct Raft would keep."""
-    if any(isinstance(it, SetDisk) and it.loses_writes is True for it in scenario.actions):
+    if any(
+        isinstance(action, SetDisk) and action.loses_writes is True for action in scenario.actions
+    ):
         return (
             "from raftcore.fuzz.lost_writes import LostWrites\n",
             "assert all(map(LostWrites(cluster.trace).excuses, cluster.violations))",
@@ -292,7 +294,7 @@ def _shortest(
             f"shrinking {counted(len(failure.scenario.actions), 'action')}"
         )
         found = minimize(seed, failure, book, show)
-        best = min(best or found, found, key=lambda it: len(it.scenario.actions))
+        best = min(best or found, found, key=lambda other: len(other.scenario.actions))
         if len(best.scenario.actions) <= SHORT_ENOUGH:
             break
     return best

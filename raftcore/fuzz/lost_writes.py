@@ -25,12 +25,14 @@ def may_lose_after(view: ClusterView, name: ServerId, kept_index: Index) -> bool
     log, (last_term, last_index) = server.log, server.log.end
     if kept_index >= last_index:
         return True
-    others = [view.servers[it] for it in server.configuration.all_voters if it != name]
+    others = [view.servers[other] for other in server.configuration.all_voters if other != name]
     return (
         kept_index >= max(log.base_index, server.configuration_index)
         and log.term_at(kept_index) == last_term
         and bool(others)
-        and all(it.log.end[0] == last_term and it.synced_index >= last_index for it in others)
+        and all(
+            other.log.end[0] == last_term and other.synced_index >= last_index for other in others
+        )
     )
 
 

@@ -43,7 +43,7 @@ def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
     """Make each request for which a rule is custom, in a cluster that has converged and has no
     faults. None if all are carried out.
     """
-    custom = {it.rule for it in cluster.scenario.rules}
+    custom = {rule.rule for rule in cluster.scenario.rules}
     for kind, requests, rules in _KINDS:
         leader = cluster.view.leader
         if leader is None or custom.isdisjoint({SERVER_CLASS, *rules}):
@@ -115,7 +115,10 @@ def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
 
     def is_taken(view: ClusterView) -> bool:
         return (
-            max((it.last_included_index for it in view.servers[leader.id].snapshots), default=0)
+            max(
+                (snapshot.last_included_index for snapshot in view.servers[leader.id].snapshots),
+                default=0,
+            )
             >= leader.last_applied
         )
 

@@ -52,9 +52,9 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
         elif type(event) is ev.SnapshotTaken:
             latest[event.server] = event.last_included_index
             transfers[event.server] = {
-                follower: _Transfer(it.index, position)
-                for follower, it in transfers.get(event.server, {}).items()
-                if not it.is_installed and _keeps_up(it, event, cluster.config)
+                follower: _Transfer(transfer.index, position)
+                for follower, transfer in transfers.get(event.server, {}).items()
+                if not transfer.is_installed and _keeps_up(transfer, event, cluster.config)
             }
         elif type(event) is ev.SnapshotInstalled:
             latest[event.server] = event.last_included_index

@@ -32,7 +32,7 @@ class RunStatistics:
         self.runs = self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
         self.properties = dict.fromkeys(ALL_PROPERTIES, 0)
-        self.situations = dict.fromkeys((it.name for it in SITUATIONS), 0)
+        self.situations = dict.fromkeys((situation.name for situation in SITUATIONS), 0)
         self.states: set[AbstractState] = set()
         self.growth = [(0, 0)]
 

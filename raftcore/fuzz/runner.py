@@ -208,8 +208,14 @@ def run_and_check(
     lost_writes = LostWrites(cluster.trace)
 
     def first_violation() -> Violation | None:
-        counted = (it for it in cluster.violations if _counts(it.property, wanted, cluster))
-        return next((it for it in counted if not lost_writes.excuses(it)), None)
+        counted = (
+            violation
+            for violation in cluster.violations
+            if _counts(violation.property, wanted, cluster)
+        )
+        return next(
+            (violation for violation in counted if not lost_writes.excuses(violation)), None
+        )
 
     scenario, faults_end_ms = cluster.scenario, cluster.now_ms
     final = FinalChecks(cluster)
@@ -254,7 +260,9 @@ def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> 
     """
     if not error.finding:
         return True
-    if wanted in (None, error.finding) or any(it.property == wanted for it in cluster.violations):
+    if wanted in (None, error.finding) or any(
+        violation.property == wanted for violation in cluster.violations
+    ):
         return False
     return is_endless(error.finding) or not cluster.violations
 
@@ -284,14 +292,14 @@ def _result(
     cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None
 ) -> RunResult:
     seen = cluster.situations
-    has_nodes = any(it.rule == NODE for it in cluster.scenario.rules)
+    has_nodes = any(rule.rule == NODE for rule in cluster.scenario.rules)
     invariants = (
         name
         for name in exercised((*INVARIANTS, *(() if has_nodes else STATE_INVARIANTS)), seen)
         if wanted or _counts(name, None, cluster)
     )
     properties = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
-    situations = tuple(it.name for it in SITUATIONS if it.name in seen)
+    situations = tuple(situation.name for situation in SITUATIONS if situation.name in seen)
     return RunResult(failure, final.undecided and failure is None, situations, properties)
 
 

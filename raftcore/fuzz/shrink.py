@@ -206,7 +206,9 @@ class Shrinker:
         if self.is_liveness:
             return
         scenario = self.scenario
-        actions = sorted([*scenario.actions, *self.failure.expired_timers], key=lambda it: it.at_ms)
+        actions = sorted(
+            [*scenario.actions, *self.failure.expired_timers], key=lambda action: action.at_ms
+        )
         explicit = replace(scenario, actions=tuple(actions)).until(self._end_ms)
         for shortest_ms in (LONG_TIMEOUTS_MS[0], scenario.config.election_timeout_ms[0]):
             timeouts_ms = shortest_ms, max(shortest_ms, LONG_TIMEOUTS_MS[1])
@@ -229,7 +231,7 @@ class Shrinker:
 
     def _try_without(self, places: Sequence[int]) -> bool:
         scenario = self.scenario
-        rest = tuple(it for place, it in enumerate(scenario.actions) if place not in places)
+        rest = tuple(action for place, action in enumerate(scenario.actions) if place not in places)
         return rest != scenario.actions and self.try_scenario(replace(scenario, actions=rest))
 
     def remove_kinds(self) -> None:
@@ -238,7 +240,7 @@ class Shrinker:
         for kind, count in Counter(map(type, self.scenario.actions)).most_common():
             if count > 1:
                 actions = enumerate(self.scenario.actions)
-                self._try_without([place for place, it in actions if type(it) is kind])
+                self._try_without([place for place, action in actions if type(action) is kind])
 
     def remove_ranges(self) -> None:
         """Remove ranges of actions, from half of them down to two, if possible with their time."""
@@ -302,7 +304,9 @@ class Shrinker:
     def try_together(self, simplifications: Callable[[Scenario], Iterator[Simplification]]) -> None:
         """Try all simplifications at once; if that fails, each half of them, and so on."""
         scenario = self.scenario
-        self._try_halves([it for it in simplifications(scenario) if it(scenario) != scenario])
+        self._try_halves(
+            [simplify for simplify in simplifications(scenario) if simplify(scenario) != scenario]
+        )
 
     def _try_halves(self, steps: list[Simplification]) -> None:
         simpler = reduce(lambda scenario, simplify: simplify(scenario), steps, self.scenario)
@@ -410,8 +414,12 @@ def _rounded(place: int, grid_ms: float, scenario: Scenario) -> Scenario:
     if place >= len(scenario.actions):
         return scenario
     at_ms = round(scenario.actions[place].at_ms / grid_ms) * grid_ms
-    before = (replace(it, at_ms=min(it.at_ms, at_ms)) for it in scenario.actions[:place])
-    after = (replace(it, at_ms=max(it.at_ms, at_ms)) for it in scenario.actions[place + 1 :])
+    before = (
+        replace(action, at_ms=min(action.at_ms, at_ms)) for action in scenario.actions[:place]
+    )
+    after = (
+        replace(action, at_ms=max(action.at_ms, at_ms)) for action in scenario.actions[place + 1 :]
+    )
     return replace(
         scenario, actions=(*before, replace(scenario.actions[place], at_ms=at_ms), *after)
     )

@@ -74,8 +74,8 @@ class Outgoing(asyncio.Protocol):
 
     def take_back(self) -> list[Parcel[Any]]:
         """The parcels that wait for the connection. They will not be sent."""
-        parcels = [it for it in self._waiting if isinstance(it, Parcel)]
-        self._waiting = [it for it in self._waiting if not isinstance(it, Parcel)]
+        parcels = [message for message in self._waiting if isinstance(message, Parcel)]
+        self._waiting = [message for message in self._waiting if not isinstance(message, Parcel)]
         return parcels
 
     def log_unreachable(self, reason: str) -> None:

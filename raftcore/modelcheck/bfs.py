@@ -263,7 +263,9 @@ class BreadthFirstSearch:
         A custom rule that was never called was not tested.
         """
         model = self._model
-        happened = {it.name: any(map(it.holds, model.ghost_states.values())) for it in SOMETIMES}
+        happened = {
+            goal.name: any(map(goal.holds, model.ghost_states.values())) for goal in SOMETIMES
+        }
         return happened | {
             f"{rule} is called": rule in model.transitions.called_rules
             for rule in model.bounds.rulebook.everywhere.custom

@@ -87,7 +87,9 @@ def canonicalize(value: Any) -> CanonicalValue:
     if isinstance(value, tuple):  # a NamedTuple
         return _in_order(value)
     if isinstance(value, Server | WriteAheadLog):  # or a subclass, with its own fields
-        return canonicalize({name: it for name, it in vars(value).items() if name not in _LEFT_OUT})
+        return canonicalize(
+            {name: item for name, item in vars(value).items() if name not in _LEFT_OUT}
+        )
     raise TypeError(
         f"a server's state holds a {kind.__name__}, which cannot be compared with another: "
         f"{value!r}"
@@ -106,11 +108,11 @@ _CANONICAL_FORMS: Mapping[type, Callable[[Any], CanonicalValue]] = {
     set: lambda names: frozenset(map(canonicalize, names)),
     frozenset: lambda names: frozenset(map(canonicalize, names)),
     dict: lambda table: frozenset((key, canonicalize(value)) for key, value in table.items()),
-    Configuration: lambda it: (
-        frozenset(it.voters),
-        frozenset(it.next_voters),
-        frozenset(it.learners),
-        frozenset(it.learners_next),
+    Configuration: lambda configuration: (
+        frozenset(configuration.voters),
+        frozenset(configuration.next_voters),
+        frozenset(configuration.learners),
+        frozenset(configuration.learners_next),
     ),
     Log: lambda log: (
         log.base_index,

@@ -39,20 +39,22 @@ def check_own_state(transition: Transition) -> BrokenInvariant | None:
     return None
 
 
-def check_match_index(leader: ServerState, it: ServerState) -> BrokenInvariant | None:
+def check_match_index(leader: ServerState, follower: ServerState) -> BrokenInvariant | None:
     """Check a leader's match index against the follower's log.
 
     A follower in a later term may have changed its log.
     """
-    if leader.notes is None or it.current_term > leader.current_term:
+    if leader.notes is None or follower.current_term > leader.current_term:
         return None
-    match = leader.notes.matches.get(it.server)
+    match = leader.notes.matches.get(follower.server)
     wrong = (
-        MatchIndexIsReplicated.find_violation(leader.notes, match, it, it.synced_index)
+        MatchIndexIsReplicated.find_violation(leader.notes, match, follower, follower.synced_index)
         if match
         else ""
     )
-    return _broken(MatchIndexIsReplicated, wrong, (leader.server, it.server)) if wrong else None
+    return (
+        _broken(MatchIndexIsReplicated, wrong, (leader.server, follower.server)) if wrong else None
+    )
 
 
 def record_delivery(ghost_state: GhostState, packet: Packet, me: ServerState) -> GhostState:
@@ -65,7 +67,9 @@ def record_delivery(ghost_state: GhostState, packet: Packet, me: ServerState) ->
     ):
         return ghost_state
     now = DeliveredRound(me.server, request.leader_id, request.term, request.round)
-    before = next((it for it in ghost_state.delivered_rounds if it[:2] == now[:2]), None)
+    before = next(
+        (delivered for delivered in ghost_state.delivered_rounds if delivered[:2] == now[:2]), None
+    )
     if before and before >= now:
         return ghost_state
     return ghost_state._replace(delivered_rounds=ghost_state.delivered_rounds - {before} | {now})
@@ -77,7 +81,10 @@ def check_answered_rounds(ghost_state: GhostState, leader: ServerState) -> Broke
         return None
     wrong = RoundWasDelivered.find_violation(
         leader.notes,
-        {(it.follower, it.leader): (it.term, it.round) for it in ghost_state.delivered_rounds},
+        {
+            (delivered.follower, delivered.leader): (delivered.term, delivered.round)
+            for delivered in ghost_state.delivered_rounds
+        },
     )
     return _broken(RoundWasDelivered, wrong, (leader.server,)) if wrong else None
 

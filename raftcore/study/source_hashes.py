@@ -46,7 +46,9 @@ def _describe(value: object) -> str:
         return ", ".join(f"{server}: {_describe(node)}" for server, node in value.items())
     if isinstance(value, type) and is_node_type(value):
         # by its methods, since Python does not find the text of a class in a notebook
-        methods = (it for kind in value.__mro__ for it in vars(kind).values() if isfunction(it))
+        methods = (
+            member for kind in value.__mro__ for member in vars(kind).values() if isfunction(member)
+        )
         return ", ".join([value.__name__, *map(_describe, methods)])
     code = code_of(value)
     if code and is_user_code(code.co_filename):

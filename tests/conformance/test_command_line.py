@@ -46,7 +46,7 @@ def test_a_failure_is_explained_once_and_saved_as_a_page_and_as_junit(command):
     assert "(like first-election)" in output
     assert "FAILED with seeds 1, 2" in output
     assert "repeat it: --only first-election --seed 1" in output
-    assert [it.name for it in Path("raft-failures").iterdir()] == ["first-election.html"]
+    assert [file.name for file in Path("raft-failures").iterdir()] == ["first-election.html"]
     junit = Path("out/j.xml").read_text(encoding="utf-8")
     assert junit.count("<failure message=") == 4
     assert '<testsuite name="random" tests="2" failures="2" skipped="0">' in junit

@@ -55,7 +55,7 @@ def results_of(node, only, **options):
     return check_node(node, only, shrink=False, cores=1, on_progress=silent, **options)
 
 
-@pytest.mark.parametrize("node, name, effect", CAUGHT, ids=[it[0].__name__ for it in CAUGHT])
+@pytest.mark.parametrize("node, name, effect", CAUGHT, ids=[case[0].__name__ for case in CAUGHT])
 def test_a_mistake_is_caught_with_a_sentence_about_its_effect(node, name, effect):
     [result] = results_of(node, name)
     assert re.search(effect, result.sentence), result
@@ -65,7 +65,7 @@ def test_a_mistake_is_caught_with_a_sentence_about_its_effect(node, name, effect
 @pytest.mark.parametrize("node", CORRECT_NODES)
 def test_a_correct_raft_passes(node):
     results = results_of(node, PARTS, seed=2 + CORRECT_NODES.index(node), runs=2)
-    assert [it for it in results if not it.passed] == []
+    assert [result for result in results if not result.passed] == []
 
 
 @pytest.mark.slow
@@ -79,4 +79,4 @@ def test_a_correct_raft_passes(node):
 )
 def test_an_unfinished_raft_passes_its_part_and_nothing_of_the_next(node, passed, failed):
     results = results_of(node, [*passed, failed], runs=3)
-    assert [it for it in results if it.passed != (it.part in passed)] == []
+    assert [result for result in results if result.passed != (result.part in passed)] == []

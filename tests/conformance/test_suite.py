@@ -75,7 +75,10 @@ def test_the_results_are_the_same_on_two_cores():
     def sentences(cores):
         only = ["first-election", "unreliable-elections", "random"]
         results = results_of(mistakes.VotesTwice, only, cores, runs=2)
-        return [(repr(it), it.like, it.found and it.found.scenario) for it in results]
+        return [
+            (repr(result), result.like, result.found and result.found.scenario)
+            for result in results
+        ]
 
     assert sentences(1) == sentences(2)
 

@@ -140,7 +140,10 @@ def test_a_slip_gets_more_points_than_every_constant_function(
     if not ALL:
         monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", (2, 2))
     slips, constants = (
-        {name: grade(**{EXERCISES[number].rule: it}).points for name, it in solutions(number, kind)}
+        {
+            name: grade(**{EXERCISES[number].rule: solution}).points
+            for name, solution in solutions(number, kind)
+        }
         for kind in ("SLIPS", "CONSTANT")
     )
     assert 20 > max(slips.values()) >= min(slips.values()) > max(constants.values()), (
@@ -177,11 +180,12 @@ def test_every_criterion_is_tested_by_recorded_calls(number: str) -> None:
     exercise = EXERCISES[number]
     calls = recorded_calls.recorded_calls(exercise, seed=0)
     counts = {
-        it.name: sum(
-            it is recorded_calls.case_of(exercise, call) or (bool(it.effects) and it.applies(call))
+        criterion.name: sum(
+            criterion is recorded_calls.case_of(exercise, call)
+            or (bool(criterion.effects) and criterion.applies(call))
             for call in calls
         )
-        for it in exercise.criteria
+        for criterion in exercise.criteria
     }
     assert min(counts.values()) >= 5, counts
 
@@ -206,7 +210,7 @@ def test_a_lowered_index_is_not_repaired_and_the_student_is_told_the_line_and_to
 ) -> None:
     monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", (1, 1))
     report = grade(**{EXERCISES[number].rule: dict(solutions(number, "WRONG"))[name]})
-    [result] = [it for it in report.criteria if it.name.startswith(criterion)]
+    [result] = [scored for scored in report.criteria if scored.name.startswith(criterion)]
     said, _, place = report.first_difference.partition(". Line ")
     assert result.points == 0
     assert mistake in said

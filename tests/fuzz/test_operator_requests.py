@@ -66,9 +66,9 @@ def wait_for_the_target(me: NodeState) -> None:
 
 def requests_in(cluster: Cluster) -> list[type]:
     return [
-        type(it)
-        for it in cluster.scenario.actions
-        if isinstance(it, TakeSnapshot | ChangeMembership | TransferLeadership)
+        type(action)
+        for action in cluster.scenario.actions
+        if isinstance(action, TakeSnapshot | ChangeMembership | TransferLeadership)
     ]
 
 

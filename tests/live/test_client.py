@@ -327,7 +327,7 @@ def test_cancelled_calls_are_not_sent_later(cluster: LiveCluster):
             await asyncio.sleep(0.01)
             for link in client._links.values():
                 link.retry_now()
-            calls = [asyncio.create_task(client.append("cancelled", it)) for it in "abc"]
+            calls = [asyncio.create_task(client.append("cancelled", letter)) for letter in "abc"]
             await asyncio.sleep(0)
             for call in calls:
                 call.cancel()

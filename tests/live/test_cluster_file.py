@@ -133,7 +133,7 @@ def test_a_server_does_not_start_from_the_log_files_of_another_cluster(tmp_path:
         theirs.stop()
         for file in (theirs.data / "S1").glob("wal.*"):
             shutil.copy(file, ours.data / "S1")
-        own, other = (open_cluster(it.data).cluster.cluster_id for it in (ours, theirs))
+        own, other = (open_cluster(data.data).cluster.cluster_id for data in (ours, theirs))
         with pytest.raises(
             ControlError,
             match=f"S1 of cluster {other}.* not .*S1 of cluster {own}",

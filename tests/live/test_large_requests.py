@@ -47,9 +47,11 @@ def test_one_connection_is_read_again_in_each_turn_of_the_event_loop() -> None:
         transports = [Mock(**{"is_closing.return_value": False}) for _ in range(3)]
         for transport in transports:
             turns.wait(transport)
-        assert all(it.pause_reading.called for it in transports)
+        assert all(client.pause_reading.called for client in transports)
         for turn in range(4):
-            assert [it.resume_reading.called for it in transports] == [n < turn for n in range(3)]
+            assert [client.resume_reading.called for client in transports] == [
+                n < turn for n in range(3)
+            ]
             await asyncio.sleep(0)
 
     asyncio.run(main())
@@ -73,7 +75,7 @@ def test_a_leader_takes_no_more_large_requests_before_it_has_committed_the_last_
         for event in cluster.recording.trace:
             if isinstance(event, EntriesAppended):
                 entries = enumerate(event.entries, event.first_index)
-                uncommitted += [index for index, it in entries if isinstance(it.command, Set)]
+                uncommitted += [index for index, entry in entries if isinstance(entry.command, Set)]
                 assert len(uncommitted) <= 1
             elif isinstance(event, Committed):
                 uncommitted.clear()  # a single server commits all that it has
@@ -84,4 +86,4 @@ def test_a_key_that_is_set_again_and_again_does_not_fill_the_disk() -> None:
     with LiveCluster(size=1, config=PATIENT, trace=False) as cluster:
         asyncio.run(write_at_once(cluster.data, clients=1, each=40))
         cluster.stop()
-        assert sum(it.stat().st_size for it in (cluster.data / "S1").glob("wal.*")) < 20e6
+        assert sum(file.stat().st_size for file in (cluster.data / "S1").glob("wal.*")) < 20e6

@@ -73,8 +73,12 @@ def test_of_two_changes_at_once_none_is_said_to_be_given_up():
         async with Client(cluster.data) as one, Client(cluster.data) as other:
             await one.set("x", "1")
             leader = max(
-                (it for it in (await one.status()).values() if it and it.has_committed),
-                key=lambda it: it.term,
+                (
+                    status
+                    for status in (await one.status()).values()
+                    if status and status.has_committed
+                ),
+                key=lambda status: status.term,
             ).server
             answers = asyncio.gather(
                 one.change_membership(both[0]),

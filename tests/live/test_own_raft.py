@@ -38,7 +38,7 @@ def test_nodes_keep_a_value_when_all_servers_are_killed(node):
             cluster.transfer_leadership("S1")
         cluster.stop()
         assert cluster.view.servers["S1"].node == "Greets"
-        assert {it.text for it in cluster.trace if type(it) is Printed} == {"hello"}
+        assert {event.text for event in cluster.trace if type(event) is Printed} == {"hello"}
         assert cluster.violations == ()
 
 
@@ -62,8 +62,8 @@ def test_a_node_that_raises_ends_its_server_and_says_why():
     with LiveCluster(size=1, node=Fails) as cluster:
         run(cluster, "SET x 1", limit_ms=2_000)
         cluster.stop()
-        reasons = [it.reason for it in cluster.trace if type(it) is Halted]
-        assert ["Fails raised KeyError: 3" in it for it in reasons] == [True]
+        reasons = [event.reason for event in cluster.trace if type(event) is Halted]
+        assert ["Fails raised KeyError: 3" in reason for reason in reasons] == [True]
 
 
 def test_what_does_not_fit_a_live_cluster_is_refused(tmp_path):

@@ -46,7 +46,7 @@ def test_classes_programs_and_the_built_in_raft_run_in_workers_and_are_continued
     ]
 
 
-@pytest.mark.parametrize("nodes", [lambda it: [it], lambda it: {"mixed": {"S1": it}}])
+@pytest.mark.parametrize("nodes", [lambda node: [node], lambda node: {"mixed": {"S1": node}}])
 def test_a_changed_method_of_a_node_is_noticed(nodes):
     def one(self, name):
         return 1

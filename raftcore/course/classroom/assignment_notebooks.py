@@ -99,7 +99,8 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
         f"# ASSIGNMENT CONFIG\nname: {name}\ninit_cell: true\nexport_cell: false\n"
         "generate: true\ntests:\n    ok_format: false"
     )
-    begin = f"# BEGIN QUESTION\nname: {name}\npoints: {sum(it.max_points for it in criteria)}"
+    points = sum(criterion.max_points for criterion in criteria)
+    begin = f"# BEGIN QUESTION\nname: {name}\npoints: {points}"
     tests = (
         f'""" # BEGIN TEST CONFIG\npoints: {criterion.max_points}\n""" # END TEST CONFIG\n'
         f"def test_criterion_{number}({parameter}):\n"

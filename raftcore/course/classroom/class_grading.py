@@ -146,8 +146,8 @@ def _copy(files: Files, folder: Path) -> tuple[Path, ...]:
 def check_criteria(task: Task, outcome: Outcome) -> None:
     """Raise GraderError unless the points fit the task's columns in the table."""
     given, wanted = outcome.grade.criteria, task.no_points("").criteria
-    is_same = [(it.name, it.max_points) for it in given] == [
-        (it.name, it.max_points) for it in wanted
+    is_same = [(criterion.name, criterion.max_points) for criterion in given] == [
+        (criterion.name, criterion.max_points) for criterion in wanted
     ]
-    if not (is_same and all(0 <= it.points <= it.max_points for it in given)):
+    if not (is_same and all(0 <= criterion.points <= criterion.max_points for criterion in given)):
         raise GraderError(f"the points do not fit the criteria of {task.title}")

@@ -143,7 +143,7 @@ def _short_course(wanted: argparse.Namespace) -> Course:
 
 
 def _settings(wanted: argparse.Namespace, course: Course) -> Settings:
-    has_code = any(it.exercises or it.project for it in course.assignments)
+    has_code = any(assignment.exercises or assignment.project for assignment in course.assignments)
     sandbox = Sandbox.find(allow_unisolated=wanted.no_isolation) if has_code else Sandbox(None)
     if has_code and not sandbox.bwrap:
         sys.stderr.write("Without isolation, submissions can reach your files and the points.\n")
@@ -157,13 +157,17 @@ def _grade_one(wanted: argparse.Namespace, course: Course) -> int:
     course = course.only(wanted.assignment)
     if not wanted.submissions.exists():
         raise ConfigError(f"{wanted.submissions} does not exist; name a student's folder or file")
-    if any(it.questions or it.challenges for it in course.assignments):
+    if any(assignment.questions or assignment.challenges for assignment in course.assignments):
         raise ConfigError(
             "questions and challenges need a student's id, which --one does not have; "
             "choose an assignment with only exercises and parts of the project"
         )
     files = files_in(wanted.submissions)
-    jobs = [Job(it.name, "", task, files) for it in course.assignments for task in it.tasks]
+    jobs = [
+        Job(assignment.name, "", task, files)
+        for assignment in course.assignments
+        for task in assignment.tasks
+    ]
     with TemporaryDirectory() as cache:
         marks = dict(Grader(_settings(wanted, course), Path(cache), wanted.cores).grade(jobs))
     grades = [mark.grade for job in jobs if isinstance(mark := marks[job], Outcome)]
@@ -208,7 +212,7 @@ def _folders(submissions: Path, course: Course) -> dict[str, Path]:
         )
     if not course.students:
         raise ConfigError('the course has no students; add students = [{ id = "ada" }, …]')
-    own = {it.name: submissions / it.name for it in course.assignments}
+    own = {assignment.name: submissions / assignment.name for assignment in course.assignments}
     ids = {student.id for student in course.students}
     is_divided = any(folder.is_dir() and name not in ids for name, folder in own.items())
     return own if is_divided else dict.fromkeys(own, submissions)
@@ -217,14 +221,14 @@ def _folders(submissions: Path, course: Course) -> dict[str, Path]:
 def _find_jobs(book: Gradebook, folders: dict[str, Path]) -> list[Job]:
     """What is to be graded. Students without a submission get their marks at once."""
     jobs, students = list[Job](), book.course.students
-    for it in book.course.assignments:
-        folder = folders[it.name]
+    for assignment in book.course.assignments:
+        folder = folders[assignment.name]
         absent = Collected({}, {student.id for student in students}, [f"{folder} is missing."])
         found = collect(folder, students) if folder.is_dir() else absent
-        book.notes.extend(f"{it.name}: {note}" for note in found.notes)
+        book.notes.extend(f"{assignment.name}: {note}" for note in found.notes)
         for student in students:
-            for task in it.tasks:
-                key = it.name, student.id, task
+            for task in assignment.tasks:
+                key = assignment.name, student.id, task
                 if student.id in found.files:
                     jobs.append(Job(*key, found.files[student.id]))
                 elif student.id in found.undecided:
@@ -232,7 +236,7 @@ def _find_jobs(book: Gradebook, folders: dict[str, Path]) -> list[Job]:
                         "It is not clear which files belong to this student."
                     )
                 else:
-                    book.missing.add((it.name, student.id))
+                    book.missing.add((assignment.name, student.id))
                     book.marks[key] = Outcome(task.no_points("Nothing was handed in."))
     return jobs
 

@@ -83,14 +83,19 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
 
     @property
     def max_total(self) -> float:
-        return sum(it.weighted(it.max_points) for it in self.assignments)
+        return sum(assignment.weighted(assignment.max_points) for assignment in self.assignments)
 
     def only(self, name: str | None) -> "Course":
         """The course with only this assignment, or all for None. Raises ConfigError."""
         if name is None:
             return self
-        _check_known("assignment", [name], [it.name for it in self.assignments])
-        return replace(self, assignments=tuple(it for it in self.assignments if it.name == name))
+        _check_known("assignment", [name], [assignment.name for assignment in self.assignments])
+        return replace(
+            self,
+            assignments=tuple(
+                assignment for assignment in self.assignments if assignment.name == name
+            ),
+        )
 
 
 def load_course(path: Path) -> Course:
@@ -130,7 +135,10 @@ def _example_for(place: str) -> str:
 def _check(course: Course) -> None:
     if not course.assignments:
         raise ConfigError("nothing is assigned; add an [[assignments]] table")
-    names = [*(it.id for it in course.students), *(it.name for it in course.assignments)]
+    names = [
+        *(student.id for student in course.students),
+        *(work.name for work in course.assignments),
+    ]
     for name in names:
         if not FOLDER_NAME.fullmatch(name):
             raise ConfigError(
@@ -195,7 +203,9 @@ def load_modules(paths: tuple[Path, ...]) -> None:
             spec.loader.exec_module(module)
         except Exception as error:  # noqa: BLE001  the teacher's code may raise anything
             lines = [
-                it.lineno for it in extract_tb(error.__traceback__) if it.filename == str(path)
+                frame.lineno
+                for frame in extract_tb(error.__traceback__)
+                if frame.filename == str(path)
             ]
             place = f"line {lines[-1]} of {path.name}" if lines else path.name
             raise ConfigError(f"{place} raised {type(error).__name__}: {error}") from None

@@ -15,21 +15,25 @@ def joined(grades: Sequence[Grade]) -> Grade:
     if len(grades) == 1:
         return grades[0]
     criteria = tuple(
-        replace(it, name=f"{grade.title}: {it.name}") for grade in grades for it in grade.criteria
+        replace(criterion, name=f"{grade.title}: {criterion.name}")
+        for grade in grades
+        for criterion in grade.criteria
     )
-    return Grade("All", criteria, next(filter(None, (it.first_difference for it in grades)), ""))
+    return Grade(
+        "All", criteria, next(filter(None, (grade.first_difference for grade in grades)), "")
+    )
 
 
 def gradescope(grade: Grade) -> str:
     """The contents of results.json for Gradescope's autograder."""
     tests = [
         {
-            "name": f"{it.name} {it.section}".strip(),
-            "score": it.points,
-            "max_score": it.max_points,
-            "output": it.text,
+            "name": f"{criterion.name} {criterion.section}".strip(),
+            "score": criterion.points,
+            "max_score": criterion.max_points,
+            "output": criterion.text,
         }
-        for it in grade.criteria
+        for criterion in grade.criteria
     ]
     return _json({"score": grade.points, "output": str(grade), "tests": tests})
 
@@ -43,13 +47,13 @@ def github(grade: Grade, environment: Mapping[str, str] = os.environ) -> str:
     commit = environment.get("COMMIT_URL", "")
     tests = [
         {
-            "test-name": it.name,
-            "passed": it.points == it.max_points,
-            "score": it.points,
-            "max-score": it.max_points,
-            "output": it.text,
+            "test-name": criterion.name,
+            "passed": criterion.points == criterion.max_points,
+            "score": criterion.points,
+            "max-score": criterion.max_points,
+            "output": criterion.text,
         }
-        for it in grade.criteria
+        for criterion in grade.criteria
     ]
     return _json({
         "schema": "classroom50/result/v1",

@@ -36,7 +36,11 @@ class Gradebook(Struct, frozen=True):
 
     @property
     def tasks(self) -> list[tuple[Assignment, Task]]:
-        return [(it, task) for it in self.course.assignments for task in it.tasks]
+        return [
+            (assignment, task)
+            for assignment in self.course.assignments
+            for task in assignment.tasks
+        ]
 
     def title(self, assignment: Assignment, task: Task) -> str:
         """What a task is called, with its assignment if there are several."""
@@ -44,7 +48,10 @@ class Gradebook(Struct, frozen=True):
         return task.title if is_alone else f"{assignment.name}: {task.title}"
 
     def marks_of(self, student: str) -> list[tuple[Assignment, Task, Mark]]:
-        return [(it, task, self.marks[it.name, student, task]) for it, task in self.tasks]
+        return [
+            (assignment, task, self.marks[assignment.name, student, task])
+            for assignment, task in self.tasks
+        ]
 
     def weighted(self, assignment: Assignment, student: str) -> float | None:
         """The student's weighted points; None if a task is not graded."""
@@ -54,16 +61,22 @@ class Gradebook(Struct, frozen=True):
 
     def total(self, student: str) -> float | None:
         """The sum over all assignments; None if a task is not graded."""
-        parts = [self.weighted(it, student) for it in self.course.assignments]
+        parts = [self.weighted(assignment, student) for assignment in self.course.assignments]
         return None if None in parts else sum(filter(None, parts))
 
     def totals_table(self) -> Iterator[list[str | int]]:
         """For a learning platform: weighted points, and an empty cell where they are unknown."""
         assignments = self.course.assignments
-        yield ["student", "name", *(it.name for it in assignments), "total", "status"]
+        yield [
+            "student",
+            "name",
+            *(assignment.name for assignment in assignments),
+            "total",
+            "status",
+        ]
         for student in self.course.students:
             points = [
-                *(self.weighted(it, student.id) for it in assignments),
+                *(self.weighted(assignment, student.id) for assignment in assignments),
                 self.total(student.id),
             ]
             yield [student.id, student.name, *map(number, points), self.status(student.id)]
@@ -71,9 +84,11 @@ class Gradebook(Struct, frozen=True):
     def status(self, student: str) -> str:
         """Which assignments are missing or not graded; "" if none."""
         return "; ".join(
-            f"{it.name}: {'missing' if (it.name, student) in self.missing else NOT_GRADED}"
-            for it in self.course.assignments
-            if (it.name, student) in self.missing or self.weighted(it, student) is None
+            f"{assignment.name}: "
+            f"{'missing' if (assignment.name, student) in self.missing else NOT_GRADED}"
+            for assignment in self.course.assignments
+            if (assignment.name, student) in self.missing
+            or self.weighted(assignment, student) is None
         )
 
     def criteria_table(self) -> Iterator[list[str | int]]:
@@ -101,7 +116,7 @@ class Gradebook(Struct, frozen=True):
 
     def _first_difference(self, student: str) -> str:
         outcomes = (mark for _, _, mark in self.marks_of(student) if isinstance(mark, Outcome))
-        return next(filter(None, (it.grade.first_difference for it in outcomes)), "")
+        return next(filter(None, (outcome.grade.first_difference for outcome in outcomes)), "")
 
     def mistakes(self) -> list[Mistake]:
         """Where those who handed something in have lost points, the most frequent first."""
@@ -123,7 +138,11 @@ def _losses(outcome: Outcome) -> list[tuple[str, str]]:
     grade = outcome.grade
     if not grade.points and len(grade.criteria) > 1:
         return [(NO_POINTS, grade.first_difference)]
-    return [(it.name, it.text) for it in grade.criteria if it.points < it.max_points]
+    return [
+        (criterion.name, criterion.text)
+        for criterion in grade.criteria
+        if criterion.points < criterion.max_points
+    ]
 
 
 def _cells(task: Task, mark: Mark) -> list[str | int]:

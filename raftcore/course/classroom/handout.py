@@ -149,7 +149,9 @@ def _quoted(text: str) -> str:
 
 def _exercise_cells(exercise: Exercise, imports: Sequence[str]) -> Iterator[dict[str, Any]]:
     """The cells for a teacher's own exercise."""
-    criteria = "".join(f"\n- {it.name} ({it.section})" for it in exercise.criteria)
+    criteria = "".join(
+        f"\n- {criterion.name} ({criterion.section})" for criterion in exercise.criteria
+    )
     yield new_cell(
         "markdown",
         f"# Exercise {exercise.number}: {exercise.title}\n\n"

@@ -36,7 +36,9 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
     saved, unread = list[tuple[Path, SavedAnswer]](), list[str]()
     for file in (file for file in files if file.suffix == ".json"):
         try:
-            saved += [(file, it) for it in load_answers(file) if it.question == question]
+            saved += [
+                (file, answer) for answer in load_answers(file) if answer.question == question
+            ]
         except FileError:
             unread.append(file.name)
     asked = Prediction(question, student=student)

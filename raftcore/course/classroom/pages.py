@@ -66,10 +66,16 @@ def teacher_page(book: Gradebook) -> str:
 def student_page(book: Gradebook, student: Student) -> str:
     """One student's points and mistakes, without the remarks for the teacher."""
     parts = [f"<h1>{escape(book.course.title)}</h1><h2>{_heading(book, student)}</h2><ul>"]
-    for it in book.course.assignments:
-        points = _out_of(book.weighted(it, student.id), it.weighted(it.max_points))
-        scaled = "" if it.weight is None else f" (scaled; its tasks have {it.max_points} points)"
-        parts.append(f"<li>{escape(it.name)}: {points}{scaled}</li>")
+    for assignment in book.course.assignments:
+        points = _out_of(
+            book.weighted(assignment, student.id), assignment.weighted(assignment.max_points)
+        )
+        scaled = (
+            ""
+            if assignment.weight is None
+            else f" (scaled; its tasks have {assignment.max_points} points)"
+        )
+        parts.append(f"<li>{escape(assignment.name)}: {points}{scaled}</li>")
     return _page("Feedback", [*parts, "</ul>", *_sections(book, student, "", for_teacher=False)])
 
 
@@ -97,7 +103,13 @@ def _out_of(points: float | None, most: float) -> str:
 def _overview(book: Gradebook) -> Iterator[str]:
     assignments = book.course.assignments if len(book.course.assignments) > 1 else ()
     yield "<h2>Points</h2><table>"
-    yield _row("th", "Student", *(escape(it.name) for it in assignments), "Total", "Remarks")
+    yield _row(
+        "th",
+        "Student",
+        *(escape(assignment.name) for assignment in assignments),
+        "Total",
+        "Remarks",
+    )
     for place, student in enumerate(book.course.students):
         remarks = [
             remark
@@ -109,7 +121,10 @@ def _overview(book: Gradebook) -> Iterator[str]:
         yield _row(
             "td",
             f'<a href="#student-{place}">{_called(student)}</a>',
-            *(number(book.weighted(it, student.id)) or NOT_GRADED for it in assignments),
+            *(
+                number(book.weighted(assignment, student.id)) or NOT_GRADED
+                for assignment in assignments
+            ),
             _out_of(book.total(student.id), book.course.max_total).replace(" ", "&nbsp;"),
             "<br>".join(map(escape, said)),
         )
@@ -120,8 +135,12 @@ def _mistakes(book: Gradebook) -> Iterator[str]:
     if mistakes := book.mistakes()[:MISTAKES_SHOWN]:
         yield "<h2>Most frequent mistakes</h2><table>"
         yield _row("th", "Students", "Task", "Criterion", "Example")
-        for it in mistakes:
-            yield _row("td", str(it.students), *map(escape, (it.task, it.criterion, it.example)))
+        for mistake in mistakes:
+            yield _row(
+                "td",
+                str(mistake.students),
+                *map(escape, (mistake.task, mistake.criterion, mistake.example)),
+            )
         yield "</table>"
 
 

@@ -111,10 +111,16 @@ def _gaps(found: Collected, students: Sequence[Student]) -> Iterator[str]:
 
 def _candidates(sender: Sender, students: Sequence[Student]) -> list[str]:
     """The ids of the students that it matches."""
-    if any(it.id == sender.label for it in students):
+    if any(student.id == sender.label for student in students):
         return [sender.label]
-    by_id = {it.id for it in students if _folded(it.id) in (_folded(sender.label), sender.user)}
-    by_name = {it.id for it in students if _letters(sender.name) in _spellings(it.name)}
+    by_id = {
+        student.id
+        for student in students
+        if _folded(student.id) in (_folded(sender.label), sender.user)
+    }
+    by_name = {
+        student.id for student in students if _letters(sender.name) in _spellings(student.name)
+    }
     # a number at Canvas may be another student's id by chance
     return sorted(by_id & by_name or by_id | by_name)
 

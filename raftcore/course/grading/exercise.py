@@ -54,7 +54,7 @@ class RecordedCall(Struct, frozen=True, eq=False):
 class Criterion(Struct, frozen=True):
     """One step or special case of the rule.
 
-    because: why Raft does it, as the end of a sentence; {me…} and {it…} stand for the server's
+    because: why Raft does it, as the end of a sentence; {me…} and {request…} stand for the server's
     state and the message. applies: whether a call exercises it; a call counts for the first
     criterion that applies. effects: if not empty, only these effects count, in every call to which
     the criterion applies, and they count for no other criterion.

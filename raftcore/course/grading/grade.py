@@ -79,7 +79,10 @@ def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
 
 def no_points(exercise: Exercise, why: str) -> Grade:
     """No points for any criterion."""
-    results = [Result(it.name, it.section, 0, it.points, why) for it in exercise.criteria]
+    results = [
+        Result(criterion.name, criterion.section, 0, criterion.points, why)
+        for criterion in exercise.criteria
+    ]
     results += [
         Result(FIGURES, "", 0, FIGURE_POINTS, why),
         Result(CLUSTERS, "", 0, CLUSTER_POINTS, why),
@@ -177,7 +180,7 @@ class Comparison:
             line = self._solution.deciding_line(call, f"left {wrote[1]} =") if wrote else ""
             return f"{error}. {line}".strip()
         if effect not in actual:  # only a server in the right role has it
-            effect = next(it for it in differences(call.expected, actual) if it in actual)
+            effect = next(other for other in differences(call.expected, actual) if other in actual)
         if effect in ALWAYS_WRONG:
             criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
         line = self._solution.deciding_line(call, effect)
@@ -203,7 +206,7 @@ def _differ_in_names(expected: Any, actual: Any) -> bool:
     """Whether a wrong reply would be right with different names."""
     if not isinstance(actual, Struct) or type(expected) is not type(actual):
         return False
-    names = {name: it for name, it in asdict(expected).items() if name in NAMES}
+    names = {name: value for name, value in asdict(expected).items() if name in NAMES}
     return is_same(expected, replace(actual, **names))
 
 
@@ -223,14 +226,18 @@ def _why_no_points(outcomes: list[tuple[RecordedCall, Effects]]) -> str:
     if not is_useful:
         return IDLE
     expected = {_decision(call.expected) for call, _ in outcomes}
-    return CONSTANT if len({_decision(it) for _, it in outcomes}) == 1 < len(expected) else ""
+    return (
+        CONSTANT
+        if len({_decision(outcome) for _, outcome in outcomes}) == 1 < len(expected)
+        else ""
+    )
 
 
 def _decision(effects: Effects) -> tuple[object, ...]:
     """The kind of an answer, and each yes or no in it."""
     answer = effects.get("returned", effects.get("objected:"))
     values = asdict(answer).values() if isinstance(answer, Struct) else [answer]
-    return type(answer), *(it for it in values if isinstance(it, bool))
+    return type(answer), *(value for value in values if isinstance(value, bool))
 
 
 def _run_results(wrong_play: str, runs: ClusterRuns) -> tuple[Result, Result]:

@@ -70,16 +70,33 @@ def _covers_all(exercise: Exercise, cases: Cases) -> bool:
     """Whether each criterion can be judged by some call."""
     counts = Counter[Criterion]()
     for alike in filter(None, cases.values()):
-        special = [it for it in exercise.criteria if it.effects and it.applies(alike[0])]
-        counts.update({it: len(alike) for it in (case_of(exercise, alike[0]), *special) if it})
-    return all(counts[it] >= FEW_CALLS for it in exercise.criteria)
+        special = [
+            criterion
+            for criterion in exercise.criteria
+            if criterion.effects and criterion.applies(alike[0])
+        ]
+        counts.update(
+            {
+                criterion: len(alike)
+                for criterion in (case_of(exercise, alike[0]), *special)
+                if criterion
+            }
+        )
+    return all(counts[criterion] >= FEW_CALLS for criterion in exercise.criteria)
 
 
 def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
     """The criterion for which the whole call counts: the first that applies; None where the
     exercise does not cover it.
     """
-    return next((it for it in exercise.criteria if not it.effects and it.applies(call)), None)
+    return next(
+        (
+            criterion
+            for criterion in exercise.criteria
+            if not criterion.effects and criterion.applies(call)
+        ),
+        None,
+    )
 
 
 def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:

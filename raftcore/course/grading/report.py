@@ -76,12 +76,12 @@ class Grade(Struct, frozen=True):
     def criteria_table(self) -> str:
         """The points and the text of each criterion, as an HTML table."""
         rows = "".join(
-            f"<tr><td style='text-align:right;white-space:nowrap'>{it.points} of "
-            f"{it.max_points}</td>"
-            f"<td style='text-align:left'>{escape(it.name)}</td><td "
-            f"style='text-align:left'>{escape(it.section)}</td>"
-            f"<td style='text-align:left;overflow-wrap:anywhere'>{escape(it.text)}</td></tr>"
-            for it in self.criteria
+            f"<tr><td style='text-align:right;white-space:nowrap'>{criterion.points} of "
+            f"{criterion.max_points}</td>"
+            f"<td style='text-align:left'>{escape(criterion.name)}</td><td "
+            f"style='text-align:left'>{escape(criterion.section)}</td>"
+            f"<td style='text-align:left;overflow-wrap:anywhere'>{escape(criterion.text)}</td></tr>"
+            for criterion in self.criteria
         )
         unreached = (
             f"<p>Never reached with your function: {escape(', '.join(self.not_reached))}.</p>"

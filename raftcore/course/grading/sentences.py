@@ -11,7 +11,7 @@ from raftcore.custom_rules.difference_text import Effects, difference_text
 
 def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:
     """On which server the function ran, what it did, what Raft does, and why."""
-    because = InWords().format(criterion.because, me=call.me, it=call.request)
+    because = InWords().format(criterion.because, me=call.me, request=call.request)
     who = f"On {call.me.id}, your function" if isinstance(call.me, NodeState) else "Your function"
     return (
         f"{who} {difference_text(call.request, call.expected, actual, effect)}, "
@@ -29,6 +29,6 @@ class InWords(Formatter):
     def format_field(self, value: Any, format_spec: str) -> str:
         """The text for one place in the sentence."""
         if isinstance(value, list | tuple):
-            groups = [value] if all(isinstance(it, str) for it in value) else value
+            groups = [value] if all(isinstance(group, str) for group in value) else value
             return ", and one of ".join(map(join_with_and, groups))
         return "nobody" if value is None else str(super().format_field(value, format_spec))

@@ -14,9 +14,9 @@ NOTHING = object()
 
 _READERS: dict[str, Callable[[Any], Any]] = {
     DECREASED: monotonic_indexes,
-    NEXT_ABOVE_MATCH: lambda me: [it.next_index for it in me.progress.values()],
-    "left me.next_index =": lambda me: [it.next_index for it in me.progress.values()],
-    "left me.match_index =": lambda me: [it.match_index for it in me.progress.values()],
+    NEXT_ABOVE_MATCH: lambda me: [progress.next_index for progress in me.progress.values()],
+    "left me.next_index =": lambda me: [progress.next_index for progress in me.progress.values()],
+    "left me.match_index =": lambda me: [progress.match_index for progress in me.progress.values()],
 }
 """How to read the effects that name no field of the state."""
 

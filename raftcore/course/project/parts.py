@@ -84,7 +84,7 @@ _PARTS = (
             "install-snapshot": 4,
             "unreliable-install": 3,
             "snapshot-churn": 3,
-            RANDOM: 2,  # they offer snapshots, so a mistake with those would cost points in an earlier part
+            RANDOM: 2,  # they offer snapshots, so a snapshot bug would cost an earlier part
         },
     ),
 )

@@ -39,12 +39,12 @@ def grade_part(node: NodeType, part: str, seed: int = 0, cores: int | None = Non
     try:
         results = check(part)
         # a Raft without snapshots passes the random runs too
-        if RANDOM in points and all(it.passed for it in results):
+        if RANDOM in points and all(result.passed for result in results):
             results += check(RANDOM, runs=RANDOM_RUNS)
     except RuleError as error:
         return Report(no_points(part, str(error)), lambda: None)
     mistakes = {name: _mistake(name, results) for name in points}
-    first = next((it for it in results if not it.passed), None)
+    first = next((result for result in results if not result.passed), None)
     if first is None:
         return Report(_grade(part, mistakes, ""), lambda: None)
     grade = _grade(part, mistakes, f"{first.title}: {first.sentence}")
@@ -77,12 +77,12 @@ def _grade(part: str, mistakes: Mapping[str, str | None], first: str) -> Grade:
 def _mistake(criterion: str, results: list[conformance.ScenarioResult]) -> str | None:
     """Why a criterion gets no points, or None."""
     if criterion == ASKS_FOR_VOTES:
-        asks = any(it.passed for it in results) or _has_asked_for_votes(results[0])
+        asks = any(result.passed for result in results) or _has_asked_for_votes(results[0])
         return None if asks else "no server has sent RequestVote"
-    own = [it for it in results if it.name == criterion]
+    own = [result for result in results if result.name == criterion]
     if not own:
         return "not run, because a scenario in this part failed"
-    return next((it.sentence for it in own if not it.passed), None)
+    return next((result.sentence for result in own if not result.passed), None)
 
 
 def _has_asked_for_votes(failed: conformance.ScenarioResult) -> bool:
@@ -90,7 +90,7 @@ def _has_asked_for_votes(failed: conformance.ScenarioResult) -> bool:
         return False
     try:
         with failed.cluster() as cluster:
-            sent = (it.message for it in cluster.trace if isinstance(it, MessageSent))
+            sent = (event.message for event in cluster.trace if isinstance(event, MessageSent))
             return any(isinstance(message, RequestVote) for message in sent)
     except RuleError:  # a node that starts only sometimes
         return False

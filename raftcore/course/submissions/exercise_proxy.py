@@ -76,7 +76,7 @@ class Connection:
 
 def _text(said: str) -> str:
     """What the sandbox has said, on one line of limited length."""
-    return "".join(it if it.isprintable() else " " for it in said[:MAX_SENTENCE])
+    return "".join(char if char.isprintable() else " " for char in said[:MAX_SENTENCE])
 
 
 class SandboxedSolution(Solution):

@@ -13,7 +13,7 @@ MAX_OTHERS = 5
 
 def counted(found: Definition) -> str:
     """Which definition was graded, such as "line 1 of b.py, and not line 4 of a.py"."""
-    others = [it.place for it in found.others]
+    others = [statement.place for statement in found.others]
     named = " or ".join(others[-MAX_OTHERS:])
     more = f" or {len(others) - MAX_OTHERS} more" * (len(others) > MAX_OTHERS)
     return f"{found.statement.place}{f', and not {named}{more}' * bool(others)}"
@@ -33,7 +33,7 @@ def sources(found: Definition, exercise: Exercise) -> dict[str, str]:
 
 def _text(statement: Statement) -> str:
     node = statement.node
-    first = min(it.lineno for it in (node, *getattr(node, "decorator_list", ())))
+    first = min(part.lineno for part in (node, *getattr(node, "decorator_list", ())))
     lines = statement.cell.text.replace("\r\n", "\n").replace("\r", "\n").split("\n")
     return "\n".join(lines[first - 1 : node.end_lineno])
 
@@ -41,7 +41,9 @@ def _text(statement: Statement) -> str:
 def remarks(found: Definition, exercise: Exercise) -> tuple[str, ...]:
     """Says so if the code has Raft's own rule, apart from names, comments and type hints."""
     [own] = ast.parse(inspect.getsource(getattr(RAFT, exercise.rule))).body
-    trees = [it.node for it in found.needed] + [it.tree for it in found.imported_files()]
+    trees = [statement.node for statement in found.needed] + [
+        file.tree for file in found.imported_files()
+    ]
     functions = (
         node
         for tree in trees

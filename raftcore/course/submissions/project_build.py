@@ -93,7 +93,9 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
     """Write the program, or return Go's error message."""
     root, library = _go_installation()
     # Debian keeps parts of Go in /usr/share
-    linked = [it.resolve() for it in (*root.iterdir(), *root.glob("pkg/*")) if it.is_symlink()]
+    linked = [
+        file.resolve() for file in (*root.iterdir(), *root.glob("pkg/*")) if file.is_symlink()
+    ]
     readable = [root, *filter(Path.exists, linked), library, sources]
     roomy = sandbox.with_limits(processor_s=BUILD_S, disk_bytes=BUILD_DISK_BYTES)
     with tempfile.TemporaryDirectory() as scratch, program.open("wb") as output:

@@ -42,7 +42,7 @@ class SubmittedRaft(Struct, frozen=True):
 
 def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
     """Among several, prefer an edited one, then one with the starter's name, then the longest."""
-    top = Path(commonpath([it.parent for it in files])) if files else Path()
+    top = Path(commonpath([file.parent for file in files])) if files else Path()
     texts = {
         name: file.read_bytes()
         for file in sorted(files)
@@ -57,7 +57,9 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
     }
     if not own_lines:
         return None
-    main = max(own_lines, key=lambda it: (own_lines[it] > 0, it.stem == "raft", own_lines[it]))
+    main = max(
+        own_lines, key=lambda file: (own_lines[file] > 0, file.stem == "raft", own_lines[file])
+    )
     beside = {
         name.relative_to(main.parent): text
         for name, text in texts.items()
@@ -68,7 +70,7 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
     ignored = [
         printable(name)
         for name, lines in own_lines.items()
-        if lines and name not in [main.parent / it for it in sources]
+        if lines and name not in [main.parent / file for file in sources]
     ]
     return SubmittedRaft(main.name, sources, printable(main), tuple(ignored))
 
@@ -88,7 +90,9 @@ def _python_files(main: Path, beside: dict[Path, bytes]) -> dict[str, bytes]:
     for name in needed:  # it grows
         lines = (line for line in beside[name].splitlines() if b"import" in line)
         words = set(re.findall(r"\w+", b" ".join(lines).decode(errors="replace")))
-        named = [it for it in beside if Path(it.parts[0]).stem in words and it not in needed]
+        named = [
+            file for file in beside if Path(file.parts[0]).stem in words and file not in needed
+        ]
         needed += named[: MAX_MODULES - len(needed)]
     return {str(name): beside[name] for name in needed}
 

@@ -93,9 +93,9 @@ def load_node(file: Path) -> type[Node]:
         raise RuleError(f"{file.name} has a syntax error: {error}") from None
     exec(code, vars(module))  # noqa: S102  this process is there to run it
     kinds = {
-        name: it
-        for name, it in vars(module).items()
-        if isinstance(it, type) and issubclass(it, Node) and it is not Node
+        name: value
+        for name, value in vars(module).items()
+        if isinstance(value, type) and issubclass(value, Node) and value is not Node
     }
     if not kinds:
         raise RuleError(f"{file.name} must define `class Raft(Node)`")

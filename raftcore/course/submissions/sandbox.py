@@ -112,7 +112,7 @@ class Sandbox(Struct, frozen=True):
             *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),  # noqa: S108
             *(word for path in _shown_paths() for word in _show(path)),
             *(word for path in hidden for word in ("--tmpfs", path)),
-            *(word for it in readable for word in ("--ro-bind", *[str(it.absolute())] * 2)),
+            *(word for place in readable for word in ("--ro-bind", *[str(place.absolute())] * 2)),
             *(word for path in (*hidden, "/dev", "/") for word in ("--remount-ro", path)),
             *(*FIRST_PROCESS, "prlimit", "--core=0", f"--cpu={limits.processor_s}"),
             *(f"--as={limits.memory_bytes}", f"--nproc={limits.processes}", "--nofile=256"),
@@ -136,7 +136,7 @@ class Sandbox(Struct, frozen=True):
         """A command that runs Python with its standard library, msgspec and these packages."""
         packages = [*packages, _package("msgspec")]
         environment = {
-            "PYTHONPATH": ":".join(dict.fromkeys(str(it.parent) for it in packages)),
+            "PYTHONPATH": ":".join(dict.fromkeys(str(package.parent) for package in packages)),
             "PYTHONHASHSEED": "0",  # sets have the same order in each process
         }
         if self.bwrap:  # without /proc, a program does not find the libraries beside it
@@ -162,16 +162,16 @@ def _shown_paths() -> list[Path]:
     """The system's programs and libraries, and those of Python."""
     libraries = Path(sysconfig.get_path("stdlib")).resolve().parent
     system = [path for path in map(Path, SYSTEM) if path.exists()]
-    return system + [it for it in (libraries, _PYTHON) if not _is_within(it, system)]
+    return system + [place for place in (libraries, _PYTHON) if not _is_within(place, system)]
 
 
 def _hidden_folders() -> list[str]:
     """What lies within the shown folders, and may have the lab's Raft or the teacher's files."""
     shown = [path.resolve() for path in _shown_paths()]
-    installed = [it for path in shown for it in path.glob("python*/*-packages")]
-    private = {it.resolve() for it in (*installed, LAB.parent, Path.cwd(), Path.home())}
-    hidden = {it for it in private if _is_within(it, shown) and it.is_dir()}
-    return sorted(str(it) for it in hidden if not _is_within(it, hidden))
+    installed = [place for path in shown for place in path.glob("python*/*-packages")]
+    private = {place.resolve() for place in (*installed, LAB.parent, Path.cwd(), Path.home())}
+    hidden = {place for place in private if _is_within(place, shown) and place.is_dir()}
+    return sorted(str(place) for place in hidden if not _is_within(place, hidden))
 
 
 def _is_within(path: Path, folders: Iterable[Path]) -> bool:

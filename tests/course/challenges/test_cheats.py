@@ -16,7 +16,12 @@ SHORTER_IN_CODE = {"All servers replaced", "Fast failover"}
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", [name for name, it in CHALLENGES.items() if it.par > 1 and name not in SHORTER_IN_CODE]
+    "name",
+    [
+        name
+        for name, challenge in CHALLENGES.items()
+        if challenge.par > 1 and name not in SHORTER_IN_CODE
+    ],
 )
 def test_the_solution_needs_each_of_its_actions(name: str) -> None:
     solved = CHALLENGES[name].start(1)

@@ -11,7 +11,7 @@ from raftcore.course import CHALLENGES, EXERCISES, QUESTIONS
 def _own_folder_and_catalogues(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """Commands write into the current folder, and a teacher's module adds to the catalogues."""
     monkeypatch.chdir(tmp_path)
-    before = [(it, set(it)) for it in (CHALLENGES, EXERCISES, QUESTIONS)]
+    before = [(registry, set(registry)) for registry in (CHALLENGES, EXERCISES, QUESTIONS)]
     yield
     for catalogue, names in before:
         for name in catalogue.keys() - names:

@@ -61,12 +61,12 @@ def test_a_notebook_without_an_exercise_is_refused() -> None:
 @pytest.mark.parametrize("part", PARTS)
 def test_the_notebook_of_a_part_grades_raft_py_once(part: str) -> None:
     original = json.loads((LABS / "project" / PARTS[part].notebook).read_text("utf-8"))
-    (points,) = (it for it in nbgrader_notebook(original)["cells"] if is_grading(it))
+    (points,) = (cell for cell in nbgrader_notebook(original)["cells"] if is_grading(cell))
     assert f'grade_project(load_raft("raft.py"), "{part}")' in points["source"]
     assert points["metadata"]["nbgrader"]["points"] == PARTS[part].max_points
     cells = otter_notebook(original)["cells"]
     assert not any(map(is_grading, cells))
-    assert sum("check_part(" in it["source"] for it in cells) == len(PARTS[part].points)
+    assert sum("check_part(" in cell["source"] for cell in cells) == len(PARTS[part].points)
 
 
 def is_grading(cell: dict[str, Any]) -> bool:

@@ -108,7 +108,7 @@ def test_a_submission_changes_neither_its_points_nor_the_columns(tmp_path: Path)
     write_files(tmp_path, {"class/a.py": FORGES})
     assert main(["grade", "class", "--exercise", "01"]) == 0
     row = read_table(Path("grades-01/grades.csv"))["a"]
-    criteria = [it.name for it in ExerciseTask("01").no_points("").criteria]
+    criteria = [criterion.name for criterion in ExerciseTask("01").no_points("").criteria]
     assert list(row) == ["student", "points", "max_points", "first_difference", *criteria]
     assert (row["points"], row["max_points"]) == ("0", "20")
 

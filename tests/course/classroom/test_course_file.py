@@ -32,7 +32,7 @@ ONE = '[[assignments]]\nname = "one"\nexercises = ["01"]\n'
         (f'{ONE}project = ["voting"]', "choose from 'elections'"),
         (f'{ONE}questions = ["Who can win?"]', "similar.*'Who can win the election"),
         (f'{ONE}challenges = ["two leaders"]', "similar are 'Two leaders'"),
-        (f'modules = ["lost.py"]\n{ONE}', "lost.py is no module"),
+        (f'modules = ["lost.py"]\n{ONE}', "lost.py is not .*module"),
         (f'modules = ["our_tasks.py"]\n{ONE}', "line 2 of our_tasks.py raised ZeroDivisionError"),
     ],
 )

@@ -25,12 +25,14 @@ def test_the_homework_in_the_labs_is_one_of_a_handout() -> None:
     )
     made = homework_cells(Assignment("", questions=questions, challenges=("Two leaders",)), [])
     kept = json.loads((LABS / "exercises/homework.ipynb").read_text(encoding="utf-8"))
-    assert ["".join(it["source"]) for it in kept["cells"]] == [it["source"] for it in made]
+    assert ["".join(cell["source"]) for cell in kept["cells"]] == [cell["source"] for cell in made]
 
 
 def test_a_notebook_links_to_the_next_one_only_if_that_is_in_its_folder() -> None:
     write_handout(Course(assignments=(Assignment("a", exercises=("01", "02")),)), Path("handout"))
-    first, second = (it.read_text(encoding="utf-8") for it in sorted(Path("handout/a").iterdir()))
+    first, second = (
+        file.read_text(encoding="utf-8") for file in sorted(Path("handout/a").iterdir())
+    )
     assert "](02_start_election.ipynb)" in first
     assert "](../05_safety.ipynb)" in first
     assert "](03_" not in second
@@ -41,12 +43,15 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(HANDOUT) == 0
-    files = {it for it in Path("handout").rglob("*") if it.is_file()}
-    assert {it.relative_to("handout").as_posix() for it in files} == {
+    files = {file for file in Path("handout").rglob("*") if file.is_file()}
+    assert {file.relative_to("handout").as_posix() for file in files} == {
         "README.md",
         *("homework-1/homework.ipynb", "homework-1/our_tasks.py", "rules/our_tasks.py"),
         *("rules/01_answer_request_vote.ipynb", "rules/10_has_lost_majority.ipynb"),
-        *(f"project-1/{it}" for it in ("01_elections.ipynb", "raft.py", "raft.go", "protocol.go")),
+        *(
+            f"project-1/{name}"
+            for name in ("01_elections.ipynb", "raft.py", "raft.go", "protocol.go")
+        ),
     }
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
     assert not any(private in texts for private in ("4711", "Lovelace", "barbara"))

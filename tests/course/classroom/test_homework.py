@@ -42,6 +42,8 @@ def test_an_edited_answer_counts_and_the_guide_says_so(tmp_path: Path) -> None:
 def test_a_run_counts_by_its_seed_and_not_by_the_name_of_its_file(tmp_path: Path) -> None:
     run = solve(tmp_path, "ada", "Two leaders").rename(tmp_path / "run (1).parquet")
     (damaged := tmp_path / "Two leaders.parquet").touch()
-    own, copied = (grade_challenge((damaged, run), "Two leaders", it) for it in ("ada", "eve"))
+    own, copied = (
+        grade_challenge((damaged, run), "Two leaders", student) for student in ("ada", "eve")
+    )
     assert (own.grade.points, own.counted, copied.grade.points) == (10, run.name, 0)
     assert damaged.name in copied.grade.first_difference

@@ -23,7 +23,7 @@ FIRST = TASK.no_points("").criteria[0]
 def without_the_first_criterion(student: str) -> Outcome:
     grade = TASK.no_points(f"<i>mistake of {student}")
     first, *others = grade.criteria
-    criteria = first, *(replace(it, points=it.max_points) for it in others)
+    criteria = first, *(replace(other, points=other.max_points) for other in others)
     sources = {"01.py": f"<script>code of {student}"}
     return Outcome(replace(grade, criteria=criteria), "01.py", sources, ("<i>a copy",), b"a replay")
 
@@ -76,7 +76,9 @@ def test_the_teacher_sees_sources_remarks_replays_and_failures() -> None:
 
 
 def test_a_missing_submission_is_no_frequent_mistake(book: Gradebook) -> None:
-    assert [(it.criterion, it.students) for it in book.mistakes()] == [(FIRST.name, 2)]
+    assert [(mistake.criterion, mistake.students) for mistake in book.mistakes()] == [
+        (FIRST.name, 2)
+    ]
 
 
 def test_nothing_stays_of_a_student_who_has_left(book: Gradebook, tmp_path: Path) -> None:
@@ -94,7 +96,7 @@ def test_results_replace_no_other_files(tmp_path: Path) -> None:
     "criteria",
     [
         (Result("Mine", "", 20, 20, ""),),
-        tuple(replace(it, points=1000) for it in TASK.no_points("").criteria),
+        tuple(replace(criterion, points=1000) for criterion in TASK.no_points("").criteria),
     ],
 )
 def test_points_that_do_not_fit_the_task_are_refused(criteria: tuple[Result, ...]) -> None:
@@ -105,4 +107,4 @@ def test_points_that_do_not_fit_the_task_are_refused(criteria: tuple[Result, ...
 def test_a_long_name_of_a_source_does_not_stop_the_results(book: Gradebook, tmp_path: Path) -> None:
     book.marks["rules", "ada", TASK] = Outcome(TASK.no_points(""), sources={"é" * 300: "mine"})
     write_results(book, tmp_path)
-    assert [it.read_text() for it in tmp_path.glob("sources/*/*/python/ada/*")] == ["mine"]
+    assert [file.read_text() for file in tmp_path.glob("sources/*/*/python/ada/*")] == ["mine"]

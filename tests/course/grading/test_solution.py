@@ -62,7 +62,9 @@ def test_a_timeout_during_validation_names_the_definition(
 @pytest.mark.slow
 def test_printing_works_after_an_interrupted_call(monkeypatch: pytest.MonkeyPatch) -> None:
     """Python handles a signal when a function starts, so each start is interrupted in turn."""
-    exercise = next(it for it in EXERCISES.values() if it.rule == "answer_request_vote")
+    exercise = next(
+        candidate for candidate in EXERCISES.values() if candidate.rule == "answer_request_vote"
+    )
     solution, call = Solution(exercise, Rules().answer_request_vote), recorded_calls(exercise, 0)[0]
     monkeypatch.setattr(RuleCall, "try_on_copy", lambda *_: {})
     stdout, profiler = sys.stdout, sys.getprofile()

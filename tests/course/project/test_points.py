@@ -20,7 +20,7 @@ PROJECT = LABS / "project"
 IS_COURSE_CHECK = "COURSE_TOOLS" in os.environ
 UNFINISHED = mistakes.OnlyElections, mistakes.WithoutRestarts, mistakes.WithoutSnapshots
 MISTAKES = (
-    [it for it in PlainRaft.__subclasses__() if it.__module__ == mistakes.__name__]
+    [node for node in PlainRaft.__subclasses__() if node.__module__ == mistakes.__name__]
     if IS_COURSE_CHECK
     else [mistakes.DoesNotSaveVote, mistakes.VotesTwice, mistakes.AppliesFromZero]
 )
@@ -32,7 +32,7 @@ def points_of(node, part, seed=0):
 
 def test_each_scenario_has_points_in_its_part_and_each_part_has_20():
     listed = {name: part.name for part in PARTS.values() for name in part.points}
-    assert {name: it.part for name, it in SCENARIOS.items()}.items() <= listed.items()
+    assert {name: scenario.part for name, scenario in SCENARIOS.items()}.items() <= listed.items()
     assert [part.max_points for part in PARTS.values()] == [20] * 4
 
 
@@ -70,7 +70,7 @@ def test_a_part_needs_nothing_of_the_next_and_earns_nothing_there(node, solved, 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("node", [it for it in MISTAKES if it not in UNFINISHED])
+@pytest.mark.parametrize("node", [mistake for mistake in MISTAKES if mistake not in UNFINISHED])
 def test_one_mistake_gets_more_than_the_starter_and_less_than_all(node):
     assert points_of(node, "elections") > 0
     assert any(points_of(node, part) < 20 for part in PARTS)

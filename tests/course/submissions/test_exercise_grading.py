@@ -119,7 +119,9 @@ def test_what_is_no_rule_gets_no_points_for_the_criteria_of_the_exercise(
 ) -> None:
     found = graded(tmp_path, text).grade
     assert (found.points, found.max_points) == (0, 20)
-    assert [it.name for it in found.criteria[:-2]] == [it.name for it in VOTE.criteria]
+    assert [criterion.name for criterion in found.criteria[:-2]] == [
+        criterion.name for criterion in VOTE.criteria
+    ]
     assert sentence in found.first_difference
 
 

@@ -36,7 +36,9 @@ def test_it_sees_no_file_of_the_teacher_the_lab_or_a_classmate(tmp_path):
 
 def test_packages_and_the_current_folder_are_hidden_within_a_library_folder(tmp_path, monkeypatch):
     real_sandbox()
-    files = [tmp_path / it for it in ("libc.so", "python3/site-packages/raft.py", "class/bob.py")]
+    files = [
+        tmp_path / name for name in ("libc.so", "python3/site-packages/raft.py", "class/bob.py")
+    ]
     for file in files:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.touch()

@@ -37,12 +37,12 @@ def has_new_entries(call: RecordedCall) -> bool:
 
 
 GAP = (
-    "the log of {me.id} ends at index {me.log.last_index}, "
-    "and the message continues after index {it.prev_log_index}"
+    "the log of {me.id} ends at index {me.log.last_index}, and the message continues after index "
+    "{request.prev_log_index}"
 )
 OTHER = (
-    "the leader's entry {it.prev_log_index} has term {it.prev_log_term}, but {me.id}'s has a "
-    "different term"
+    "the leader's entry {request.prev_log_index} has term {request.prev_log_term}, but {me.id}'s "
+    "has a different term"
 )
 CONFLICT = (
     "{me.id} has an entry whose term differs from the leader's, "
@@ -57,15 +57,15 @@ HEARTBEAT = (
     "so {me.id} accepts it and keeps its log as it is"
 )
 COMMIT = (
-    "a follower commits up to leaderCommit, here {it.leader_commit}, "
-    "but not beyond the last entry that the message confirms"
+    "a follower commits up to leaderCommit, here {request.leader_commit}, but not beyond the "
+    "last entry that the message confirms"
 )
 NEW = (
     "the message matches the log of {me.id}, which ends at index {me.log.last_index}, "
     "and has entries after that"
 )
-EARLIER = "the message is from term {it.term}, but {me.id} is in term {me.current_term}"
-LEADER = "{it.leader_id} leads term {it.term}"
+EARLIER = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
+LEADER = "{request.leader_id} leads term {request.term}"
 
 COMMITS = (DECREASED, "left me.commit_index =")
 FOLLOWS = ("left me.role =", "left me.leader_id =", TIMER)

@@ -50,16 +50,16 @@ def is_unfinished(call: RecordedCall) -> bool:
     return not call.request.done
 
 
-EARLIER = "the message is from term {it.term}, but {me.id} is in term {me.current_term}"
+EARLIER = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
 COMMITTED = (
-    "{me.id} has committed up to index {me.commit_index}, "
-    "so it needs no snapshot that ends at index {it.last_included_index}"
+    "{me.id} has committed up to index {me.commit_index}, so it needs no snapshot that ends at "
+    "index {request.last_included_index}"
 )
 OTHER = "the earlier chunks belong to a different snapshot"
-GAP = "the chunk begins at byte {it.offset}, but {me.id} lost the earlier ones in a crash"
+GAP = "the chunk begins at byte {request.offset}, but {me.id} lost the earlier ones in a crash"
 REPEATED = (
-    "the chunk begins at byte {it.offset}, and {me.id} already has it; the reply says how many "
-    "bytes it has"
+    "the chunk begins at byte {request.offset}, and {me.id} already has it; the reply says how "
+    "many bytes it has"
 )
 UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
@@ -101,7 +101,7 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
         Criterion("Install the complete snapshot", FINISHED, "§7", 2, always),
         Criterion(
             "Follow the leader",
-            "{it.leader_id} leads term {it.term}",
+            "{request.leader_id} leads term {request.term}",
             "§5.2",
             1,
             is_current,

@@ -25,16 +25,16 @@ def is_older(call: RecordedCall) -> bool:
 
 EXPIRED = "the session has expired, and nobody knows whether the command was applied before"
 LATEST = (
-    "{me.client_id} repeats its command {it.sequence_num}, "
-    "and must get the same result as the first time"
+    "{me.client_id} repeats its command {request.sequence_num}, and must get the same result as "
+    "the first time"
 )
 OLDER = (
     "{me.client_id} has moved on to command {me.sequence_num}, and the result of command "
-    "{it.sequence_num} is not kept"
+    "{request.sequence_num} is not kept"
 )
 NEW = (
-    "{me.client_id}'s latest command was number {me.sequence_num}, so command {it.sequence_num} "
-    "is new"
+    "{me.client_id}'s latest command was number {me.sequence_num}, so command "
+    "{request.sequence_num} is new"
 )
 
 GIVEN = """

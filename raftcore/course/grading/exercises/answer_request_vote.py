@@ -44,20 +44,21 @@ def is_granted(call: RecordedCall) -> bool:
 
 
 LOGS = (
-    "{it.candidate_id}'s log ends with index {it.last_log_index}, term {it.last_log_term}, and "
-    "{me.id}'s with index {me.log.last_index}, term {me.log.last_term}"
+    "{request.candidate_id}'s log ends with index {request.last_log_index}, term "
+    "{request.last_log_term}, and {me.id}'s with index {me.log.last_index}, term "
+    "{me.log.last_term}"
 )
 LATER_TERM = f"{LOGS}; the later term wins"
 LONGER = f"{LOGS}; with equal terms, the longer log wins"
 HAS_NO_VOTE = (
-    "{me.id} has not voted in this term, and {it.candidate_id}'s log is at least as up-to-date "
-    "as {me.id}'s"
+    "{me.id} has not voted in this term, and {request.candidate_id}'s log is at least as "
+    "up-to-date as {me.id}'s"
 )
 VOTED = "{me.id} has already voted for {me.voted_for} in this term"
-EARLIER = "the request is from term {it.term}, but {me.id} is in term {me.current_term}"
+EARLIER = "the request is from term {request.term}, but {me.id} is in term {me.current_term}"
 REPEATED = (
-    "{me.id} has already voted for {it.candidate_id} in this term, and that answer may have been "
-    "lost"
+    "{me.id} has already voted for {request.candidate_id} in this term, and that answer may have "
+    "been lost"
 )
 ONE_VOTE = "a server votes for one candidate per term, and must remember which one has its vote"
 TIMER_RULE = "a server restarts its timer when it grants a vote, but not when it refuses one"

@@ -30,10 +30,13 @@ def is_late(call: RecordedCall) -> bool:
 
 
 NO_LEADER = "only a leader uses these replies, and {me.id} is a {me.role.value}"
-KNOWN = "{me.id} already knows that {it.follower_id} has the entries up to index {it.match_index}"
-REFUSED = "{it.follower_id} does not have the leader's entry {it.prev_log_index}"
-STORED = "{it.follower_id} has all entries up to index {it.match_index}"
-EARLIER = "the reply is from term {it.term}, but {me.id} is in term {me.current_term}"
+KNOWN = (
+    "{me.id} already knows that {request.follower_id} has the entries up to index "
+    "{request.match_index}"
+)
+REFUSED = "{request.follower_id} does not have the leader's entry {request.prev_log_index}"
+STORED = "{request.follower_id} has all entries up to index {request.match_index}"
+EARLIER = "the reply is from term {request.term}, but {me.id} is in term {me.current_term}"
 
 GIVEN = """
 def handle_append_entries_reply(me, reply):

@@ -26,7 +26,9 @@ def is_new_vote(call: RecordedCall) -> bool:
     )
 
 
-EARLIER = "{it.voter_id} voted in term {it.term}, but {me.id} is in term {me.current_term}"
+EARLIER = (
+    "{request.voter_id} voted in term {request.term}, but {me.id} is in term {me.current_term}"
+)
 
 GIVEN = """
 from raftcore.consensus import CANDIDATE
@@ -45,12 +47,14 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
     criteria=(
         Criterion(
             "Count a vote",
-            "{it.voter_id} has voted for {me.id} in term {me.current_term}",
+            "{request.voter_id} has voted for {me.id} in term {me.current_term}",
             "§5.2",
             4,
             is_new_vote,
         ),
-        Criterion("Ignore a refusal", "{it.voter_id} has refused its vote", "§5.2", 4, is_refused),
+        Criterion(
+            "Ignore a refusal", "{request.voter_id} has refused its vote", "§5.2", 4, is_refused
+        ),
         Criterion("Ignore a vote of an earlier term", EARLIER, "§5.2", 4, is_of_earlier_election),
         Criterion(
             "Count each voter once", "the network may deliver a reply twice", "§5.2", 2, is_counted

@@ -58,7 +58,12 @@ def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
         )
     bug.trigger(run)
     found = next(
-        ((HARM[it.property], it.sentence) for it in run.violations if it.property in HARM), None
+        (
+            (HARM[violation.property], violation.sentence)
+            for violation in run.violations
+            if violation.property in HARM
+        ),
+        None,
     )
     harm, sentence = found or (HARM[bug.property], bug.symptom(run))
     if not sentence:
@@ -126,7 +131,14 @@ def is_violation(run: Cluster) -> Answer:
             "and wait until the others elect a new one"
         )
     run.run_for(100)
-    broken = next((it.sentence for it in run.violations if it.property == "Election Safety"), "")
+    broken = next(
+        (
+            violation.sentence
+            for violation in run.violations
+            if violation.property == "Election Safety"
+        ),
+        "",
+    )
     terms = join_with_and(f"{leader.id} leads term {leader.current_term}" for leader in leaders)
     return yes_or_no(
         bool(broken),

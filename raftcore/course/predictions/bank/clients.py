@@ -265,7 +265,10 @@ def linearizable(run: Cluster) -> Answer:
         facts="\n".join(
             [
                 "At first, x has no value.",
-                *(f"{it}, from {it.began:g} to {it.ended:g} ms" for it in operations),
+                *(
+                    f"{operation}, from {operation.began:g} to {operation.ended:g} ms"
+                    for operation in operations
+                ),
             ]
         ),
     )

@@ -311,14 +311,18 @@ def removes_itself(run: Cluster) -> Answer:
     own = [event for event in events if isinstance(event, ServerEvent) and event.server == leader]
     times = {
         WITHOUT[0]: next(
-            it.at_ms
-            for it in own
-            if isinstance(it, EntriesAppended) and it.first_index + len(it.entries) > index
+            event.at_ms
+            for event in own
+            if isinstance(event, EntriesAppended) and event.first_index + len(event.entries) > index
         ),
-        WITHOUT[1]: next(it.at_ms for it in own if isinstance(it, Committed) and it.index >= index),
-        WITHOUT[2]: next(it.at_ms for it in own if isinstance(it, RoleChanged)),
+        WITHOUT[1]: next(
+            event.at_ms for event in own if isinstance(event, Committed) and event.index >= index
+        ),
+        WITHOUT[2]: next(event.at_ms for event in own if isinstance(event, RoleChanged)),
         WITHOUT[3]: next(
-            it.at_ms for it in events if isinstance(it, RoleChanged) and it.role is LEADER
+            event.at_ms
+            for event in events
+            if isinstance(event, RoleChanged) and event.role is LEADER
         ),
     }
     return Order(

@@ -90,11 +90,15 @@ def messages_of_command(run: Cluster) -> Answer:
     run.run_for(3 * run.config.delay_ms[1])
     sent = [event for event in run.trace[begin:] if isinstance(event, MessageSent)]
     index = committed[1] if committed else 0
-    asked = [it for it in sent if isinstance(it.message, AppendEntries) and it.message.entries]
+    asked = [
+        event
+        for event in sent
+        if isinstance(event.message, AppendEntries) and event.message.entries
+    ]
     answered = [
-        it
-        for it in sent
-        if isinstance(it.message, AppendEntriesReply) and it.message.match_index >= index
+        event
+        for event in sent
+        if isinstance(event.message, AppendEntriesReply) and event.message.match_index >= index
     ]
     right = len(asked) + min(len(answered), len(asked))
     mistakes = {

@@ -60,7 +60,7 @@ def copies_needed(run: Cluster) -> Answer:
     name, index = committed
     leader = run.view.servers[name]
     right = (leader.synced_index >= index) + sum(
-        it.match_index >= index for it in leader.progress.values()
+        progress.match_index >= index for progress in leader.progress.values()
     )
     wrong = {
         alive // 2

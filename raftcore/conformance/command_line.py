@@ -70,7 +70,7 @@ def run(wanted: argparse.Namespace) -> int:
             _print_line(f"\n{result.title}: {result.sentence}")
             for line in _details(result, wanted.pages):
                 _print_line(f"  {line}")
-    passed = sum(it.passed for it in results)
+    passed = sum(tested.passed for tested in results)
     _print_line(f"\n{passed} of {len(results)} passed")
     return 0 if passed == len(results) else 1
 

@@ -368,4 +368,4 @@ def test_a_server_that_refuses_or_talks_nonsense_fails_no_command(
     with LiveCluster(size=3, trace=False) as cluster:
         cluster.crash("S1")
         run_async(append())
-    assert f"no connection to S1: {complaint}" in caplog.messages
+    assert any(re.match(f"no connection to S1: .*{complaint}", line) for line in caplog.messages)

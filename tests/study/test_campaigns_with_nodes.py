@@ -55,8 +55,10 @@ def test_a_changed_method_of_a_node_is_noticed(nodes):
         return 2
 
     first, same, changed = (
-        hash_sources(print, print, grid(node=nodes(type("Mine", (PlainRaft,), {"on_timer": it}))))
-        for it in (one, one, other)
+        hash_sources(
+            print, print, grid(node=nodes(type("Mine", (PlainRaft,), {"on_timer": method})))
+        )
+        for method in (one, one, other)
     )
     assert first == same != changed
 

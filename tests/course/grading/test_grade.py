@@ -49,7 +49,7 @@ def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_
     report = grade(answer_request_vote=vote_twice)
     said, _, line = report.first_difference.partition(". Line ")
     assert re.fullmatch(
-        (r"On (S.), your function granted S. a vote .*\1 .*voted for S.*§5.2"),
+        (r"On (S.), your function granted S. a vote .*\1 .*voted for S.*\(§5.2\)"),
         said,
     )
     assert line.endswith(": return RequestVoteReply(me.current_term, me.id, True)")

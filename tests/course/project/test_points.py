@@ -132,5 +132,5 @@ def test_a_node_that_does_not_start_gets_no_points_and_its_line():
 
 
 def test_an_unknown_part_is_refused_with_the_names_of_the_parts():
-    with pytest.raises(ConfigError, match=r"'random' is no part .* elections, replication"):
+    with pytest.raises(ConfigError, match=r"'random' is not a part .* elections, replication"):
         grade_project(PlainRaft, "random")

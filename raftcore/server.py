@@ -180,7 +180,7 @@ class Server:
     def stop(self) -> None:
         """Stop, as in a crash of the process.
 
-        Nobody else knows of a membership change that has only been asked for.
+        A requested membership change is not in the log yet, so only this server knows of it.
         """
         if not self.alive:
             return
@@ -198,25 +198,25 @@ class Server:
             )
 
     def pause(self) -> None:
-        """Pause. Messages to this server wait."""
+        """Pause. Messages to this server are queued."""
         self.paused = True
 
     def resume(self) -> None:
-        """Resume, and process the messages that waited."""
+        """Resume, and process the messages that were queued."""
         self.paused = False
         self._process_waiting()
 
     @property
     def inbox(self) -> deque[Stimulus]:
-        """What waits for the disk or for the end of a pause.
+        """The stimuli that are waiting for the disk or for the end of a pause.
 
-        The network drops messages while it has its `maxlen`.
+        The network drops messages while this queue is at its `maxlen`.
         """
         return self._inbox
 
     @final
     def is_full(self) -> bool:
-        """Whether new messages are dropped, because too many wait."""
+        """Whether new messages are dropped, because too many are waiting."""
         return len(self._inbox) == self._inbox.maxlen
 
     def receive(self, stimulus: Stimulus) -> None:
@@ -230,7 +230,7 @@ class Server:
             self._schedule()
 
     def time_out(self) -> None:
-        """Let the election timer run out now, before the messages that wait for the disk are
+        """Make the election timer run out now, before the messages that wait for the disk are
         processed.
         """
         if self._syncing:
@@ -246,7 +246,7 @@ class Server:
         self._schedule()
 
     def use_rules(self, rules: Rules) -> None:
-        """Follow these rules from the next message on."""
+        """Use these rules, starting with the next message."""
         self.node.rules = rules
         self._machine.answer_repeated = rules.answer_repeated_command
 
@@ -259,14 +259,14 @@ class Server:
         self._use_new_deadline()
 
     def set_election_timer(self, remaining_ms: float) -> None:
-        """Let the election timer run out after this simulated time, unless a new timeout starts
-        before.
+        """Make the election timer run out after this simulated time, unless a new timeout starts
+        first.
         """
         self.node.state.set_election_timer(remaining_ms, self._clock.now_ms)
         self._use_new_deadline()
 
     def set_config(self, config: Config) -> None:
-        """Use another configuration from now on. All timers start again."""
+        """Use a different configuration from now on. All timers restart."""
         self._config = config
         self.node.state.set_config(config, self._clock.now_ms)
         self._use_new_deadline()
@@ -449,7 +449,7 @@ class Server:
     def _snapshot_data(self) -> bytes:
         """The state machine's snapshot.
 
-        Raises RuleError if views and checks could not read that of a custom one.
+        Raises RuleError if views and checks can't read the snapshot of a custom state machine.
         """
         machine = self._machine
         data = machine.snapshot_data()
@@ -528,7 +528,9 @@ class Server:
 
 
 MAX_INBOX = 10_000
-"""Messages that may wait at a server; further ones are dropped, as with a full socket buffer."""
+"""The maximum number of messages waiting at a server; further ones are dropped, as with a full
+socket buffer.
+"""
 
 
 def batch_requests(stimuli: Iterable[Stimulus]) -> list[Stimulus]:

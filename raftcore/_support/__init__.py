@@ -1,1 +1,1 @@
-"""What several packages need, and what has nothing to do with Raft."""
+"""Utilities that several packages need and that have nothing to do with Raft."""

@@ -1,4 +1,4 @@
-"""Atomic file writes: a reader finds the old contents or the new, never a part, even after a power
+"""Atomic file writes: a reader finds the old contents or the new, never a mix, even after a power
 loss.
 """
 
@@ -20,9 +20,9 @@ LEFT_AFTER_S = 3_600
 def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     """Call `write` with the path of a temporary file, sync that file and rename it to `path`.
 
-    A symbolic link stays, and the file that it leads to is replaced. The new file has the
-    permissions of the old one. Also removes temporary files that killed processes left over for the
-    same `path`. Raises OSError that names `path`, and then leaves the old file as it was.
+    A symbolic link is kept, and its target is replaced. The new file has the permissions of the old
+    one. Also removes temporary files that killed processes left behind for the same `path`. Raises
+    an OSError that names `path`; the old file is then unchanged.
     """
     target = _file_to_replace(Path(path))
     # `secrets` would load OpenSSL, 3 MB
@@ -33,7 +33,7 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
         except OSError as error:
             if error.errno is None or error.filename not in (None, str(made)):
                 raise
-            # else a full disk would name no file, or the temporary one
+            # otherwise a full disk would name no file, or the temporary one
             raise OSError(error.errno, error.strerror, str(target)) from None
         finally:
             _remove(made)
@@ -63,7 +63,7 @@ def _copy_permissions(target: Path, made: Path) -> None:
 
 
 def _file_to_replace(path: Path) -> Path:
-    """The path, or where it leads as a symbolic link.
+    """The path, or its target if it is a symbolic link.
 
     Raises OSError if that is a directory, a device, a pipe, or write-protected.
     """
@@ -81,7 +81,9 @@ def _file_to_replace(path: Path) -> Path:
                 "another path",
                 str(path),
             )
-        if not mode & _ANY_WRITE:  # else the rename would replace what somebody wants to keep
+        if (
+            not mode & _ANY_WRITE
+        ):  # otherwise the rename would replace a file that somebody wants to keep
             raise PermissionError(
                 EACCES, "this file is write-protected; choose another path", str(path)
             )
@@ -89,7 +91,7 @@ def _file_to_replace(path: Path) -> Path:
 
 
 def _beginning(target: Path) -> str:
-    """How the names of temporary files for this target begin.
+    """The prefix of the names of this target's temporary files.
 
     No name may be longer than 255 bytes.
     """
@@ -118,8 +120,8 @@ def _remove_left(target: Path, made: Path) -> None:
 def sync_directory(folder: Path) -> None:
     """Make the names in a folder survive a power loss, where that is possible.
 
-    Windows and some network file systems have no call for it, and a folder that may not be listed,
-    as one for submissions, can't be opened. PostgreSQL's fsync_fname ignores the same errors.
+    Windows and some network file systems have no call for it, and a folder that can't be listed,
+    such as one for submissions, can't be opened. PostgreSQL's fsync_fname ignores the same errors.
     """
     if os.name != "posix":
         return

@@ -1,11 +1,11 @@
-"""Finds out which files in a folder of submissions are not by a student."""
+"""Identifies the files in a folder of submissions that did not come from a student."""
 
 from pathlib import Path
 
 FROM_A_MAC = "__MACOSX"
 """The folder that macOS adds to an archive.
 
-For each file it has a hidden one, such as `._01.ipynb`, which is no notebook.
+It has a hidden file for each real one, such as `._01.ipynb`, which is not a notebook.
 """
 
 

@@ -1,7 +1,7 @@
 """Delays an interrupt (Ctrl-C, or Kernel → Interrupt) until a step or a save is complete.
 
 Python raises KeyboardInterrupt between any two instructions of the main thread. That would leave a
-step half done, and pyarrow's writer loses it. Everything else is interrupted at once.
+step half done, and pyarrow's writer loses it. Everything else is interrupted immediately.
 """
 
 import _signal  # type: ignore[import-not-found]  # signal.signal takes ten times as long
@@ -23,7 +23,9 @@ class Uninterrupted:
 
     def __enter__(self) -> None:
         handler = _signal.getsignal(_signal.SIGINT)
-        if callable(handler) and get_ident() == main_thread().ident:  # else nothing is raised here
+        if (
+            callable(handler) and get_ident() == main_thread().ident
+        ):  # otherwise nothing is raised here
             self._handler = handler
             _signal.signal(_signal.SIGINT, self._delay)
 

@@ -1,6 +1,6 @@
 """Names of a package whose modules are imported only when somebody uses them.
 
-What does not use them starts sooner.
+Programs that do not use them start faster.
 """
 
 from collections.abc import Callable, Mapping

@@ -1,7 +1,7 @@
 """An immutable mapping whose changed copies share most of their memory with it.
 
 It is a hash trie with dicts as leaves, so a small map is one dict, and a change copies one leaf and
-the branches above it. docs/decisions/0001-dependencies.md says why it is not from a library.
+the branches above it. docs/decisions/0001-dependencies.md says why we don't use a library.
 """
 
 import sys
@@ -14,7 +14,7 @@ V = TypeVar("V")
 
 _BITS = 5
 _WIDTH = 1 << _BITS
-"""The children of a branch, and the most keys of a leaf."""
+"""The number of children of a branch, and the maximum number of keys in a leaf."""
 
 _Node: TypeAlias = dict[Any, Any] | list["_Node"]
 """A leaf or a branch. Neither changes once a map has it."""
@@ -55,7 +55,7 @@ class Map(Mapping[K, V]):
     def __len__(self) -> int:
         return self._length
 
-    # Those of Mapping look up each key, which a small map can avoid.
+    # Mapping's own versions look up each key, which a small map can avoid.
     def values(self) -> ValuesView[V]:
         return self._root.values() if isinstance(self._root, dict) else super().values()
 
@@ -66,7 +66,7 @@ class Map(Mapping[K, V]):
         return f"Map({dict(self.items())!r})"
 
     def __reduce__(self) -> tuple[type[Self], tuple[dict[K, V]]]:
-        """Without the branches, since another process has other hashes."""
+        """Pickle without the branches, since hashes differ between processes."""
         return type(self), (dict(self.items()),)
 
     def _leaf(self, key: object) -> dict[K, V]:

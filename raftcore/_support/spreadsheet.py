@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from pathlib import Path
 
 WITHOUT_ENCODING = "backslashreplace"
-"""What becomes of the name of a file that is not in UTF-8, as from an archive that Windows made."""
+"""What is left of a file name that is not valid UTF-8, as in an archive made on Windows."""
 
 ENCODING = "utf-8-sig"
-"""With the mark that Excel needs to find UTF-8."""
+"""Includes the byte order mark that Excel needs to recognise UTF-8."""
 
 _NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?\Z)(\s*[=+@-]|['\t\r])")
 
@@ -22,7 +22,7 @@ def write_csv(path: Path, rows: Iterable[Iterable[str | int]]) -> None:
 
 def escape_formula(cell: str | int) -> str | int:
     """The cell with an apostrophe in front if a spreadsheet would take it for a formula, or if it
-    has one, so that this can be undone.
+    already starts with one, so that this can be undone.
 
     >>> escape_formula("=1+1"), escape_formula("-1"), escape_formula("-1+A1"), escape_formula("'a")
     ("'=1+1", '-1', "'-1+A1", "''a")

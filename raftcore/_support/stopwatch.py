@@ -18,7 +18,7 @@ class Stopwatch:
 
 
 def processor_seconds() -> float:
-    """The processor time of this thread, so that a lab that plays meanwhile does not count; that of
-    the process in Pyodide.
+    """The processor time of this thread, so that a lab playing at the same time does not count. In
+    Pyodide, the processor time of the process.
     """
     return getattr(time, "thread_time", time.process_time)()

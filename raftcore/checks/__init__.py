@@ -1,8 +1,7 @@
 """Checks of runs, by the kind of property.
 
 - Safety: `invariants` over the events of a trace, and `state_invariants` over the servers' internal
-  states. `Monitor` checks the first while a run goes on, and `check_trace` a recorded run
-  (monitor.py).
+  states. `Monitor` checks the first during a run, and `check_trace` a recorded run (monitor.py).
 - Liveness: `liveness`, whether a leader, agreement and answers come in time.
 - Client histories: `linearizability`.
 - Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties

@@ -11,11 +11,11 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
 NO_POSITION = -1
-"""Instead of a position in the trace, if there is none or it is unknown."""
+"""Used in place of a position in the trace if there is none or it is unknown."""
 
 
 def is_same_entry(one: Entry, other: Entry) -> bool:
-    """Whether two entries are the same as in the paper: in term and command (§5.3).
+    """Whether two entries are equal in the paper's sense: same term and same command (§5.3).
 
     Their sessions and times matter only through what the state machine does with them.
     """
@@ -28,8 +28,8 @@ class EntryNode(Struct, eq=False):
 
     parent: the entry before it; None if that is unknown. at, server: the position in the trace
     where it was first appended, and the server. latest_configuration: the latest one up to this
-    entry, with its index. sibling: the previous node with the same index. variants: the entry
-    by server, once one has appended it with another session or time than the first.
+    entry, with its index. sibling: the previous node with the same index. variants: the entry by
+    server, once one has appended it with a different session or time from the first.
     """
 
     index: Index

@@ -1,7 +1,7 @@
 """How sentences name servers, entries, values and configurations.
 
-A sentence about two things that differ gets both from a `contrast` function, so that they never
-look the same.
+A sentence that compares two things gets both from a `contrast` function, so that they never look
+the same.
 """
 
 from collections.abc import Iterable
@@ -25,7 +25,7 @@ def join_with_and(names: Iterable[str]) -> str:
 
 
 def counted(count: int, thing: str, plural: str = "") -> str:
-    """A number of things. plural: where it is not the singular with an "s".
+    """A number of things. plural: needed if it is not the singular with an "s".
 
     >>> counted(1, "key"), counted(2_000, "key"), counted(0, "entry", "entries")
     ('1 key', '2,000 keys', '0 entries')
@@ -85,7 +85,7 @@ def contrast_entries(one: Entry, other: Entry) -> tuple[str, str]:
 
 
 def contrast_times(*times_ms: float) -> list[str]:
-    """Times with three decimals, or with all if different ones would look the same.
+    """Times with three decimals, or with full precision if different ones would look the same.
 
     >>> contrast_times(1, 2.5), contrast_times(1.0, 1.0001)
     (['1.000 ms', '2.500 ms'], ['1.0 ms', '1.0001 ms'])

@@ -40,7 +40,7 @@ class LeasePolicy:
         self._violated_until_ms = -inf  # inf while clocks differ too much
 
     def absorb(self, event: LeaseEvent) -> None:
-        """Take in an event that may change a clock or a timer."""
+        """Process an event that may change a clock or a timer."""
         if type(event) is TimerSet:
             self.timer_set_ms[event.server] = event.at_ms
         elif isinstance(event, ConfigChanged):
@@ -73,8 +73,8 @@ class LeasePolicy:
         return self._min_timeout_ms / (1 + self._drift) / self._slowest_rate
 
     def _change_timeouts(self, min_timeout_ms: float, now_ms: float) -> None:
-        """All servers change their timeouts at once, and leases change in proportion, so they
-        remain guaranteed.
+        """All servers change their timeouts at the same time, and leases change in proportion, so
+        they remain guaranteed.
         """
         self._rescale(now_ms, min_timeout_ms / self._min_timeout_ms)
         self._min_timeout_ms = min_timeout_ms
@@ -104,7 +104,7 @@ class LeasePolicy:
             self._rescale(now_ms, before / self._slowest_rate)
 
     def _force_timeout(self, server: ServerId, now_ms: float, remaining_ms: float = 0.0) -> None:
-        """Let an election timer run out after `remaining_ms`.
+        """Make an election timer run out after `remaining_ms`.
 
         Leases that are granted from now on start a new timeout, so they are safe.
         """
@@ -122,5 +122,7 @@ class LeasePolicy:
 
 
 def is_read(command: Command, mode: ReadMode, default_mode: ReadMode) -> bool:
-    """Whether this is a read of this mode. default_mode: of reads that name no mode."""
+    """Whether this is a read of this mode. default_mode: the mode of reads that do not specify
+    one.
+    """
     return type(command) is Get and (command.mode or default_mode) is mode

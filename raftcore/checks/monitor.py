@@ -1,4 +1,4 @@
-"""Checks all invariants while a run goes on.
+"""Checks all invariants during a run.
 
 The cost of an event does not depend on the length of the run.
 """

@@ -40,7 +40,8 @@ def apply_command(held: KeyState, command: KeyCommand) -> tuple[KeyState, bool]:
 
 
 class ReferenceKv:
-    """The effect of each entry where it was applied first. All other servers must come to the same.
+    """The effect of each entry where it was applied first. All other servers must get the same
+    effect.
 
     applied: the first Applied event of each index, with a placeholder at 0. applied_at: its
     position in the trace.

@@ -1,7 +1,7 @@
 """The state of a run as its trace shows it so far: servers, log entries, commitments and client
 requests.
 
-It records whatever the events say, also of a faulty server. Invariants see an event before its
+It records whatever the events say, even for a faulty server. Invariants see an event before its
 handler here, so they find the state before the event. Only the log entries in the event are already
 in the entry tree: `event_nodes`, which follow `event_parent` in the server's log, and those of them
 that no log had before, `new_nodes`.
@@ -89,7 +89,7 @@ class RunState:
     # ---- queries
 
     def committed_before(self, term: Term) -> Index:
-        """The highest index that was committed in an earlier term than this."""
+        """The highest index that was committed in a term before this one."""
         return bisect_left(self.commitments, term, key=_TERM) - 1
 
     def committed_entry(self, index: Index) -> Entry:
@@ -105,7 +105,7 @@ class RunState:
         return self.requests.get(client, _NO_REQUESTS).get(sequence_num)
 
     def contains(self, server: TracedServer, node: EntryNode) -> bool:
-        """Whether a server's log contains this entry, and thereby all before it.
+        """Whether a server's log contains this entry, and therefore all before it.
 
         Snapshots contain the committed entries.
         """

@@ -88,7 +88,7 @@ class TracedServer:
         self.synced_index = min(self.synced_index, last_index)
 
     def compact(self, base: EntryNode) -> None:
-        """Replace the log up to `base` by a snapshot."""
+        """Replace the log up to `base` with a snapshot."""
         if not self.base.index <= base.index < self.last.index:
             self.reset_to_snapshot(base)
             return
@@ -96,6 +96,6 @@ class TracedServer:
         self.base = base
 
     def reset_to_snapshot(self, base: EntryNode) -> None:
-        """Replace the whole log by a snapshot that ends with `base`."""
+        """Replace the whole log with a snapshot that ends with `base`."""
         self.base = self.last = base
         self.entries = []

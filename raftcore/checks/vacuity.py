@@ -28,8 +28,8 @@ def exercised(
 
 
 def lacking_reports(situations: Container[str]) -> list[str]:
-    """The names of the invariants that a cluster with nodes gives no input: its leaders have
-    committed entries, and none has reported a matchIndex.
+    """The names of the invariants that get no input from a cluster with nodes: its leaders have
+    committed entries, but none has reported a matchIndex.
     """
     is_silent = entry_committed.name in situations and MonotonicMatch.premise.name not in situations
     return [MonotonicMatch.name] if is_silent else []

@@ -1,4 +1,4 @@
-"""The methods of Cluster that take exactly one action now."""
+"""The methods of Cluster that each take exactly one action immediately."""
 
 from abc import ABC, abstractmethod
 from typing import Literal
@@ -9,11 +9,11 @@ from raftcore.vocabulary.keywords import checks_keywords, without_none
 
 
 class ActionMethods(ABC):
-    """Faults and requests of an operator. Each method raises what `Cluster.act` raises."""
+    """Faults and operator requests. Each method raises what `Cluster.act` raises."""
 
     @abstractmethod
     def _act_now(self, action: actions.Action) -> object:
-        """Take an action now, whatever its `at_ms`."""
+        """Take an action now, regardless of its `at_ms`."""
 
     # ---- servers
 
@@ -31,21 +31,21 @@ class ActionMethods(ABC):
         self._act_now(actions.Restart(0.0, server))
 
     def pause(self, server: ServerId) -> None:
-        """Pause the server. Messages to it wait."""
+        """Pause the server. Messages to it are queued."""
         self._act_now(actions.Pause(0.0, server))
 
     def resume(self, server: ServerId) -> None:
-        """Resume a paused server. It processes the waiting messages at once."""
+        """Resume a paused server. It processes the queued messages immediately."""
         self._act_now(actions.Resume(0.0, server))
 
     def time_out(self, server: ServerId) -> None:
-        """Let the server's election timer expire now, as if its clock had jumped. This may break a
+        """Make the server's election timer expire now, as if its clock had jumped. This may break a
         lease.
         """
         self._act_now(actions.TimeOut(0.0, server))
 
     def set_timers(self, remaining_ms: dict[ServerId, float]) -> None:
-        """Let the election timers of some servers run out after the time given for each.
+        """Make the election timers of some servers run out after the time given for each.
 
         Equal times make a split vote likely (§5.2). A server that hears from a leader or votes
         before then starts a new timeout, as always. This may break a lease.
@@ -53,11 +53,11 @@ class ActionMethods(ABC):
         self._act_now(actions.SetTimers(0.0, remaining_ms))
 
     def set_clock_rate(self, server: ServerId, rate: float) -> None:
-        """Let the server's clock count `rate` milliseconds for each simulated one."""
+        """Make the server's clock advance `rate` milliseconds for each simulated one."""
         self._act_now(actions.SetClockRate(0.0, server, rate))
 
     def take_snapshot(self, server: ServerId) -> None:
-        """Let the server take a snapshot of what it has applied, and compact its log (§7)."""
+        """Make the server take a snapshot of what it has applied, and compact its log (§7)."""
         self._act_now(actions.TakeSnapshot(0.0, server))
 
     def transfer_leadership(self, target: ServerId) -> None:
@@ -90,7 +90,7 @@ class ActionMethods(ABC):
         duplication: float | None = None,
         reordering: float | None = None,
     ) -> None:
-        """Change one direction of a link. What is not given stays as it is.
+        """Change one direction of a link. Settings that you omit stay as they are.
 
         up: False cuts it.
         delay_ms: the shortest and the longest delay.
@@ -113,10 +113,11 @@ class ActionMethods(ABC):
         delay_ms: tuple[float, float] | None = None,
         loss: float | None = None,
     ) -> None:
-        """Change the timing of the whole cluster (see Config). What is not given stays as it is.
+        """Change the timing of the whole cluster (see Config). Settings that you omit stay as they
+        are.
 
-        Every link gets this delay and loss, and `heal` restores them. With other timeouts, all
-        timers start again, and the leader sends a heartbeat.
+        Every link gets this delay and loss, and `heal` restores them. If the timeouts change, all
+        timers restart and the leader sends a heartbeat.
         """
         changes = without_none(
             election_timeout_ms=election_timeout_ms,
@@ -129,14 +130,14 @@ class ActionMethods(ABC):
     # ---- single messages
 
     def drop_message(self, message: int) -> None:
-        """Let the network lose the message.
+        """Drop the message.
 
         message: its id, as in `view.messages`.
         """
         self._act_now(actions.DropMessage(0.0, message))
 
     def duplicate_message(self, message: int) -> None:
-        """Send a copy of the message now, which takes as long as the message itself.
+        """Send a copy of the message now, with the same delay as the original.
 
         message: its id, as in `view.messages`.
         """
@@ -146,19 +147,19 @@ class ActionMethods(ABC):
         """Hold the message until it is released or dropped.
 
         message: its id, as in `view.messages`. Neither a crash nor a cut or healed link changes
-        that. A released message meets the link and the server as they are then.
+        that. Delivery depends on the state of the link and the server at the time of release.
         """
         self._act_now(actions.HoldMessage(0.0, message))
 
     def release_message(self, message: int) -> None:
-        """Deliver the message now, whether or not it was held, and before earlier ones.
+        """Deliver the message now, whether or not it was held, ahead of any earlier ones.
 
         message: its id, as in `view.messages`.
         """
         self._act_now(actions.ReleaseMessage(0.0, message))
 
     def delay_message(self, message: int, by_ms: float) -> None:
-        """Let the message arrive later by this simulated time.
+        """Delay the message by this much simulated time.
 
         message: its id, as in `view.messages`.
         """
@@ -177,7 +178,7 @@ class ActionMethods(ABC):
         loses_writes: bool | None = None,
         reads_fail: bool | None = None,
     ) -> None:
-        """Change the behaviour of the server's disk. What is not given stays as it is.
+        """Change the behaviour of the server's disk. Settings that you omit stay as they are.
 
         capacity_bytes: None is unlimited.
         """

@@ -118,7 +118,7 @@ def apply_resume(world: SimWorld, action: act.Resume) -> None:
 
 @applies(act.TimeOut)
 def apply_time_out(world: SimWorld, action: act.TimeOut) -> None:
-    """Let a server's election timer expire."""
+    """Make a server's election timer expire."""
     server = _server_with_timer(world, action.server)
     _check_inbox(server)
     world.emit_action(action)
@@ -142,7 +142,7 @@ def apply_set_timers(world: SimWorld, action: act.SetTimers) -> None:
 
 
 def _server_with_timer(world: SimWorld, name: ServerId) -> Server:
-    """The server, if its election timer runs. Raises ControlError if not."""
+    """The server, if its election timer is running. Raises ControlError if not."""
     server = world.running_server(name)
     if server.paused:
         raise ControlError(f"{server.id} is paused, and so is its timer; resume it first")
@@ -371,7 +371,7 @@ def apply_flip_bit(world: SimWorld, action: act.FlipBit) -> None:
 
 
 def _connect_or_cut(world: SimWorld, source: Address, target: Address, up: bool) -> None:
-    """Connect or cut one direction of a link, unless it is so already."""
+    """Connect or cut one direction of a link, unless it is already in that state."""
     link = world.network.link(source, target)
     if link.up is not up:
         _set_link(world, source, target, replace(link, up=up))

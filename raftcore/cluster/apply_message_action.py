@@ -1,4 +1,4 @@
-"""Applies the actions on one message, as apply_action.py does the others."""
+"""Applies the actions that affect a single message; apply_action.py applies the others."""
 
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -11,7 +11,7 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def apply_drop_message(world: SimWorld, action: act.DropMessage) -> None:
-    """Lose a message."""
+    """Drop a message."""
     flight = _message(world, action)
     world.emit_action(action)
     world.network.take(flight)
@@ -40,7 +40,7 @@ def apply_release_message(world: SimWorld, action: act.ReleaseMessage) -> None:
 
 
 def apply_delay_message(world: SimWorld, action: act.DelayMessage) -> None:
-    """Let a message arrive later."""
+    """Delay a message."""
     flight = _flying_message(world, action)
     world.emit_action(action)
     world.network.delay(flight, action.by_ms)

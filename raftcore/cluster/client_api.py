@@ -13,8 +13,8 @@ from raftcore.vocabulary.events import Completed
 class Client:
     """One client of a cluster. Every method returns a Completed.
 
-    Its `ok` is False if the command failed, such as a compare-and-set that found another value. It
-    is None if the outcome is unknown: no server answered in time, or the client's session had
+    Its `ok` is False if the command failed, such as a compare-and-set that found a different value.
+    It is None if the outcome is unknown: no server answered in time, or the client's session had
     expired.
     """
 
@@ -31,7 +31,7 @@ class Client:
     def run(self, command: Command | str) -> Completed:
         """Execute a command, given as a value or as text such as "SET x 1".
 
-        Raises CommandError if the text is no command.
+        Raises CommandError if the text is not a command.
         """
         return self._finish(self._submit(self.id, command))
 
@@ -40,7 +40,9 @@ class Client:
         return self.run(Set(key, value))
 
     def get(self, key: str, mode: ReadMode | None = None) -> Completed:
-        """Read the key, by default as `Config.reads` says. `value` is None if the key is absent."""
+        """Read the key, by default in the mode that `Config.reads` sets. `value` is None if the key
+        is absent.
+        """
         return self.run(Get(key, mode))
 
     def delete(self, key: str) -> Completed:

@@ -70,7 +70,7 @@ class Cluster(ActionMethods):
 
     size: 1 to 9 servers, S1 … Sn.
     seed: any whole number; the same one repeats the run exactly.
-    rules: one table for all servers, or tables for some by name.
+    rules: one table for all servers, or tables by server name.
     trace: False runs faster and keeps no events, so there is no `view`.
     checks: whether the invariants are checked, which needs a trace; "full" also checks the state
         invariants after each step, which takes about twice as long.
@@ -109,7 +109,7 @@ class Cluster(ActionMethods):
         self.checks: CheckLevel = checks
         self._simulation = Simulation(scenario, self._rules, self._trace, checks)
         self._world = self._simulation.world
-        self.origin: ForkPoint | None = None  # of a run that is no fork
+        self.origin: ForkPoint | None = None  # of a run that is not a fork
         # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
         self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
@@ -128,7 +128,7 @@ class Cluster(ActionMethods):
 
         `rules` replace those that the scenario names: it may come from a file, and only rules of
         raftcore are imported by name. Its `node` must always be passed.
-        Raises UnknownRulesError where it names others, ControlError for a live run, ConfigError,
+        Raises UnknownRulesError if it names any others, ControlError for a live run, ConfigError,
         and what `act` raises.
         """
         check_repeatable(scenario)
@@ -170,8 +170,8 @@ class Cluster(ActionMethods):
     def to_url(self, site: str) -> str:
         """A link that opens this run at this moment in the lab of a site.
 
-        site: the address of its front page, such as "https://example.org/raft/".
-        Raises ControlError for a run with your own functions or nodes, or without a trace.
+        site: the address of its front page, such as "https://example.org/raft/". Raises
+        ControlError for a run that uses your own functions or nodes, or without a trace.
         """
         given: object = site
         if not isinstance(given, str) or not re.fullmatch(r"[^\s#?]+", given):
@@ -192,10 +192,10 @@ class Cluster(ActionMethods):
 
     @classmethod
     def from_url(cls, url: str, *, run_code: bool = False) -> "Cluster":
-        """The run of a link, at its moment. What was scheduled by then is still to come.
+        """The run in a link, at the link's moment. Scheduled actions stay scheduled.
 
-        run_code: accept the edited rule that a link may carry. It runs with all your rights, so
-        read it first: `Cluster.code_in_url(url)`.
+        run_code: accept the edited rule that a link may carry. It runs with your full privileges,
+        so read it first: `Cluster.code_in_url(url)`.
         Raises FileError for a link that is damaged or from another version, UnknownRulesError for
         code that was not accepted, and what `from_scenario` raises.
         """
@@ -240,9 +240,9 @@ class Cluster(ActionMethods):
 
         reference: rules to compare custom ones with (Rulebook).
 
-        What was scheduled by then is still to come. Raises ConfigError, and what a custom rule
-        raised in that past: it is executed again. Raises RuleError if a custom rule is not
-        deterministic, so that its past is not the same.
+        Actions that were already scheduled at that time stay scheduled. The past is executed again,
+        so this raises whatever a custom rule raised in it, as well as ConfigError. Raises RuleError
+        if a custom rule is not deterministic, so that the fork's past differs.
         """
         moment = self.now_ms if at_ms is None else at_ms
         fork = self._begin_fork(moment, reference=reference)
@@ -252,11 +252,11 @@ class Cluster(ActionMethods):
     def _begin_fork(
         self, at_ms: float, without: Container[int] = (), reference: Rules | None = None
     ) -> "Cluster":
-        """The fork at time 0, to execute its past in portions; `run_to(at_ms)` completes it.
+        """The fork at time 0, to execute its past in stages; `run_to(at_ms)` completes it.
 
         Raises ConfigError.
 
-        without: the places of the given actions that it does not repeat.
+        without: the positions of the given actions to leave out.
         """
         at_ms = check_time("fork at", at_ms)
         if at_ms > self.now_ms:
@@ -293,7 +293,7 @@ class Cluster(ActionMethods):
         )
 
     def __reduce__(self) -> str:
-        """A cluster can't leave its process. Raises NotSendableError."""
+        """A cluster can't be sent to another process. Raises NotSendableError."""
         raise NotSendableError(
             "a cluster can't be pickled or copied; send cluster.scenario, "
             "which repeats the run (Cluster.from_scenario(scenario)), or "
@@ -314,7 +314,7 @@ class Cluster(ActionMethods):
 
     @property
     def config(self) -> Config:
-        """The present configuration of this cluster. `scenario.config` is the initial one."""
+        """The current configuration of this cluster. `scenario.config` is the initial one."""
         return self._world.config
 
     @property
@@ -335,14 +335,14 @@ class Cluster(ActionMethods):
     def violations(self) -> tuple[Violation, ...]:
         """The first few violations of each invariant so far, oldest first.
 
-        Raises ControlError where nothing is checked.
+        Raises ControlError if checks are off.
         """
         with self._lock:
             return tuple(self._simulation.checks.watch().violations)
 
     @property
     def rule_difference(self) -> Violation | None:
-        """The first call in which a custom rule did something else than its reference:
+        """The first call in which a custom rule behaved differently from its reference:
         Rulebook(everywhere=Rules(…), reference=Rules()).
         """
         return self._simulation.checks.rule_difference
@@ -352,7 +352,7 @@ class Cluster(ActionMethods):
         """The situations that this run reached (raftcore.checks.coverage), each with the position
         in the trace where it first arose.
 
-        Raises ControlError where nothing is checked.
+        Raises ControlError if checks are off.
         """
         with self._lock:
             return dict(self._simulation.checks.watch().coverage.first_seen)
@@ -364,7 +364,7 @@ class Cluster(ActionMethods):
 
     @property
     def totals(self) -> Totals:
-        """The latest term, the commit index, and the number of messages between servers, also
+        """The latest term, the commit index, and the number of messages between servers, even
         without a trace.
         """
         with self._lock:
@@ -379,7 +379,7 @@ class Cluster(ActionMethods):
             )
 
     def files(self, server: ServerId) -> dict[str, bytes]:
-        """What a server's disk contains by file name, synced or not (storage/wal_format.py).
+        """What a server's disk contains, by file name, synced or not (storage/wal_format.py).
 
         Raises ServerNotFound.
         """
@@ -392,7 +392,7 @@ class Cluster(ActionMethods):
     @property
     def recording(self) -> "Recording":
         """This run as tables and as a file. It grows with the run."""
-        # imports pandas, which takes long
+        # imports pandas, which is slow
         from raftcore.recording import Recording  # noqa: PLC0415
 
         with self._lock:
@@ -417,8 +417,8 @@ class Cluster(ActionMethods):
             )
 
     def as_test(self) -> str:
-        """A test for pytest that repeats this run up to now, and asserts who leads, what is
-        committed, and what clients were told.
+        """A pytest test that repeats this run up to now, and asserts who leads, what is committed,
+        and what clients were told.
         """
         with self._lock:
             self._simulation.complete_moment()  # a test can't stop between two events of one moment
@@ -434,7 +434,7 @@ class Cluster(ActionMethods):
     # ---- time
 
     def run_for(self, duration_ms: float) -> None:
-        """Run the cluster for this simulated time."""
+        """Run the cluster for this much simulated time."""
         duration_ms = check_time("run for", duration_ms)
         if self.now_ms + duration_ms > LONGEST_MS:
             raise ConfigError(
@@ -489,7 +489,7 @@ class Cluster(ActionMethods):
         self._simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
 
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
-        """Run until a server wins the next election, and return its name, also without a trace.
+        """Run until a server wins the next election, and return its name, even without a trace.
 
         Raises ConditionNotReached.
         """
@@ -500,14 +500,14 @@ class Cluster(ActionMethods):
     def act(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, or at a later `action.at_ms`.
 
-        Events that are due now come first. A refused action changes nothing else.
+        Events that are due now come first. A refused action has no other effect.
 
         Raises ServerNotFound, ClientNotFound, ControlError, ConfigError or CommandError.
         """
         return self._simulation.act(action)
 
     def _act_now(self, action: Action) -> SubmittedCommand | None:
-        """Take an action now, whatever its `at_ms`. Raises what `act` raises."""
+        """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
         return self._simulation.act_now(action)
 
     def partition(self, *groups: Iterable[Address]) -> None:
@@ -531,8 +531,8 @@ class Cluster(ActionMethods):
             self.set_link(other, one, up=up)
 
     def swap_rules(self, rules: Rules, server: ServerId | None = None) -> None:
-        """Replace the rules of a server, or of all servers, from the next message on; Rules() are
-        Raft's own. The Raft state stays.
+        """Replace the rules of a server, or of all servers, starting with the next message. Rules()
+        restores Raft's own. The Raft state is kept.
 
         Raises ConfigError for a rule without a name, which no scenario could repeat.
         """
@@ -552,8 +552,8 @@ class Cluster(ActionMethods):
     def create_server(self, server: ServerId | None = None) -> ServerId:
         """Create a server with an empty disk, and return its name.
 
-        It becomes a member by a change of the membership. It may replace a crashed server, once all
-        others know that this was removed, and none of its messages is on its way.
+        It becomes a member through a membership change. It may replace a crashed server, once all
+        other servers know that it was removed and none of its messages is in flight.
         """
         with self._lock:
             names = self._world.servers
@@ -577,7 +577,7 @@ class Cluster(ActionMethods):
     def add_server(self, server: ServerId | None = None) -> ServerId:
         """Make one more server a voter, and return its name.
 
-        It is created if it does not exist, and receives the log first.
+        It is created if it does not exist, and it catches up on the log first.
         """
         with self._lock:
             now = self._world.configuration
@@ -585,7 +585,7 @@ class Cluster(ActionMethods):
                 raise ControlError(
                     f"{server} is already a voter; the voters are {', '.join(now.voters)}"
                 )
-            # else a refusal would leave a new server behind
+            # otherwise a refusal would leave a new server behind
             self._world.leader_for_change(Configuration((*now.voters, "a new server")))
             name = (
                 server
@@ -623,7 +623,7 @@ class Cluster(ActionMethods):
         return operation
 
     def client(self, name: ClientId) -> Client:
-        """The client C1, C2 … of this name."""
+        """The client with this name: C1, C2 …"""
         with self._lock, Uninterrupted(), self._simulation.step_guard:
             self._world.client(name)
         return Client(name, self.submit, self._simulation.finish)

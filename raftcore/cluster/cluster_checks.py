@@ -23,7 +23,7 @@ CheckLevel: TypeAlias = bool | Literal["full"]
 """Whether a run is checked; "full" includes the state invariants."""
 
 CHECK_BATCH = 16_384
-"""Events that wait for the invariants at most.
+"""The maximum number of events waiting to be checked against the invariants.
 
 Large batches are faster than frequent small ones.
 """

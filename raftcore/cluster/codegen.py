@@ -38,8 +38,8 @@ def as_code(
 ) -> str:
     """Lines of Python that repeat the run up to now.
 
-    trusted: import the run's rules also from other packages than this one. state_invariants,
-    reference: as the run had them. refused: the errors that actions may raise, by their places.
+    trusted: import the run's rules even if they come from other packages. state_invariants,
+    reference: as the run had them. refused: the errors that actions may raise, by position.
     """
     names = RuleNames(trusted, reference)
     lines = [
@@ -148,7 +148,7 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
 
 
 def _changes(scenario: Scenario) -> dict[str, object]:
-    """The settings that differ from the defaults, except those that Cluster makes by itself."""
+    """The settings that differ from the defaults, except those that Cluster sets itself."""
     usual, settings = asdict(Config()), asdict(scenario.config)
     if any(rule.rule == NODE for rule in scenario.rules):  # see Rulebook.fitted
         del settings["leader_guard"], settings["snapshot_chunk_bytes"]
@@ -190,10 +190,10 @@ def _argument(field: str, value: Any, rule_names: RuleNames) -> str:
 # ---- assertions
 
 MOST_ANSWERS = 8
-"""The latest answers to clients that a test asserts."""
+"""How many of the latest answers to clients a test asserts."""
 
 LONGEST_STORE = 200
-"""Characters. Of a larger store, a test asserts only the number of keys."""
+"""In characters. For a larger store, a test asserts only the number of keys."""
 
 
 def _outcome(view: ClusterView) -> str:
@@ -246,7 +246,7 @@ def _facts_of_log(server: ServerView) -> Iterator[str]:
 
 
 def _facts_of_clients(view: ClusterView) -> Iterator[str]:
-    """The latest answers, and which clients still wait.
+    """The latest answers, and which clients are still waiting.
 
     `ok` is None where a client has given up.
     """

@@ -18,7 +18,9 @@ class ForkPoint(NamedTuple):
     given: int
 
     def has_same_past(self, fork: Trace) -> bool:
-        """Whether a fork has the events of its origin before `at_ms`; nodes may print otherwise."""
+        """Whether a fork has the events of its origin before `at_ms`; what nodes print may
+        differ.
+        """
         origin = self.cluster.trace
         past = origin[: origin.position_before(self.at_ms)]
         if fork[: len(past)] == past:

@@ -1,4 +1,4 @@
-"""What a lab needs of a cluster beyond its public methods. Notebooks do not use this module."""
+"""What a lab needs from a cluster beyond its public methods. Notebooks do not use this module."""
 
 # ruff: noqa: SLF001  these functions are the only access to these members from outside
 
@@ -18,19 +18,21 @@ class TakesActions(Protocol):
 
 
 def act_now(cluster: TakesActions, action: Action) -> None:
-    """Take an action now, whatever its `at_ms`. Raises what `Cluster.act` raises."""
+    """Take an action now, regardless of its `at_ms`. Raises what `Cluster.act` raises."""
     cluster._act_now(action)
 
 
 def given_actions(cluster: Cluster) -> Sequence[GivenAction]:
-    """All actions in the order in which the run was given them, also those scheduled for later."""
+    """All actions in the order in which the run was given them, including those scheduled for
+    later.
+    """
     return cluster._simulation.given
 
 
 def begin_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> Cluster:
-    """A fork at time 0, which `run_to(at_ms)` completes, also in portions. Raises ConfigError.
+    """A fork at time 0, which `run_to(at_ms)` completes, in stages if needed. Raises ConfigError.
 
-    without: the places in `given_actions` of those that it does not repeat.
+    without: the positions in `given_actions` of the actions to leave out.
     """
     return cluster._begin_fork(at_ms, without)
 
@@ -41,5 +43,5 @@ def link_to(cluster: Cluster, at_ms: float) -> Link:
 
 
 def ending_error(cluster: Cluster) -> str:
-    """The error that has interrupted a step, and so ended the run; "" if none has."""
+    """The error that interrupted a step and ended the run; "" if there was none."""
     return cluster._simulation.step_guard.cause

@@ -1,6 +1,6 @@
 """A run as the fragment of an address: JSON, compressed by zlib, in base64url.
 
-zlib's checksum shows damage. A link has no version number: it is from another version if it is
+zlib's checksum detects damage. A link has no version number: it is from another version if it is
 intact, and this lab does not understand it or computes another trace from it.
 """
 

@@ -1,7 +1,7 @@
 """When a new server with an empty disk may take the name of a removed one.
 
-Raft takes a name for a disk: a server keeps its votes and the entries that it has acknowledged
-(Figure 2). So a name is free only when no server can rely on these any more (thesis 4.4).
+Raft identifies a disk by its server's name: a server keeps its votes and the entries that it has
+acknowledged (Figure 2). So a name is free only when no server can still rely on these (thesis 4.4).
 """
 
 from raftcore.cluster.world import SimWorld

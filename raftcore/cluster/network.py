@@ -43,7 +43,7 @@ NO_INBOX: deque[Any] = deque()
 
 
 def quantile_at(quantiles: Sequence[float], share: float) -> float:
-    """The value below which this share of all values lies, from quantiles at equal distances.
+    """The value below which this share of all values lies, from evenly spaced quantiles.
 
     share: in [0, 1).
 
@@ -91,7 +91,7 @@ class _DirectedLink:
         self.set_state(net.healthy)
 
     def set_state(self, link: Link) -> None:
-        """Change the state, also for messages in flight.
+        """Change the state, including for messages in flight.
 
         After a change of the delay, new messages may overtake them.
         """
@@ -109,7 +109,7 @@ class _DirectedLink:
         return self.shortest_ms + self.spread_ms * self.net.distributed(self.stream(fault).random)()
 
     def lateness_ms(self, message: Message) -> float:
-        """How much later than in its turn a message arrives."""
+        """How much later than its turn a message arrives."""
         late_ms = (
             self.extra_delay_ms("reordering")
             if self.draws_fault("reordering", self.link.reordering)
@@ -160,7 +160,7 @@ class _DirectedLink:
         self.net.drop(flight, Reason.LOST)
 
     def cut_off(self, flight: MessageSent) -> None:
-        """Drop a message that was sent into a cut link, even if that is healed by now."""
+        """Drop a message that was sent into a cut link, even if that has since healed."""
         self.net.drop(flight, Reason.LINK_CUT)
 
 
@@ -209,7 +209,7 @@ class SimNetwork:
         """
         is_new = address not in self.receivers
         self.receivers[address] = receive, inbox
-        # else each of many clients would look at all others
+        # otherwise each of many clients would look at all others
         for directions in () if is_new else self._directions.values():
             if address in directions:
                 directions[address].receive, directions[address].inbox = receive, inbox
@@ -329,7 +329,7 @@ class SimNetwork:
             )
 
     def _schedule_flight(self, direction: _DirectedLink, flight: MessageSent, lost: bool) -> None:
-        """Schedule the delivery of one message, or its loss half-way."""
+        """Schedule the delivery of one message, or its loss halfway."""
         if self.emit:
             self.emit(flight)
         if lost or not direction.link.up:
@@ -398,7 +398,7 @@ class SimNetwork:
         self._direction(flight.source, flight.target).arrive(flight)
 
     def delay(self, flight: MessageSent, by_ms: float) -> None:
-        """Let a message in flight arrive later, or let it be lost later."""
+        """Delay the arrival or the loss of a message in flight."""
         planned = self._planned(flight.id)
         assert planned is not None  # a held message has no time of arrival
         self.clock.cancel(planned)
@@ -407,7 +407,7 @@ class SimNetwork:
         self._reschedule(later, later.deliver_at_ms)
 
     def duplicate(self, flight: MessageSent) -> None:
-        """Send a copy of a message now. It takes as long as the message itself."""
+        """Send a copy of a message now. It has the same delay as the original."""
         now_ms = self.clock.now_ms
         self.last_id += 1
         arrival_ms = now_ms + flight.deliver_at_ms - flight.at_ms

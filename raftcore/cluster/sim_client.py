@@ -30,7 +30,9 @@ from raftcore.vocabulary.reasons import Reason
 Send = Callable[[Address, Iterable[Envelope]], None]
 
 BACKOFF_BYTES = 256 << 10
-"""For each such part of a large command, its client waits once more as long as for a small one."""
+"""For each part of this size in a large command, the client waits as long again as for a small
+command.
+"""
 
 MAX_DOUBLINGS = 2
 """How often the waits for a large command double."""
@@ -52,7 +54,7 @@ class SubmittedCommand:
 
 
 class SimClient:
-    """A client without time and network of its own.
+    """A client that has no clock or network of its own.
 
     Commands wait in a queue until the ones before them are answered or given up.
 
@@ -93,7 +95,7 @@ class SimClient:
         self._request = ClientRequest(client_id, 0, OpenSession())
         self._request_began_ms = 0.0
         self._attempts = 0
-        self._waits = 0  # how often it has waited in vain for this request
+        self._waits = 0  # how often it has timed out waiting for this request
         self._is_out = False  # the latest attempt may have been accepted
         self._is_in_doubt = False  # an earlier attempt may have been accepted
         self._tried: set[ServerId] = set()  # the servers that were asked for this
@@ -139,14 +141,14 @@ class SimClient:
             self._follow_redirect(message.leader_id)
 
     def lose_connection(self, server: ServerId) -> None:
-        """Ask another server at once if this one was asked: its answer will not arrive."""
+        """Ask another server immediately if this one was asked: its answer will not arrive."""
         if self._current and server == self._asked:
             self._ask_next(self._current)
 
     def stop(self) -> None:
         """Send nothing more.
 
-        The outcome of the command without an answer is unknown, and those that wait are not sent.
+        The command that has no answer gets an unknown outcome, and queued commands are not sent.
         """
         self._waiting.clear()
         if self._current:
@@ -234,7 +236,9 @@ class SimClient:
         self._is_out = True
         self._asks_again = server in self._tried
         self._tried.add(server)
-        if self._request.sequence_num > 0:  # a request for a session is no attempt at the command
+        if (
+            self._request.sequence_num > 0
+        ):  # a request for a session is not an attempt at the command
             self._attempts += 1
         self._send(self.id, ((server, self._request),))
         self._wait(self.config.client_retry_ms)
@@ -253,7 +257,7 @@ class SimClient:
     def _wait(self, duration_ms: float) -> None:
         """Wait for an answer, or for an election.
 
-        To back off is to wait longer each time: the leader may only be busy, and each copy of a
+        Backing off means waiting longer each time: the leader may only be busy, and each copy of a
         large command adds to its work. With a small one it matters more to find a new leader soon.
         """
         if self._backs_off and (size := value_bytes(self._request.command)) > LARGE_BYTES:

@@ -1,7 +1,7 @@
 """Executes a run: simulated time passes, scheduled actions are taken, and checks see what happened.
 
 Several threads may use one run, such as a lab's player and a notebook cell. `lock` is held for
-SLICE things at a time, so whatever another thread does falls between two events, and the trace has
+SLICE steps at a time, so whatever another thread does falls between two events, and the trace has
 the order.
 """
 
@@ -43,7 +43,7 @@ from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_action
 
 SLICE = 256
-"""How many things happen before another thread may act."""
+"""How many steps run before another thread may act."""
 
 
 RunClock: TypeAlias = Callable[[VirtualClock, float, int], bool]
@@ -97,7 +97,7 @@ class GivenAction(Struct, gc=False):
     def in_fork(self, at_ms: float, undone: bool) -> "GivenAction":
         """This action as a fork at this time is given it.
 
-        There, what was refused later may be possible.
+        An action that was refused later may be possible in the fork.
         """
         return replace(
             self,
@@ -109,7 +109,7 @@ class GivenAction(Struct, gc=False):
 class Simulation:
     """One run.
 
-    actions: those taken so far. given: those and the ones to come, in the order in which the run
+    actions: those taken so far. given: those and the scheduled ones, in the order in which the run
     was given them.
 
     scheduled: what happens to actions later, a heap of (time, order, action).
@@ -247,7 +247,7 @@ class Simulation:
     def finish(self, operation: SubmittedCommand) -> Completed:
         """Let time pass until the client knows the outcome, or has given up.
 
-        ControlError if the run ends before.
+        Raises ControlError if the run ends first.
         """
         while operation.answer is None:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
@@ -272,7 +272,7 @@ class Simulation:
 
     def _step(self, until_ms: float) -> bool:
         before = len(self._trace) if self._trace is not None else 0
-        for _ in range(SLICE):  # the timers of a node may run out for ever without any event
+        for _ in range(SLICE):  # the timers of a node may run out forever without any event
             next_ms = self._next_ms
             if next_ms > until_ms:
                 return False
@@ -329,7 +329,7 @@ class Simulation:
     def act(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, or schedule it for a later `at_ms`.
 
-        Events that are due now come first, also if it is refused.
+        Events that are due now come first, even if it is refused.
         """
         action = check_action(action)
         world = self.world
@@ -341,14 +341,14 @@ class Simulation:
                     f"{action.at_ms:g} ms"
                 )
             if action.at_ms > world.now_ms:
-                # else a fork could take an action that this run never scheduled
+                # otherwise a fork could take an action that this run never scheduled
                 with Uninterrupted():
                     return self._give(GivenAction(world.now_ms, action), self._next_order())
             return self._take(action)
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
-        """Take an action now, whatever its `at_ms`."""
-        with self.lock:  # so that no time passes between looking at the clock and acting
+        """Take an action now, regardless of its `at_ms`."""
+        with self.lock:  # so that no time passes between reading the clock and acting
             action = check_action(action, self.world.clock.now_ms)
             self.world.check_names(action)
             return self._take(action)

@@ -1,4 +1,4 @@
-"""Finds what shows a run, since raftcore imports no widgets."""
+"""Finds the viewer that displays a run, since raftcore does not import widgets."""
 
 from collections.abc import Callable
 from functools import cache

@@ -59,7 +59,7 @@ from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_plain_str, is_valid_name, names_in_action
 
 INSTANT = DiskState(sync_ms=0.0)
-"""A disk that syncs at once."""
+"""A disk that syncs instantly."""
 
 
 class Totals(Struct, frozen=True):
@@ -106,7 +106,7 @@ class SimWorld:
         self.rules = rules
         """The current rules."""
         self.custom_rules = rules.custom_code()
-        """All custom rules since the start, by what errors call them."""
+        """All custom rules since the start, by their names in error messages."""
         self._initial_configuration = Configuration(voters=tuple(self.server_ids))
         self.sole_voters: set[ServerId] = set()
         """The servers that may have been the only voter of some configuration."""
@@ -153,7 +153,7 @@ class SimWorld:
     # ---- starting and restarting servers
 
     def add_server(self, name: ServerId, terms: str = "", current_term: Term = 0) -> None:
-        """Start a new server, with random streams of its own.
+        """Start a new server, with its own random streams.
 
         Its disk has a log with these terms and this current term, or is empty.
         """
@@ -258,7 +258,7 @@ class SimWorld:
     # ---- names
 
     def server(self, name: ServerId) -> Server:
-        """The server of this name, or ServerNotFound."""
+        """The server with this name. Raises ServerNotFound."""
         try:
             return self.servers[name]
         except (KeyError, TypeError, ValueError):
@@ -278,7 +278,7 @@ class SimWorld:
         return ServerNotFound(f"no server {short_repr(name)}; this cluster has {known}{hint}")
 
     def client(self, name: ClientId) -> SimClient:
-        """The client of this name, created on first use, or ClientNotFound."""
+        """The client with this name, created on first use. Raises ClientNotFound."""
         try:
             return self.clients[name]
         except (KeyError, TypeError, ValueError):
@@ -299,8 +299,8 @@ class SimWorld:
             self.server(name)
 
     def check_names(self, action: act.Action) -> None:
-        """Raise ServerNotFound, ClientNotFound or UnknownRulesError if the action names what can
-        never exist. Also for later actions.
+        """Raise ServerNotFound, ClientNotFound or UnknownRulesError if the action names something
+        that can never exist, even if the action is scheduled for later.
         """
         if (
             type(action) is act.Submit
@@ -321,8 +321,8 @@ class SimWorld:
     # ---- for actions
 
     def swap_rules(self, rules: Rules, server: ServerId | None) -> None:
-        """Replace the rules of a server, or with None of every server, from the next message on,
-        also after restarts.
+        """Replace the rules of a server, or of every server if it is None, starting with the next
+        message. They survive restarts.
         """
         self.rules = self.rules.swapped(rules, server)
         self.custom_rules |= self.rules.custom_code()
@@ -330,7 +330,7 @@ class SimWorld:
             self.servers[name].use_rules(self._rules_of(name))
 
     def set_config(self, config: Config) -> None:
-        """Use another configuration for new and running servers and clients.
+        """Use a different configuration for new and running servers and clients.
 
         Links change in network.set_healthy.
         """
@@ -356,7 +356,7 @@ class SimWorld:
             self.emit(Acted(self.now_ms, action))
 
     def running_server(self, name: ServerId) -> Server:
-        """The server of this name. Raises ControlError if it is crashed."""
+        """The server with this name. Raises ControlError if it has crashed."""
         server = self.server(name)
         if not server.alive:
             raise ControlError(f"{name} has crashed; restart it first")
@@ -378,8 +378,8 @@ class SimWorld:
 
     @property
     def leader(self) -> ServerId | None:
-        """What ClusterView.leader is, also without a trace: the running leader of the highest term
-        that a quorum follows, or None.
+        """The same as ClusterView.leader, but needs no trace: the running leader of the highest
+        term that a quorum follows, or None.
         """
         running = [server.node.state for server in self.servers.values() if server.alive]
         for leader in sorted(
@@ -431,7 +431,7 @@ def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
     """The event that says how much of its log, term and vote a server still has."""
     before, state = old.node.state.log, new.node.state
     kept_index = base = state.log.base_index
-    # else the crash brought back entries that the trace has dropped already
+    # otherwise the crash brought back entries that the trace has dropped already
     if old.node.state.snapshot_index <= base:
         pairs = zip(before.after(base, before.last_index), state.log.entries, strict=False)
         kept_index += next(
@@ -445,5 +445,5 @@ def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
 
 
 def client_not_found(name: object) -> ClientNotFound:
-    """The error for a name that no client can have."""
+    """The error for an invalid client name."""
     return ClientNotFound(f"no client {short_repr(name)}; clients are named C1, C2 … C9999")

@@ -1,4 +1,4 @@
-"""All that serves a user's own rules. Raft's own rules do not pass through this package.
+"""Support for a user's own rules. Raft's own rules do not pass through this package.
 
 Start at rulebook.py, which wraps each custom rule: guard.py validates what it does, completion.py
 fills in the fields that Figure 2 does not have, timeout.py stops an endless loop, and comparison.py

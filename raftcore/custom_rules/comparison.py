@@ -2,10 +2,10 @@
 difference.
 
 The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as
-without it. Compared is what the rule returns, the state of Figure 2, the log, and the messages and
-events that it adds. Two correct rules may differ in the reason for a refusal, in the hints where to
-try next (end of §5.3), in how far they lower `next_index`, and in the order of messages to
-different servers: that is no difference.
+without it. The comparison covers what the rule returns, the state of Figure 2, the log, and the
+messages and events that it adds. Two correct rules may differ in the reason for a refusal, in the
+hints about where to try next (end of §5.3), in how far they lower `next_index`, and in the order of
+messages to different servers: these do not count as differences.
 
 A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
 """
@@ -41,8 +41,8 @@ REFERENCE_RULE = "Raft's Own Rule"
 class RuleComparison:
     """Compares the custom rules of one run with a table of reference rules.
 
-    on_difference: called once, with the first difference. difference: that one; None if there is
-    none so far.
+    on_difference: called once, with the first difference. difference: that difference; None if
+    there is none so far.
     """
 
     def __init__(
@@ -107,14 +107,14 @@ class RuleComparison:
 
 
 def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
-    """What came of the reference, by the words that say it, and did not come of the other rule."""
+    """The effects, by description, that the reference had and the other rule did not."""
     return (
         what for what in expected if what not in actual or not is_same(expected[what], actual[what])
     )
 
 
 class RuleCall:
-    """One call of a rule: what its arguments were before it, and what came of it."""
+    """One call of a rule: its arguments before the call, and its effects."""
 
     def __init__(self, arguments: tuple[Any, ...]) -> None:
         self._arguments = arguments
@@ -124,7 +124,7 @@ class RuleCall:
 
     @property
     def request(self) -> str:
-        """What the rule was given beside the state, as text that is the same in every process."""
+        """What the rule was given besides the state, as text that is the same in every process."""
         if len(self._arguments) == 1:
             return ""
         request = self._arguments[-1]
@@ -134,19 +134,19 @@ class RuleCall:
         )
 
     def try_on_copy(self, rule: Callable[..., Any]) -> dict[str, Any]:
-        """What would come of this rule. The state stays as it is."""
+        """The effects that this rule would have. The state stays as it is."""
         me = copy_state(self._me) if self._me else None
         arguments = (me, *self._arguments[1:]) if me else self._arguments
         try:
             answer = rule(*arguments)
         except Exception as error:  # noqa: BLE001
-            # a custom rule may have left what the reference can't work with
+            # a custom rule may have left a state that the reference can't work with
             return {"raised": error}
         start = self._start._replace(sent=0, emitted=0, written_from=0) if me else None
         return dict(_effects(answer, me, start))
 
     def effects(self, answer: Any) -> dict[str, Any]:
-        """What has come of the rule that was called, by the words that say it."""
+        """The effects of the rule that was called, by description."""
         return dict(_effects(answer, self._me, self._start if self._me else None))
 
 
@@ -190,7 +190,7 @@ def monotonic_indexes(me: NodeState) -> dict[str, Index]:
 
 
 def _first_decrease(before: dict[str, Index], now: dict[str, Index]) -> str:
-    """The first index that has decreased, such as "me.commit_index from 3 to 2"; else ""."""
+    """The first index that has decreased, such as "me.commit_index from 3 to 2"; otherwise ""."""
     lowered = (name for name, index in now.items() if index < before.get(name, 0))
     return next((f"{name} from {before[name]} to {now[name]}" for name in lowered), "")
 

@@ -4,7 +4,7 @@
 - A follower notes when it has heard its leader, and a candidate forgets that leader.
 - A leader pipelines, so it counts which entries and heartbeats are answered.
 
-No field of Figure 2 is ever changed here. Every other rule must do all that Raft's own does.
+No field of Figure 2 is ever changed here. Every other rule must do everything that Raft's own does.
 """
 
 from typing import Any
@@ -36,7 +36,7 @@ def complete(
     match name:
         case "start_election" if me.role is CANDIDATE:
             me.leader_id = None
-            me.pre_votes = set()  # else a late pre-vote would start the next election
+            me.pre_votes = set()  # otherwise a late pre-vote would start the next election
         case "answer_request_vote":
             return _complete_vote(me, about[0], answer, before.voted_for)
         case "answer_append_entries":
@@ -125,7 +125,7 @@ def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply |
 def _complete_vote(
     me: NodeState, request: RequestVote, reply: RequestVoteReply, voted_for: ServerId | None
 ) -> RequestVoteReply:
-    """Results: "term" and "voteGranted". The reason of a refusal is for those who watch."""
+    """Results: "term" and "voteGranted". The reason for a refusal is only for display."""
     if reply.vote_granted or reply.reason:
         return reply
     if request.term < me.current_term:

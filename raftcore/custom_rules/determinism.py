@@ -29,11 +29,13 @@ RuleCall = tuple[str, int]
 """The rule, and a hash of its result."""
 
 Suspects = Mapping[str, Callable[..., Any]]
-"""Custom rules by title, of which one is not deterministic."""
+"""Custom rules by title, one of which is not deterministic."""
 
 
 def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> Suspects:
-    """The first rule with another result when the same run is repeated; empty if there is none."""
+    """The first rule that gives a different result when the same run is repeated; empty if there is
+    none.
+    """
     if not any(table.custom for table in (rules.everywhere, *rules.by_server.values())):
         return {}
     first = _recorded_calls(rules, repeat)
@@ -46,8 +48,8 @@ def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object])
 
 
 def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> str:
-    """The sentence about the first node with another output when the same run is repeated; "" if
-    there is none.
+    """The sentence about the first node that gives a different output when the same run is
+    repeated; "" if there is none.
     """
 
     def recorded_steps() -> list[NodeStep]:

@@ -18,12 +18,12 @@ from raftcore.vocabulary.messages import (
 )
 
 Effects: TypeAlias = Mapping[str, Any]
-"""What came of a call, by the words that say it (comparison.py), such as "returned" or "left
-me.voted_for =".
+"""The effects of a call, by description (comparison.py), such as "returned" or "left me.voted_for
+=".
 """
 
 MAX_VALUES = 10
-"""Entries of a message that are shown. More than these do not fit into a sentence."""
+"""How many entries of a message are shown. More would not fit in a sentence."""
 
 TIMER = "reset the election timer:"
 LOWERED = "lowered nextIndex:"
@@ -34,7 +34,7 @@ NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
 def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
     """What both did, such as "left me.commit_index = 5; Raft leaves 3".
 
-    request: what the rule was given beside the state.
+    request: what the rule was given besides the state.
     """
     right, wrong = expected[effect], actual[effect]
     if effect == "returned":
@@ -106,8 +106,8 @@ def _request_of(read: ClientRequest | PendingRead) -> ClientRequest:
 
 
 def value_text(value: Any) -> str:
-    """A value of a rule as a student would write it: a message without the fields that are as
-    usual, and without the times of entries.
+    """A value of a rule as a student would write it: a message without the fields that have their
+    usual values, and without the times of entries.
 
     >>> value_text((RequestVoteReply(2, "S1", True), Entry(3, at_ms=12.5)))
     "(RequestVoteReply(term=2, voter_id='S1', vote_granted=True), Entry(term=3))"
@@ -150,8 +150,8 @@ def _answers(request: Any, right: Any, wrong: Any) -> str:
 
 
 def _fields(one: Any, other: Any) -> str:
-    """The fields in which a message differs from a similar one; without one, those that are not as
-    usual.
+    """The fields in which a message differs from a similar one; without one, those with unusual
+    values.
 
     >>> _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True))
     'term=2'

@@ -1,6 +1,7 @@
-"""A rule that is given as text: by the rule editor, or by a link that a person has accepted.
+"""A rule that is given as text: by the rule editor, or by a link that the user has accepted.
 
-The text runs with all rights of this process. It sees the names of the module of Raft's own rule.
+The text runs with the full privileges of this process. It sees the names of the module of Raft's
+own rule.
 """
 
 from collections.abc import Callable
@@ -17,7 +18,7 @@ from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import line_of
 
 FILE = "the edited rule"
-"""What errors call the text: "line 3 of the edited rule"."""
+"""The text's name in error messages: "line 3 of the edited rule"."""
 
 
 class EditedRule(Struct, frozen=True, forbid_unknown_fields=True):
@@ -61,6 +62,6 @@ class EditedRule(Struct, frozen=True, forbid_unknown_fields=True):
 
     @staticmethod
     def of(function: object) -> "EditedRule | None":
-        """The text that has defined this function; None for any other function."""
+        """The text that defined this function; None for any other function."""
         edited = getattr(function, "__globals__", {}).get("__edited__")
         return edited if isinstance(edited, EditedRule) else None

@@ -41,7 +41,7 @@ def rule_wrapper(function: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def rule_title(name: str, rule: Callable[..., Any]) -> str:
-    """The name of a rule in error messages, with that of its function if it is another one.
+    """The name of a rule in error messages, plus the name of its function if that differs.
 
     >>> rule_title("start_election", print)
     'the rule start_election (print)'
@@ -68,8 +68,8 @@ def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
 
     frames: those of its thread, innermost first.
 
-    While the guard validates what the rule has done, the rule has no frame. Then it is the line of
-    its definition.
+    While the guard validates what the rule has done, the rule has no frame. The result is then the
+    line of its definition.
     """
     # without the code that has called the rule
     own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))
@@ -90,14 +90,14 @@ FROZEN, QUOTE = "immutable type: ", "'"
 """What msgspec says when a message or an entry is changed."""
 
 RECURSIVE_CALLS = 10
-"""A line of an endless recursion is on the stack at least so often.
+"""A line of an endless recursion is on the stack at least this many times.
 
 A decorator's wrapper may be there a few times without one.
 """
 
 
 class ForwardedError(RuleError):
-    """The error of a rule that has run in another process, which has put it into words."""
+    """An error from a rule that ran in another process, which has already worded the message."""
 
 
 def raised_error(name: str, error: BaseException) -> RuleError:

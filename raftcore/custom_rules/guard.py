@@ -192,7 +192,7 @@ def _flaw_of_message(me: NodeState, target: Address, message: Any) -> str:
 
 
 def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> str:
-    """What is wrong with a chunk that is from no snapshot of this server.
+    """What is wrong with a chunk that does not come from a snapshot of this server.
 
     A follower must not install a state that never existed.
     """

@@ -119,7 +119,7 @@ def emit_lost_votes(
 
 
 def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None:
-    """Emit that the rule assigned me.snapshot, unless it has.
+    """Emit an event if the rule assigned me.snapshot and did not emit one itself.
 
     before: the snapshot before the rule ran.
     """
@@ -144,8 +144,8 @@ def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None
 
 
 def _emit_ends(me: NodeState, before: ReportedState, now: ReportedState, emitted: int) -> None:
-    """Emit that the rule has ended a membership change or a transfer by assigning None, unless it
-    has emitted that.
+    """Emit an event if the rule ended a membership change or a transfer by assigning None and did
+    not emit one itself.
     """
     kinds = set(map(type, me.events[emitted:]))
     if before.wanted and not now.wanted and MembershipChangeEnded not in kinds:

@@ -1,4 +1,4 @@
-"""Converts custom rules to names and back: a scenario contains names, and a run functions.
+"""Converts custom rules to names and back: a scenario contains names, and a run contains functions.
 
 A scenario file may come from anybody, so only rules of this package are imported by name.
 """
@@ -72,7 +72,7 @@ def import_rule(name: CustomRule) -> Any:
 
 
 def check_place(name: CustomRule) -> None:
-    """Raise UnknownRulesError unless Raft has a rule of this name."""
+    """Raise UnknownRulesError unless Raft has a rule with this name."""
     if name.rule not in (SERVER_CLASS, *Rules.__struct_fields__):
         raise UnknownRulesError(
             f"this Raft has no rule {short_repr(name.rule)}; "
@@ -90,7 +90,9 @@ _ADVICE = "pass the rules yourself: from_scenario(scenario, rules=Rules(…))"
 
 
 def refuse_nodes(names: Collection[CustomRule]) -> None:
-    """Raise UnknownRulesError if there is a node: a file never starts one, not even of raftcore."""
+    """Raise UnknownRulesError if there is a node: a file never starts one, not even one from
+    raftcore.
+    """
     nodes = [name for name in names if name.rule == NODE]
     if nodes:
         was = ", ".join(f"{it.server or 'every server'} ran {it.display_name}" for it in nodes)

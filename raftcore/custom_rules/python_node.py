@@ -26,12 +26,12 @@ def is_node_type(value: object) -> bool:
 
 
 def node_title(node: NodeType) -> str:
-    """What views and errors call it."""
+    """Its name in views and error messages."""
     return node.title if isinstance(node, Program) else node.__name__
 
 
 class _Capture:
-    """Stands for sys.stdout or sys.stderr. What other threads print goes on to `stream`."""
+    """Stands in for sys.stdout or sys.stderr. What other threads print is passed on to `stream`."""
 
     def __init__(self, owner: "PythonNode") -> None:
         self.stream: TextIO = sys.stdout

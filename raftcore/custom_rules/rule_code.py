@@ -57,7 +57,7 @@ def is_definition_of(rule: CustomRule, found: object) -> bool:
 
 def is_written_as_rule(rule: CustomRule, function: Callable[..., Any]) -> bool:
     """Whether it fits its place: a subclass of Server, or a function whose first parameter has the
-    type of that of Raft's own rule.
+    same type as in Raft's own rule.
 
     Other functions of this package may fork or end the process.
     """
@@ -86,11 +86,10 @@ def _is_defined_in_package(rule: CustomRule) -> bool:
 
 
 class RuleNames:
-    """By which name generated code calls each custom rule: its own if it is imported, or one made
-    from its place in the table.
+    """The name that generated code uses for each custom rule: its own if it is imported, or one
+    made from its place in the table.
 
-    trusted: import rules also where they are not part of this package. No two rules get the same
-    name.
+    trusted: import rules even if they are not part of this package. No two rules get the same name.
     """
 
     def __init__(self, trusted: bool, reference: Reference = None) -> None:

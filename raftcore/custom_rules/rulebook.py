@@ -68,14 +68,14 @@ _FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
         'a subclass of raftcore.nodes.Node, a Program(["./raft"]), or one per server: {"S1": …}',
     ),
 }
-"""For each field of a Rulebook: whether a value is valid, and what would be."""
+"""For each field of a Rulebook: whether a value is valid, and a description of valid values."""
 
 
 class Rulebook(Struct, frozen=True):
     """The rules of each server.
 
-    `by_server`: tables of single servers. `everywhere`: the table of all others, also of those
-    created later.
+    `by_server`: tables for individual servers. `everywhere`: the table for all others, including
+    those created later.
 
     `server`: the class of all servers; a subclass may have another log or another state machine.
     `timeout_s`: processor time for one call of a custom rule, in seconds.
@@ -85,7 +85,7 @@ class Rulebook(Struct, frozen=True):
     `node`: another Raft for all servers, or for some by name. These servers follow no table.
     `node_steps`: collects the steps of those nodes, to find one that is not deterministic.
 
-    Raises ConfigError for a value of another kind.
+    Raises ConfigError for a value of the wrong type.
     """
 
     by_server: Mapping[ServerId, Rules] = {}
@@ -174,7 +174,8 @@ class Rulebook(Struct, frozen=True):
         return partial(NodeAdapter, Attachment(node_title(node), launch, self.node_steps), emit)
 
     def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
-        """The configuration without what the built-in Raft may not expect of another one.
+        """The configuration without the features that the built-in Raft can't expect another Raft
+        to support.
 
         A node takes a snapshot only in one piece, may vote while a leader holds a lease, and may
         not know pre-votes. snapshot_bytes: the largest piece that the network takes.
@@ -233,7 +234,9 @@ class Rulebook(Struct, frozen=True):
         return table.custom or list(Rules.__struct_fields__[:1]) * alone
 
     def custom_code(self) -> dict[str, Callable[..., Any]]:
-        """All custom rules and nodes, and a custom server class, by what errors call them."""
+        """All custom rules and nodes, and a custom server class, by their names in error
+        messages.
+        """
         tables = (self.everywhere, *self.by_server.values())
         rules = {
             rule_title(name, getattr(table, name)): getattr(table, name)
@@ -244,7 +247,7 @@ class Rulebook(Struct, frozen=True):
 
     @property
     def server_title(self) -> str:
-        """The server class, as errors call it."""
+        """The name of the server class in error messages."""
         return f"the server class {self.server.__qualname__.rpartition('<locals>.')[2]}"
 
     def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
@@ -254,13 +257,13 @@ class Rulebook(Struct, frozen=True):
     # ---- rules that are swapped while the cluster runs
 
     def swapped(self, rules: Rules, server: ServerId | None) -> "Rulebook":
-        """The book with other rules for this server, or with None for every server."""
+        """The rulebook with different rules for this server, or for every server if it is None."""
         if server is None:
             return replace(self, by_server={}, everywhere=rules)
         return replace(self, by_server={**self.by_server, server: rules})
 
     def name_table(self, rules: Rules) -> tuple["Rulebook", tuple[CustomRule, ...]]:
-        """The names of a table's custom rules, and a book that finds them by these names.
+        """The names of a table's custom rules, and a rulebook that finds them by these names.
 
         Raises ConfigError for a rule without a name.
 
@@ -313,7 +316,7 @@ class Rulebook(Struct, frozen=True):
     def as_taken(self, actions: Iterable[Action]) -> tuple[Action, ...]:
         """These actions, in which a name is not importable if another function took its place.
 
-        Else copied code would import it.
+        Otherwise copied code would import it.
         """
         if not self.functions:
             return tuple(actions)

@@ -1,8 +1,8 @@
 """Copies a server's state, so that a rule can be tried without changing the run.
 
-The copy shares the entries of a long log until it writes some, so what it costs does not grow with
-the log. It copies what a leader knows of each follower, pending reads, and a snapshot as far as it
-has been received.
+The copy shares the entries of a long log until it writes some, so its cost does not grow with the
+log. It copies what a leader knows of each follower, pending reads, and a snapshot as far as it has
+been received.
 """
 
 from collections.abc import Iterable
@@ -19,7 +19,7 @@ T = TypeVar("T")
 LONG_LOG = 1_000
 """Logs with more entries are shared.
 
-Others are copied as a list, with which a student's function can do what it does in a lab.
+Others are copied as a list, so a student's function can use them as it does in a lab.
 """
 
 

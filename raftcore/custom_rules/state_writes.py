@@ -43,7 +43,7 @@ LOG_ADVICE = "wrote into me.log.entries; use me.log.append, me.log.merge or me.l
 class StateWrites:
     """The state before a rule runs.
 
-    Until `stop`, the log records separately from which index on this rule writes.
+    Until `stop`, the log records separately the first index that this rule writes.
     """
 
     def __init__(self, me: NodeState) -> None:
@@ -60,7 +60,7 @@ class StateWrites:
         """
         log = self._log
         self._written_from = log.changed_from
-        if self._changed_from and log.entries is self._entries:  # else the log was reset
+        if self._changed_from and log.entries is self._entries:  # otherwise the log was reset
             log.changed_from = min(self._written_from or self._changed_from, self._changed_from)
 
     def flaw(self, me: NodeState, known: tuple[Entry, ...]) -> str:

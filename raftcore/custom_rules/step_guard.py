@@ -1,4 +1,4 @@
-"""Refuses to continue a run after a step that was interrupted half-way: its servers may be between
+"""Refuses to continue a run after a step that was interrupted halfway: its servers may be between
 two states.
 
 States: idle → `with step_guard:` → running → idle, or broken if anything but a refusal was raised.

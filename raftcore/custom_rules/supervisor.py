@@ -32,11 +32,11 @@ MAX_SCHEDULED = 200_000
 SCHEDULED_AT_FIRST, SCHEDULED_PER_CAUSE = 20_000, 20
 """The lower limit of a small run.
 
-It takes a minute to reach MAX_SCHEDULED, and correct rules need that much only with many causes.
+It takes a minute to reach MAX_SCHEDULED, and correct rules need that many only with many causes.
 """
 
 PER_CATCH_UP_MESSAGE = 10
-"""How many more calls each entry or chunk allows that a follower may lack.
+"""How many extra calls are allowed for each entry or chunk that a follower may lack.
 
 Without delays, it receives all of them in one instant.
 """
@@ -95,7 +95,7 @@ class _CallCounter:
 
 
 class RuleSupervisor:
-    """Reports what custom rules do wrong as a RuleError.
+    """Reports mistakes in custom rules as a RuleError.
 
     rules: all custom rules of the run, by title; more may be added. catch_up_messages: the most
     that followers could need now.
@@ -149,7 +149,7 @@ class RuleSupervisor:
     def _exceeds(self, calls: int, most: int) -> bool:
         """Whether there are more calls than that, apart from those for followers that catch up.
 
-        Counting these is slow, so it is last.
+        Counting these is slow, so it is done last.
         """
         return calls > most and calls > most + PER_CATCH_UP_MESSAGE * self._catch_up_messages()
 
@@ -160,7 +160,7 @@ class RuleSupervisor:
 
 
 def runaway_sentence(rules: Collection[str], fact: str) -> str:
-    """Says that the rules with these titles cause an endless run, which the fact shows."""
+    """Says that the rules with these titles cause an endless run, as `fact` shows."""
     cause = "cause" if len(rules) > 1 else "causes"
     return (
         f"{' and '.join(rules)} {cause} an endless run: {fact}; send each message once, "

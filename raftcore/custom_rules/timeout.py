@@ -35,18 +35,18 @@ RULE_TIMEOUT_S = 2.0
 """Processor time for one call of a custom rule."""
 
 WAITING = 2.0
-"""A call may last so many times its timeout while it sleeps, or waits for the processor."""
+"""A call may last this many times its timeout while it sleeps, or waits for the processor."""
 
 TICK_S = 0.05
 
 IDLE_TICKS = 20
-"""The watchdog's thread ends after so many ticks without a call."""
+"""The watchdog's thread ends after this many ticks without a call."""
 
 DEBUGGERS = ("bdb", "pydevd", "_pydevd_bundle.pydevd_frame")
 """Debuggers that may pause a rule. Then the timeout starts again."""
 
 MONITORING_TOOL = 4
-"""One of the two ids of sys.monitoring that Python reserves for no kind of tool."""
+"""One of the two sys.monitoring ids that Python does not reserve for any kind of tool."""
 
 
 class RuleTimeout(BaseException):
@@ -96,7 +96,9 @@ class Watchdog:
         self.reset()
 
     def reset(self) -> None:
-        """Begin without calls; also in a forked process, which has no threads of its parent."""
+        """Start with no calls. A forked process does so too, since it has none of its parent's
+        threads.
+        """
         self._calls: dict[int, Call] = {}
         self._lock = Lock()
         self._is_watching = False
@@ -148,7 +150,7 @@ class Watchdog:
     # ---- without threads
 
     def _monitor_loops(self) -> None:
-        """Look at the time in each round of a user's loop. Every loop has a jump."""
+        """Check the time in each iteration of a user's loop. Every loop has a jump."""
         if sys.version_info >= (3, 12):
             monitoring = sys.monitoring
 
@@ -180,7 +182,7 @@ if hasattr(os, "register_at_fork"):
 
 
 def with_timeout(rules: Rules, timeout_s: float) -> Rules:
-    """A table in which the custom ones of these rules raise RuleError after the timeout."""
+    """A table in which the custom rules raise RuleError after the timeout."""
     custom = {name: getattr(rules, name) for name in rules.custom}
     timed = {name: limited(it, timeout_s, rule_title(name, it)) for name, it in custom.items()}
     return replace(rules, **timed) if timed else rules

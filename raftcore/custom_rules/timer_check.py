@@ -1,6 +1,6 @@
 """Reports a custom rule that handles an election timeout and starts no new one.
 
-The timer would run out again at once, without end.
+The timer would run out again immediately, forever.
 
 This is not part of the guard: grading compares single calls, and there this mistake must not cost
 the points of other criteria.

@@ -1,7 +1,7 @@
 """Puts a node in the place of the built-in Raft: a server steps both in the same way.
 
-The adapter does what is not consensus: it redirects clients, answers stale reads, and keeps the
-timers. All other reads go through the log.
+The adapter handles everything except consensus: it redirects clients, answers stale reads, and
+keeps the timers. All other reads go through the log.
 """
 
 from collections.abc import Callable, Iterable
@@ -211,7 +211,7 @@ class NodeAdapter:
             me.emit(ev.VoteCounted(me.now_ms, me.id, voter, term, pre_vote=True))
 
     def _call(self, given: Input, request: lab.Rpc | None = None) -> None:
-        """Step the node, and take over its output. request: the message in the input."""
+        """Step the node, and process its output. request: the message in the input."""
         me, node, steps = self.state, self._node, self._attachment.steps
         assert node
         try:

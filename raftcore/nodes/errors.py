@@ -1,4 +1,4 @@
-"""The errors of a node that does not keep to the protocol."""
+"""The errors of a node that does not follow the protocol."""
 
 import msgspec
 
@@ -11,7 +11,7 @@ INVALID_OUTPUT = "Invalid output"
 """The name of this problem in hunts."""
 
 MAX_PRINTED = 20_000
-"""The characters that are kept of what a node prints in one step."""
+"""How many characters of a node's printed output are kept for each step."""
 
 
 def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:

@@ -1,7 +1,8 @@
 """What the lab knows of a node: the state that it reports, what it has saved, and its timers.
 
 Each change becomes an event, so views and checks need not know that the node is another Raft. The
-mirror never guesses and never corrects. It raises RuleError where no event could tell the truth.
+mirror never guesses and never corrects. It raises RuleError if no event could describe the change
+truthfully.
 """
 
 from math import inf
@@ -68,7 +69,7 @@ class Mirror(NodeState):
     # ---- role, term and vote
 
     def note_role(self, state: State) -> None:
-        """Take over what the node says about its election."""
+        """Record what the node says about its election."""
         role, term, vote = state.role, state.current_term, state.voted_for or None
         if role is not self.role or term != self.current_term:
             if role is LEADER and term > self.current_term and not self.peers:
@@ -107,7 +108,7 @@ class Mirror(NodeState):
             raise node_error(f"{self.title} gave {field} as {name!r}; expected {servers} or nobody")
 
     def note_progress(self, state: State) -> None:
-        """Take over a leader's nextIndex and matchIndex, if it reports them."""
+        """Record a leader's nextIndex and matchIndex, if it reports them."""
         next_index, match_index = state.next_index or {}, state.match_index or {}
         for peer in self.configuration.voters:
             if peer == self.id or (peer not in next_index and peer not in match_index):
@@ -133,7 +134,7 @@ class Mirror(NodeState):
             self.records.append(saved)
 
     def save_entries(self, first_index: Index, saved: list[Entry]) -> None:
-        """Replace the log from there on. Entries that it has already cause no event."""
+        """Replace the log from that index onward. Entries that it already has cause no event."""
         log = self.log
         if not log.base_index < first_index <= log.last_index + 1:
             raise node_error(
@@ -191,7 +192,7 @@ class Mirror(NodeState):
         self.records = [Checkpoint(self.hard_state, self.snapshot, tuple(log.entries))]
 
     def check_log_end(self, state: State) -> None:
-        """The views show the saved log, which would be false if the node had another one."""
+        """The views show the saved log, which would be false if the node had a different one."""
         if state.last_log_index != self.log.last_index:
             raise node_error(
                 f"{self.title} has a log that ends at index {state.last_log_index}, but its saved "
@@ -203,14 +204,14 @@ class Mirror(NodeState):
     # ---- commitment
 
     def note_commit(self, commit_index: Index) -> None:
-        """Take over the commit index. What a snapshot covers is committed in any case."""
+        """Record the commit index. What a snapshot covers is committed in any case."""
         commit_index = max(commit_index, self.log.base_index)
         if commit_index != self.commit_index:
             self.commit_index = commit_index
             self.emit(ev.Committed(self.now_ms, self.id, commit_index))
 
     def note_applied(self, index: Index, entry: Entry) -> None:
-        """The store gets the saved entries in order, so the node must apply just these."""
+        """The store gets the saved entries in order, so the node must apply exactly these."""
         if index != self.last_applied + 1:
             problem = f"applied index {index}; expected index {self.last_applied + 1} next"
         elif index > self.log.last_index:
@@ -228,7 +229,7 @@ class Mirror(NodeState):
     def note_applied_before(
         self, snapshot: Snapshot, applies: list[protocol.Apply]
     ) -> list[protocol.Apply]:
-        """Take over what it has applied before it saved this snapshot, and return the rest."""
+        """Record what it applied before it saved this snapshot, and return the rest."""
         for done, it in enumerate(applies):
             is_next = it.index == self.last_applied + 1 <= snapshot.last_included_index
             if not is_next or self.log.after(it.index - 1, 1) != (entry_of_node(it.entry),):

@@ -1,4 +1,4 @@
-"""The base class of a whole Raft in Python."""
+"""The base class for a complete Raft implementation in Python."""
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
@@ -38,7 +38,7 @@ class Node(ABC):
     """One server's Raft. Write a subclass, and run it with `Cluster(node=MyRaft)`.
 
     The lab calls one `on_…` method at a time, and then `report`. After a crash it makes a new
-    object, without arguments. A node uses no clock, thread or file, and no other random numbers
+    object, without arguments. A node must use no clock, thread or file, and no random numbers other
     than `self.random`. What it prints appears in the lab. See docs/nodes.md.
 
     From `on_start` on, the lab provides:
@@ -49,7 +49,7 @@ class Node(ABC):
     """
 
     has_pre_vote: ClassVar[bool] = False
-    """Whether it knows PreVote (thesis 9.6). Otherwise the cluster has `pre_vote` off."""
+    """Whether it supports PreVote (thesis 9.6). Otherwise the cluster has `pre_vote` off."""
 
     id: ServerId
     peers: list[ServerId]
@@ -70,13 +70,13 @@ class Node(ABC):
 
     @abstractmethod
     def on_timer(self, name: str) -> None:
-        """Handle a timer that has run out. The action TimeOut lets "election" run out early."""
+        """Handle a timer that has run out. The action TimeOut makes "election" run out early."""
 
     def on_command(self, command: Any) -> None:  # noqa: B027  elections come first
         """As the leader, append a client's command. The lab answers when it is applied."""
 
     def on_snapshot(self, snapshot: Snapshot) -> None:  # noqa: B027  snapshots are optional
-        """Compact the log with `save_snapshot`, or ignore this offer of the store (§7)."""
+        """Compact the log with `save_snapshot`, or ignore this offer from the store (§7)."""
 
     @abstractmethod
     def report(self) -> State:
@@ -85,7 +85,7 @@ class Node(ABC):
     # ---- what a subclass calls
 
     def send(self, target: ServerId, message: Message) -> None:
-        """Send a message to a peer, once everything that was saved is on the disk."""
+        """Send a message to a peer, once everything that was saved is on disk."""
         if type(message) not in _MESSAGES:
             raise TypeError(f"{short_repr(message)} is not a message from raftcore.nodes")
         self._effects.send.append(Send(target, message))
@@ -99,22 +99,22 @@ class Node(ABC):
         self._effects.save.append(SaveEntries(first_index, list(entries)))
 
     def save_snapshot(self, snapshot: Snapshot, entries: Iterable[Entry]) -> None:
-        """Replace the saved snapshot and log by this snapshot and the entries that follow it.
+        """Replace the saved snapshot and log with this snapshot and the entries that follow it.
 
-        The store takes over a leader's snapshot, so what that covers counts as applied.
+        The store loads a leader's snapshot, so the entries that it covers count as applied.
         """
         self._effects.save.append(SaveSnapshot(snapshot, list(entries)))
 
     def apply(self, index: Index, entry: Entry) -> None:
-        """Apply the next committed entry to the store, also a no-op."""
+        """Apply the next committed entry to the store, even if it is a no-op."""
         self._effects.apply.append(Apply(index, entry))
 
     def set_timer(self, name: str, after_ms: float) -> None:
-        """Start a timer, or start it again. The lab draws "election" and "heartbeat"."""
+        """Start or restart a timer. The lab's views show the timers "election" and "heartbeat"."""
         self._effects.timers.append(SetTimer(name, after_ms))
 
     def stop_timer(self, name: str) -> None:
-        """Stop a timer, if it runs."""
+        """Stop a timer, if it is running."""
         self._effects.timers.append(SetTimer(name))
 
 

@@ -29,10 +29,10 @@ from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scalars import as_float
 
 MAX_LINE_BYTES = 1 << 28
-"""The longest answer. A program that prints without end must not fill the memory."""
+"""The longest answer. A program that prints endlessly must not fill the memory."""
 
 COLLECT_EVERY = 64
-"""After so many running processes, those of clusters that nobody refers to are ended."""
+"""Once this many processes are running, those of unreferenced clusters are ended."""
 
 _NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')  # as Go writes it
 _CHUNK_BYTES = 1 << 16
@@ -42,12 +42,12 @@ class Program:
     """A Raft that runs as a process: `Cluster(node=Program(["./raft"]))`. See docs/nodes.md.
 
     command: the program and its arguments; a string is split as a shell would. It runs in the
-        folder that is current now, with your rights.
+        folder that is current now, with your privileges.
     timeout_s: the real time that one answer may take, in seconds.
-    has_pre_vote: whether it knows PreVote. Otherwise the cluster has `pre_vote` off.
+    has_pre_vote: whether it supports PreVote. Otherwise the cluster has `pre_vote` off.
 
-    Each server has a process of its own. A crash ends it, and so does `Cluster.close`. It needs
-    Linux or macOS. Raises ConfigError.
+    Each server has its own process. A crash ends it, and so does `Cluster.close`. It needs Linux or
+    macOS. Raises ConfigError.
     """
 
     def __init__(
@@ -223,7 +223,7 @@ class ProgramProcess:
 
 
 def _kill_when_pipe_closes(group: int, watched: int) -> None:
-    """Let Linux kill a program when this process ends, which closes the pipe's other end.
+    """Have Linux kill a program when this process ends, which closes the pipe's other end.
 
     A hunt kills its workers, and a program in an endless loop never sees the end of its input.
     """

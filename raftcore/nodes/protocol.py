@@ -33,7 +33,9 @@ Number: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT)]
 """A term or an index. Both start at 1; 0 means none."""
 
 ELECTION, HEARTBEAT = "election", "heartbeat"
-"""The timers that the lab draws: the first for followers and candidates, the second for leaders."""
+"""The timers that the lab's views show: the first for followers and candidates, the second for
+leaders.
+"""
 
 
 class _Value(Struct, frozen=True, forbid_unknown_fields=True, gc=False):
@@ -114,7 +116,7 @@ NODE_FIELDS: dict[type, list[str]] = {
 class NodeConfig(_Value, frozen=True):
     """The part of the cluster's Config that concerns a node. Times are milliseconds.
 
-    A node must keep to the times. It may ignore pre_vote and check_quorum.
+    A node must respect these times. It may ignore pre_vote and check_quorum.
     """
 
     election_timeout_ms: tuple[float, float]
@@ -124,7 +126,7 @@ class NodeConfig(_Value, frozen=True):
 
 
 class OnStart(_Value, frozen=True, tag="start"):
-    """The first input, also after a crash. peers: the other servers."""
+    """The first input after every start, including restarts. peers: the other servers."""
 
     now_ms: float
     id: ServerId
@@ -135,7 +137,7 @@ class OnStart(_Value, frozen=True, tag="start"):
 
 
 class OnMessage(_Value, frozen=True, tag="message"):
-    """A message of another server has arrived."""
+    """A message from another server has arrived."""
 
     now_ms: float
     source: ServerId
@@ -205,7 +207,7 @@ class Apply(_Value, frozen=True):
 
 
 class SetTimer(_Value, frozen=True):
-    """Starts the timer of this name, or starts it again. Without after_ms it stops the timer."""
+    """Starts or restarts the timer with this name. Without after_ms it stops the timer."""
 
     name: str
     after_ms: Annotated[float, Meta(ge=0, le=LONGEST_MS)] | None = None
@@ -232,7 +234,7 @@ class State(_Value, frozen=True, kw_only=True):
 class Output(_Value, frozen=True):
     """A node's answer to one input.
 
-    The lab saves and syncs first. Only then it sends and applies (Figure 2: "before responding to
+    The lab saves and syncs first. Only then does it send and apply (Figure 2: "before responding to
     RPCs").
     """
 

@@ -196,7 +196,7 @@ class PySyncObj(Node):
             self.save_entries(kept, map(_entry, log[kept:]))
 
     def _read(self, sent: dict[str, Any]) -> Message:
-        """A message of the library as one of the lab."""
+        """Convert one of the library's messages to the lab's form."""
         match sent:
             case {"type": "request_vote", "last_log_index": index}:
                 return RequestVote(sent["term"], self.id, index - 1, sent["last_log_term"])
@@ -221,7 +221,9 @@ class PySyncObj(Node):
 
 
 def _write(message: Message) -> dict[str, Any] | None:
-    """A message of the lab as one of the library; None for those that it would never send."""
+    """Convert one of the lab's messages to the library's form; None for those that the library
+    would never send.
+    """
     match message:
         case RequestVote(term, _, index, last_term):
             last = {"last_log_index": index + 1, "last_log_term": last_term}

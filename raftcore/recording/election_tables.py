@@ -22,7 +22,7 @@ class _Election(Struct):
 
 
 def elections_frame(rows: EventRows) -> pd.DataFrame:
-    """One row for each term with a candidate, in order of time."""
+    """One row for each term with a candidate, in chronological order."""
     elections: dict[Term, _Election] = {}
     for _, event in rows.events(ev.RoleChanged, ev.VoteCounted):
         if type(event) is ev.VoteCounted:
@@ -74,7 +74,7 @@ _ENDS_OF_PRE_VOTES = (
 
 
 def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
-    """One row for each round of pre-votes, in order of time (thesis 9.6)."""
+    """One row for each round of pre-votes, in chronological order (thesis 9.6)."""
     rounds: list[dict[str, Any]] = []
     running: dict[ServerId, dict[str, Any]] = {}
     for _, event in rows.events(

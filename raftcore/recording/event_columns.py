@@ -24,7 +24,7 @@ from raftcore.vocabulary.events import AnyEvent, Event
 from raftcore.vocabulary.messages import Message
 
 CHUNK_EVENTS = 8_192
-"""Events per conversion: each is read several times, and so many fit in a processor's cache."""
+"""Events per conversion: each is read several times, and this many fit in a processor's cache."""
 
 STRING_CODES = pa.dictionary(pa.int32(), pa.string())
 
@@ -77,7 +77,7 @@ COLUMN_OF = {
     "deadline_ms": "until_ms",
     "lease_until_ms": "until_ms",
 }
-"""The column of each field that has another name than its column. Enum values are in `what`."""
+"""The column of each field whose name differs from its column's. Enum values are in `what`."""
 
 _TERM_AND_INDEX_OF: Mapping[type, tuple[str, str | None]] = {
     msg.AppendEntries: ("term", "prev_log_index"),
@@ -292,7 +292,7 @@ class EventEncoder:
 def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]]]:
     """The types of these values, with the positions and the values of each.
 
-    What refers to sent messages comes last.
+    Events that refer to sent messages come last.
     """
     numbers = _Numbering()
     codes = np.fromiter(map(numbers.__getitem__, map(type, values)), np.int32, len(values))

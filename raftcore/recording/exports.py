@@ -33,7 +33,7 @@ def csv_bytes(table: pd.DataFrame) -> bytes:
         for name in table.select_dtypes(["string", "category"])
     }
     table = table.assign(**texts)
-    # RFC 4180; else a \r in a value would end its row
+    # RFC 4180; otherwise a \r in a value would end its row
     return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)
 
 

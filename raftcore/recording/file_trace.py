@@ -1,6 +1,6 @@
 """The trace of a loaded recording.
 
-The events of a long one stay in the columns, since as objects they take twice as much memory.
+The events of a long recording stay in the columns, since as objects they take twice as much memory.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -61,7 +61,7 @@ class DecodedEvents(Sequence[Event]):
 
 
 def _decode(table: pa.Table, ids: Array, sent: Array, count: int, start: int) -> list[Event]:
-    """So many events from this position on.
+    """This many events, starting at this position.
 
     ids: of all messages, sorted. sent: the position of the MessageSent of each.
     """

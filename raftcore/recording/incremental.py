@@ -1,4 +1,4 @@
-"""The columns of a run that is still going on.
+"""The columns of a run that is still in progress.
 
 For tables, each chunk of events is converted only once.
 """
@@ -23,7 +23,7 @@ class IncrementalColumns:
         self._run = run
         self._finished = table is not None
         self._converter = EventEncoder()
-        self._lock = RLock()  # a widget and a cell may ask at once
+        self._lock = RLock()  # a widget and a cell may ask at the same time
         self._parts: list[pa.Table] = [table] if table is not None else []
         self._count = sum(map(len, self._parts))
 

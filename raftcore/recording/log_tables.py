@@ -46,11 +46,11 @@ _RARE: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted, ev.Created)
 
 
 def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
-    """log: one row for each entry that a server appended, in order of time.
+    """log: one row for each entry that a server appended, in chronological order.
 
     Entries from an installed snapshot have no row.
 
-    removals: one row for each removal of entries from a log, in order of time.
+    removals: one row for each removal of entries from a log, in chronological order.
     """
     table = _Table()
     servers = rows.words("server")

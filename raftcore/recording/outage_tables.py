@@ -67,7 +67,7 @@ _OF_OTHERS: Mapping[type, str] = {
 
 
 def outages_frame(rows: EventRows, config: Config) -> pd.DataFrame:
-    """One row for each outage, in order of time. The first one starts with the run."""
+    """One row for each outage, in chronological order. The first one starts with the run."""
     cluster = _Cluster(config)
     found: list[dict[str, Any]] = []
     leader: ServerId | None = None
@@ -96,7 +96,7 @@ def outages_frame(rows: EventRows, config: Config) -> pd.DataFrame:
 def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
     """The ProgressChanged events with which sending a snapshot begins or ends, and their positions.
 
-    All others are too many to decode.
+    There are too many others to decode them all.
     """
     if SNAPSHOT.value not in rows.words("what"):
         return []

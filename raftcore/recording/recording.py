@@ -76,7 +76,7 @@ class Recording:
         self._rows = EventRows(EMPTY)
         self._is_fixed = False  # while several tables of one moment are made
         self._frames: dict[str, pd.DataFrame] = {}
-        self._lock = RLock()  # a widget and a cell may ask at once
+        self._lock = RLock()  # a widget and a cell may ask at the same time
 
     # ---- the run
 
@@ -140,7 +140,7 @@ class Recording:
     @property
     @_document_columns
     def events(self) -> pd.DataFrame:
-        """One row for each event, in order of time."""
+        """One row for each event, in chronological order."""
         return self._frame("events", events_frame)
 
     @property
@@ -247,13 +247,13 @@ class Recording:
         """Write one Parquet file, from which the run can be repeated, and which pandas.read_parquet
         opens too.
 
-        An existing file is replaced atomically. Raises ConfigError if `path` is no path, and
+        An existing file is replaced atomically. Raises ConfigError if `path` is not a path, and
         OSError.
         """
         save_atomically(check_path(path), partial(_write_bytes, data=self._to_bytes()))
 
     def _to_bytes(self) -> bytes:
-        """The contents of a file. Only a part of the columns is in memory at a time."""
+        """The contents of a file. Only part of the columns is in memory at a time."""
         actions: list[Action] = []
         now_ms, events = self.now_ms, 0
 
@@ -295,8 +295,8 @@ class Recording:
         """Write each table to a CSV file in this folder: events.csv, messages.csv … The folder is
         created if needed.
 
-        A text that a spreadsheet would take for a formula gets an apostrophe in front;
-        `save_tables` keeps all values. Raises OSError.
+        Text that a spreadsheet would take for a formula gets an apostrophe in front; `save_tables`
+        keeps all values. Raises OSError.
         """
         place = check_path(folder)
         place.mkdir(parents=True, exist_ok=True)
@@ -319,7 +319,7 @@ class Recording:
                 save_atomically(place / f"{name}.parquet", partial(_write_bytes, data=data))
 
     def _tables(self) -> dict[str, pd.DataFrame]:
-        """All tables of this moment, since the run may go on."""
+        """All tables as of this moment, since the run may continue."""
         with self._lock:
             self._all_rows()
             self._is_fixed = True

@@ -1,8 +1,8 @@
 """The columns of each table, with dtypes and meanings, and the functions that create tables with
 them.
 
-All times are simulated milliseconds since the start of the run. What has the same name in two
-tables means the same, so they join by it.
+All times are simulated milliseconds since the start of the run. Columns with the same name mean the
+same in every table, so tables can be joined on them.
 """
 
 import re
@@ -413,7 +413,7 @@ def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
     versions.
     """
     categories = list(words)
-    if not set(column.words) <= set(words):  # only then it matters which words the rows use
+    if not set(column.words) <= set(words):  # only then does it matter which words the rows use
         used = np.flatnonzero(
             np.bincount(column.codes[column.codes >= 0], minlength=len(column.words))
         ).tolist()

@@ -115,7 +115,7 @@ def _read_mode(word: str) -> ReadMode:
 def _words(text: str) -> Iterator[str]:
     """The words of the text, without quotes.
 
-    Takes linear time: no closing apostrophe is searched after the last one.
+    Takes linear time: the search for a closing apostrophe stops at the last one.
     """
     at = 0
     last_closing = max((found.start() for found in _CLOSES.finditer(text)), default=-1)

@@ -41,7 +41,7 @@ class StateMachine:
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf
         # When a session was last active. A new leader's clock may be behind the old leader's. Then
-        # a session that is used gets this time, so that the sessions stay in order of time.
+        # a session that is used gets this time, so that the sessions stay in chronological order.
         self._latest_ms = -inf
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
@@ -102,7 +102,7 @@ class StateMachine:
         return result
 
     def _expire(self, at_ms: float) -> tuple[tuple[ClientId, Index], ...]:
-        """Remove the sessions that were inactive for too long. They are in order of time."""
+        """Remove the sessions that were inactive for too long. They are in chronological order."""
         expired: list[tuple[ClientId, Index]] = []
         while self.sessions:
             number, session = next(iter(self.sessions.items()))
@@ -122,14 +122,14 @@ class StateMachine:
 
         Equal states give equal bytes on every server and in every process.
         """
-        # Equal stores may have got their keys in different orders, hence the sorting.
+        # Equal stores may have received their keys in different orders, hence the sorting.
         kv_store = self.kv_store
         return _ENCODER.encode(
             SnapshotData({key: kv_store[key] for key in sorted(kv_store)}, dict(self.sessions))
         )
 
     def restore(self, data: bytes) -> None:
-        """Replace the state by that in a snapshot.
+        """Replace the state with the one in a snapshot.
 
         Raises CorruptSnapshotError, and changes nothing, if the data is invalid.
         """

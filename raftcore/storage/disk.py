@@ -1,9 +1,9 @@
 """The interface between a server and its disk: files that grow at their end, and a sync.
 
 A process crash loses nothing that was written, since the operating system still has it. A power
-failure keeps for certain only what a sync has confirmed. Of the rest it may keep all, nothing, or
-any sectors of any file. Only directory changes survive in order, as with the journals of ext4, XFS
-and APFS.
+failure is guaranteed to keep only what a sync has confirmed. Of the rest it may keep all, nothing,
+or any sectors of any file. Only directory changes survive in order, as with the journals of ext4,
+XFS and APFS.
 """
 
 from collections.abc import Callable
@@ -35,8 +35,8 @@ class Disk(Protocol):
         """
 
     def rewrite(self, name: str, offset: int, data: bytes) -> None:
-        """Write again the bytes that were read from `offset` to the end of the file, so that the
-        next sync covers them and the file's name.
+        """Rewrite the bytes that were read from `offset` to the end of the file, so that the next
+        sync covers them and the file's name.
 
         Since they are the same, a power failure loses nothing that it would have kept otherwise.
         """

@@ -24,7 +24,7 @@ The write-ahead log has its own constant, since it must not depend on this disk.
 MOST_UNSYNCED_NAMES = 8
 """Directory changes that may be unsynced.
 
-Older ones are kept, as a file system writes its journal after some time.
+Older ones are kept, because a file system writes its journal after some time.
 """
 
 
@@ -32,7 +32,7 @@ class _File:
     """One file.
 
     synced_end: a sync has covered everything before it.
-    lost: the parts of that which are lost all the same.
+    lost: the parts of that which are lost anyway.
     unsynced: number and end of each later append.
     rewritten: number and offset of a rewrite that no sync has covered yet.
     """
@@ -119,7 +119,8 @@ def _sectors(begin: int, end: int) -> Iterator[tuple[int, int]]:
 
 
 class SimDisk:
-    """A Disk whose syncs take `state.sync_ms` simulated milliseconds; with 0 they complete at once.
+    """A Disk whose syncs take `state.sync_ms` simulated milliseconds; with 0 they complete
+    immediately.
 
     call_after(delay_ms, function): calls the function after that simulated time.
 
@@ -212,7 +213,7 @@ class SimDisk:
         file.rewritten = self.changes, offset
 
     def truncate(self, name: str, length: int) -> None:
-        """Shorten the file, for good."""
+        """Shorten the file permanently."""
         self.files[name].truncate(length)
 
     def remove(self, name: str) -> None:

@@ -3,10 +3,10 @@
 
 - Each file starts with a checkpoint of everything before it, so only the newest file is needed.
   Older files are removed once a sync has confirmed that checkpoint.
-- Recovery writes again, in place, the records of which no later one proves that they were synced,
-  and nothing may be acknowledged before the next sync. They may only be in the operating system's
-  cache: after a process crash, or after a failed sync, which a mere second sync does not repair.
-  So recovery needs no free space, and never writes what is known to be safe.
+- Recovery rewrites, in place, every record that no later record proves was synced, and nothing may
+  be acknowledged before the next sync. These records may exist only in the operating system's
+  cache: after a process crash, or after a failed sync, which a mere second sync does not repair. So
+  recovery needs no free space, and never writes what is known to be safe.
 - If a power failure left only part of a record that was never synced, that record and everything
   after it are dropped. Any other damage may hide acknowledged data: the log then raises an error
   and changes nothing.
@@ -32,7 +32,7 @@ class WriteAheadLog:
     The cost of an append does not depend on the length of the log.
 
     If the disk may hold a log, call `recover` first. After a failed sync, this object must not be
-    used any more.
+    used again.
     """
 
     def __init__(self, disk: Disk) -> None:
@@ -105,7 +105,7 @@ class WriteAheadLog:
 
         An empty disk is left as it is.
 
-        Nothing of it may be acknowledged before a `sync`. Raises CorruptLogError if the file is
+        None of it may be acknowledged before a `sync`. Raises CorruptLogError if the file is
         damaged or has another owner, and DiskReadError if it can't be read. The disk is then
         unchanged.
         """

@@ -181,7 +181,7 @@ def encode_record(
 ) -> bytes:
     """The bytes of the record at `offset` of this file, with the file header if that is 0.
 
-    synced_bytes: how much of the file is synced. owner: that of the Disk.
+    synced_bytes: how much of the file is synced. owner: the owner of the Disk.
     """
     payload, seed = _ENCODER.encode(record), _seed(generation)
     # as most records: one fragment, no padding
@@ -251,7 +251,7 @@ def newest_complete_file(
 
 
 def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
-    """The contents of a file with this generation. That of another owner counts as damaged."""
+    """The contents of a file with this generation. A file with another owner counts as damaged."""
     reading = FileContents(Recovered(HardState(), None, []))
     if not data:
         if generation > 1:

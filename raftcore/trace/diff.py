@@ -1,4 +1,4 @@
-"""Compares two runs and finds the first event in which they differ."""
+"""Compares two runs and finds the first event at which they differ."""
 
 from collections.abc import Sequence
 
@@ -14,7 +14,7 @@ PORTION = 4_096
 
 
 class Difference(Struct, frozen=True):
-    """The first event in which two runs differ, at `position` of each trace.
+    """The first event at which two runs differ, at `position` of each trace.
 
     An event is None if that run has ended.
 

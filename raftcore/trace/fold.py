@@ -1,6 +1,6 @@
 """Computes views from events, with one pure function for each event type: (view, event) -> view.
 
-server_fold.py has those of one server.
+server_fold.py has the functions for a single server.
 
 A view shares everything that did not change with the previous one, so keeping many of them is
 cheap.
@@ -67,7 +67,7 @@ def _created(view: ClusterView, event: ev.Created) -> ClusterView:
 
 
 def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
-    """Record the refusal at the candidate, if it still asks for that vote or pre-vote."""
+    """Record the refusal at the candidate, if it is still asking for that vote or pre-vote."""
     candidate = view.servers.get(event.candidate)
     if candidate is None:  # a custom rule invented it
         return replace(view, at_ms=event.at_ms)
@@ -116,7 +116,7 @@ def _pending_after(
     event: ev.MessageDelivered | ev.MessageDropped,
     message: ClientRequest | ClientReply,
 ) -> Map[ClientId, OperationView]:
-    """Record the message as the latest news of the command that its client waits for."""
+    """Record the message as the latest news of the command that its client is waiting for."""
     operation = view.pending.get(message.client_id)
     if operation is None or not operation.needs(message.sequence_num):
         return view.pending
@@ -197,7 +197,7 @@ def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
 
 
 def _queued(view: ClusterView, event: ev.Queued) -> ClusterView:
-    """A view has only the command that a client works on."""
+    """A view has only the command that a client is working on."""
     return replace(view, at_ms=event.at_ms)
 
 

@@ -63,7 +63,7 @@ class LogView(Struct, frozen=True):
     def __getitem__(self, index: Index) -> Entry:
         """The entry at a log index, counted from 1 as in the paper.
 
-        IndexError if the log does not hold it.
+        Raises IndexError if the log does not hold it.
         """
         if not self.base_index < index <= self.last_index:
             raise IndexError(

@@ -122,7 +122,7 @@ def _applied(server: ServerView, event: ev.Applied) -> ServerView:
 
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
-    """The sessions after an entry was applied. One that is missing has expired."""
+    """The sessions after an entry was applied. A missing session has expired."""
     # a faulty node may delete an entry that waits for the disk to be applied
     if event.index > server.log.last_index:
         return server.sessions

@@ -22,7 +22,7 @@ from raftcore.vocabulary.scalars import as_float
 KEYFRAME_EVERY = 256
 """Events between two stored views.
 
-To compute the view of any moment takes at most that many events, however long the run is.
+Computing the view at any moment replays at most this many events, however long the run is.
 """
 
 _ENCODER = msgspec.msgpack.Encoder()
@@ -52,7 +52,7 @@ class Trace:
         self._latest = 0, self._keyframes[0]
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
         self.emit = own.append
-        """Append an event, in order of time."""
+        """Append an event. Events must arrive in chronological order."""
 
     def __reduce__(
         self,
@@ -91,7 +91,7 @@ class Trace:
     def view_at(self, at_ms: float) -> ClusterView:
         """The cluster at a simulated time in milliseconds, after all events of that time.
 
-        ConfigError for an invalid time.
+        Raises ConfigError for an invalid time.
         """
         moment_ms = _check_time(at_ms)
         return replace(self.view_after(self.position_at(moment_ms)), at_ms=moment_ms)
@@ -111,7 +111,9 @@ class Trace:
             return view
 
     def position_at(self, at_ms: float) -> int:
-        """The number of events up to and including this time. ConfigError for an invalid time."""
+        """The number of events up to and including this time. Raises ConfigError for an invalid
+        time.
+        """
         return self.position_before(nextafter(_check_time(at_ms), inf))
 
     def position_before(self, at_ms: float) -> int:
@@ -129,7 +131,7 @@ class Trace:
         self._latest = folded, view
 
     def to_bytes(self, events: int | None = None) -> bytes:
-        """All events, or the first so many, as MessagePack.
+        """All events, or only the first ones, as MessagePack.
 
         Two runs are equal if and only if these bytes are equal.
         """

@@ -94,10 +94,10 @@ class SnapshotView(Struct, frozen=True):
 class ServerView(Struct, frozen=True, kw_only=True):
     """One server. After a crash, the log is as it was, and volatile state has its initial values.
 
-    node: the name of its Raft; "" for the built-in one. Of another Raft, `progress` and `timer_ms`
+    node: the name of its Raft; "" for the built-in one. For another Raft, `progress` and `timer_ms`
         may be unknown and then empty, and `votes` are those that it has received.
     halted: why the server stopped by itself, or "".
-    lost_commit_index: while it is crashed, the commit index that it had; 0 while it runs.
+    lost_commit_index: after a crash, the commit index that it had; 0 while it runs.
     configuration, configuration_index: the configuration that it uses, and where that is in its
         log.
     timer_ms: when the current timer started and when it ends, in simulated milliseconds; None while
@@ -159,7 +159,9 @@ class ServerView(Struct, frozen=True, kw_only=True):
 
     @property
     def known_committed(self) -> Index:
-        """Up to where it knows that its entries are committed, or knew it when it crashed."""
+        """The index up to which it knows that its entries are committed, or knew when it
+        crashed.
+        """
         return self.commit_index if self.alive else self.lost_commit_index
 
 
@@ -259,12 +261,12 @@ class ClusterView(Struct, frozen=True, kw_only=True):
 
     @property
     def has_nodes(self) -> bool:
-        """Whether some server runs another Raft than the built-in one."""
+        """Whether any server runs a Raft implementation other than the built-in one."""
         return any(server.node for server in self.servers.values())
 
     @property
     def waiting(self) -> list[OperationView]:
-        """The commands that clients wait for, in the order in which they were submitted."""
+        """The commands that clients are waiting for, in the order in which they were submitted."""
         return sorted(
             self.pending.values(), key=lambda operation: (operation.invoked_at_ms, operation.client)
         )

@@ -1,6 +1,6 @@
 """The actions that users, tests and fuzzers can apply to a run.
 
-An action takes effect after all events of the same simulated time.
+An action takes effect after all events at the same simulated time.
 
 How to add an action:
 
@@ -53,19 +53,19 @@ class Restart(TimedAction, frozen=True, tag=True):
 
 
 class Pause(TimedAction, frozen=True, tag=True):
-    """Pause the server. Messages to it wait."""
+    """Pause the server. Messages to it are queued."""
 
     server: ServerId
 
 
 class Resume(TimedAction, frozen=True, tag=True):
-    """Resume a paused server. It processes the waiting messages at once."""
+    """Resume a paused server. It processes the queued messages immediately."""
 
     server: ServerId
 
 
 class TimeOut(TimedAction, frozen=True, tag=True):
-    """Let the server's election timer expire now, as if its clock had jumped.
+    """Make the server's election timer expire now, as if its clock had jumped.
 
     This may break a lease.
     """
@@ -74,7 +74,7 @@ class TimeOut(TimedAction, frozen=True, tag=True):
 
 
 class SetTimers(TimedAction, frozen=True, tag=True):
-    """Let the election timers of some servers run out after the simulated time given for each, as
+    """Make the election timers of some servers run out after the simulated time given for each, as
     if their clocks had jumped.
 
     Equal times make a split vote likely (§5.2). A server that hears from a leader or votes before
@@ -103,11 +103,11 @@ class MessageAction(TimedAction, frozen=True, tag=True):
 
 
 class DropMessage(MessageAction, frozen=True, tag=True):
-    """Let the network lose the message. message: its id, as in `view.messages`."""
+    """Drop the message. message: its id, as in `view.messages`."""
 
 
 class DuplicateMessage(MessageAction, frozen=True, tag=True):
-    """Send a copy of the message now, which takes as long as the message itself.
+    """Send a copy of the message now, with the same delay as the original.
 
     message: its id, as in `view.messages`.
     """
@@ -116,20 +116,20 @@ class DuplicateMessage(MessageAction, frozen=True, tag=True):
 class HoldMessage(MessageAction, frozen=True, tag=True):
     """Hold the message until it is released or dropped. message: its id, as in `view.messages`.
 
-    Neither a crash nor a cut or healed link changes that. A released message meets the link and the
-    server as they are then.
+    Neither a crash nor a cut or healed link changes that. Delivery depends on the state of the link
+    and the server at the time of release.
     """
 
 
 class ReleaseMessage(MessageAction, frozen=True, tag=True):
-    """Deliver the message now, whether or not it was held, and before earlier ones.
+    """Deliver the message now, whether or not it was held, ahead of any earlier ones.
 
     message: its id, as in `view.messages`.
     """
 
 
 class DelayMessage(MessageAction, frozen=True, tag=True):
-    """Let the message arrive later by this simulated time.
+    """Delay the message by this much simulated time.
 
     message: its id, as in `view.messages`.
     """
@@ -161,11 +161,11 @@ class Heal(TimedAction, frozen=True, tag=True):
 
 
 class SetConfig(TimedAction, frozen=True, tag=True):
-    """Change the timing of the whole cluster: fields of Config, of which unset ones stay as they
-    are.
+    """Change the timing of the whole cluster. The fields are those of Config; unset ones stay as
+    they are.
 
-    Every link gets this delay and loss, and Heal restores them. With other timeouts, all timers
-    start again, and the leader sends a heartbeat.
+    Every link gets this delay and loss, and Heal restores them. If the timeouts change, all timers
+    restart and the leader sends a heartbeat.
     """
 
     election_timeout_ms: tuple[float, float] | UnsetType = UNSET
@@ -175,8 +175,8 @@ class SetConfig(TimedAction, frozen=True, tag=True):
 
 
 class Submit(TimedAction, frozen=True, tag=True):
-    """Let a client send a command, first to the server `through`, or to the leader
-    that it knows.
+    """Have a client send a command, first to the server `through`, or to the leader that it
+    knows.
     """
 
     client: ClientId
@@ -187,14 +187,15 @@ class Submit(TimedAction, frozen=True, tag=True):
 class CreateServer(TimedAction, frozen=True, tag=True):
     """Create a server with an empty disk. It joins the cluster through a ChangeMembership.
 
-    It may replace a crashed server of this name, once all others know that this was removed.
+    It may replace a crashed server with the same name, once all other servers know that it was
+    removed.
     """
 
     server: ServerId
 
 
 class ChangeMembership(TimedAction, frozen=True, tag=True):
-    """Ask the leader to change the voters and the learners to these (§6)."""
+    """Ask the leader to change to these voters and learners (§6)."""
 
     voters: tuple[ServerId, ...]
     learners: tuple[ServerId, ...] = ()
@@ -220,13 +221,13 @@ class TransferLeadership(TimedAction, frozen=True, tag=True):
 
 
 class TakeSnapshot(TimedAction, frozen=True, tag=True):
-    """Let the server take a snapshot of what it has applied, and compact its log (§7)."""
+    """Make the server take a snapshot of what it has applied, and compact its log (§7)."""
 
     server: ServerId
 
 
 class SetClockRate(TimedAction, frozen=True, tag=True):
-    """Let the server's clock count `rate` milliseconds for each simulated one."""
+    """Make the server's clock advance `rate` milliseconds for each simulated one."""
 
     server: ServerId
     rate: float
@@ -250,7 +251,7 @@ class FlipBit(TimedAction, frozen=True, tag=True):
 
 
 class SwapRules(TimedAction, frozen=True, tag=True):
-    """Replace the rules of the server, or of all servers, from the next message on.
+    """Replace the rules of the server, or of all servers, starting with the next message.
 
     Their Raft state stays as it is.
 

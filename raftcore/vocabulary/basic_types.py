@@ -12,12 +12,12 @@ ClientId: TypeAlias = str
 
 
 def is_server_name(name: object) -> bool:
-    """Whether a server can have this name."""
+    """Whether this is a valid server name."""
     return isinstance(name, str) and _SERVER.fullmatch(name) is not None
 
 
 def is_client_name(name: object) -> bool:
-    """Whether a client can have this name."""
+    """Whether this is a valid client name."""
     return isinstance(name, str) and _CLIENT.fullmatch(name) is not None
 
 
@@ -47,8 +47,8 @@ class FollowerState(Enum):
     """How a leader sends to one follower.
 
     PROBE: one message at a time, until it knows where the logs agree. REPLICATE: pipelined.
-    SNAPSHOT: chunks of a snapshot, because the entries that the follower needs are compacted away.
-    UNKNOWN: the leader is another Raft, which does not say.
+    SNAPSHOT: chunks of a snapshot, because the entries that the follower needs have been compacted.
+    UNKNOWN: the leader is another Raft implementation, which does not report this.
     """
 
     PROBE = "probe"

@@ -5,7 +5,7 @@ from typing import Protocol
 
 
 class Clock(Protocol):
-    """The current time in milliseconds, and calls at a later time."""
+    """The current time in milliseconds, and a way to schedule calls."""
 
     @property
     def now_ms(self) -> float: ...

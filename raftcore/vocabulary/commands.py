@@ -40,8 +40,8 @@ class Set(Struct, frozen=True, gc=False, array_like=True, tag="set"):
 class Get(Struct, frozen=True, gc=False, array_like=True, tag="get"):
     """Read the key.
 
-    mode: None is the default of the cluster's Config. Only STALE may miss a write that was answered
-    before.
+    mode: None means the default in the cluster's Config. Only STALE may miss a write that was
+    answered earlier.
     """
 
     key: str
@@ -84,7 +84,9 @@ def size_bytes(text: str) -> int:
 Command: TypeAlias = Set | Get | Delete | Append | Cas | OpenSession
 
 LARGE_BYTES = 16 << 10
-"""A command whose values have more bytes is large: its size decides what it costs."""
+"""A command counts as large if its values have more bytes than this: its size then determines its
+cost.
+"""
 
 
 def value_bytes(command: object) -> int:

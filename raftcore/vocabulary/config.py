@@ -45,18 +45,18 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     heartbeat_ms: interval between a leader's heartbeats.
     delay_ms: shortest and longest transmission time of a message on a healthy link.
     delay_quantiles: how the delays of every link are distributed between its shortest (0) and its
-        longest (1), as quantiles at equal distances; () is uniform. raftcore.study computes them:
+        longest (1), as evenly spaced quantiles; () is uniform. raftcore.study computes them:
         Config(**normal(5, 3)).
-    reply_delays_ms: the transmission time of a reply on a link that has `delay_ms`, as quantiles at
-        equal distances; (1, 3) is uniform from 1 to 3 ms, and () as for a request.
-    late_replies_ms: how much longer a reply takes than a request, as quantiles at equal distances;
-        (0, 50) is uniform up to 50 ms, and () no longer. Later messages overtake a late reply.
+    reply_delays_ms: the transmission time of a reply on a link that has `delay_ms`, as evenly spaced
+        quantiles; (1, 3) is uniform from 1 to 3 ms, and () is the same as a request.
+    late_replies_ms: how much longer a reply takes than a request, as evenly spaced quantiles;
+        (0, 50) is uniform up to 50 ms, and () adds nothing. Later messages overtake a late reply.
     loss: the probability that a healthy link loses a message.
     sync_ms: duration of a disk sync.
-    max_entries_per_message: limit of entries in one AppendEntries.
-    max_bytes_per_message: limit of bytes of values in one AppendEntries; a single command may
+    max_entries_per_message: maximum entries in one AppendEntries.
+    max_bytes_per_message: maximum bytes of values in one AppendEntries; a single command may
         exceed it.
-    max_messages_in_flight: limit of unanswered AppendEntries with entries, for each follower.
+    max_messages_in_flight: maximum unanswered AppendEntries with entries, for each follower.
     pre_vote: a server asks whether it would win before it starts a new term (thesis 9.6).
     check_quorum: a leader steps down if no majority has answered it for an election timeout
         (thesis 6.2).
@@ -74,7 +74,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     snapshot_every: entries that a server applies between two snapshots (§7); 0: only on request.
         One is taken earlier if their values have 16 MB, and four times the size of the store.
     snapshot_chunk_bytes: size of the snapshot chunk in one InstallSnapshot.
-    reads: how reads are answered that do not specify it (thesis ch. 6).
+    reads: the mode of reads that do not specify one (thesis ch. 6).
     max_clock_drift: how much faster than the slowest clock the fastest may run; 0.1 is 10 %. Leases
         depend on it.
     client_sessions: servers remember each client's latest result, so that a retry is not applied
@@ -167,7 +167,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
 
     @property
     def has_extensions(self) -> bool:
-        """Whether servers do more than Figure 2 of the paper says."""
+        """Whether servers use any extensions beyond Figure 2 of the paper."""
         return (
             self.pre_vote
             or self.check_quorum
@@ -199,7 +199,7 @@ def _check_delays(name: str, values: object) -> tuple[float, ...]:
 
 
 def _as_quantiles(values: object) -> tuple[float, ...] | None:
-    """The values as floats; None unless there are at least two that never fall, or none at all."""
+    """The values as floats; None unless they are empty, or at least two non-decreasing numbers."""
     given = tuple(map(as_float, values)) if isinstance(values, tuple | list) else (None,)
     numbers = tuple(number for number in given if number is not None)
     rising = all(one <= other for one, other in pairwise(numbers))

@@ -76,7 +76,7 @@ class CustomRule(Struct, frozen=True):
     def is_builtin(self) -> bool:
         """Whether it belongs to this package.
 
-        Only such functions are imported because a file names them.
+        Only these functions are imported when a file names them.
         """
         return self.has_valid_name and self.module.partition(".")[0] == "raftcore"
 

@@ -6,8 +6,8 @@ Each message says what was wrong and what would be right.
 from msgspec import DecodeError
 
 UNREADABLE = (DecodeError, UnicodeError, RecursionError)
-"""What msgspec raises for data that it can't decode: invalid text is no DecodeError, and neither
-are deeply nested lists.
+"""What msgspec raises for data that it can't decode: invalid text and deeply nested lists do not
+raise DecodeError.
 """
 
 
@@ -16,11 +16,11 @@ class RaftLabError(Exception):
 
 
 class ServerNotFound(RaftLabError, LookupError):
-    """The cluster has no server of this name."""
+    """The cluster has no server with this name."""
 
 
 class ClientNotFound(RaftLabError, LookupError):
-    """No client can have this name."""
+    """This is not a valid client name."""
 
 
 class ConfigError(RaftLabError, ValueError):
@@ -66,7 +66,7 @@ class CorruptSnapshotError(RaftLabError, RuntimeError):
 class FileError(RaftLabError, ValueError):
     """A file is truncated, damaged, of another format, or from a newer version.
 
-    Nothing of it was loaded.
+    Nothing was loaded from it.
     """
 
 
@@ -79,7 +79,7 @@ class UnknownRulesError(RaftLabError, LookupError):
 class IncompleteStepError(RaftLabError, RuntimeError):
     """A run was interrupted in the middle of a step, by the user or by an error in a rule.
 
-    It can be inspected and forked only.
+    The run can still be inspected and forked, but not continued.
     """
 
 

@@ -1,7 +1,7 @@
 """All events of a run. Views, tables and checks are computed from these alone.
 
-Events are in order of time. gc=False keeps them out of the garbage collector, so millions of them
-do not slow it down.
+Events are in chronological order. gc=False keeps them out of the garbage collector, so millions of
+them do not slow it down.
 """
 
 from typing import TypeAlias
@@ -72,7 +72,7 @@ class VoteCleared(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class VoteDenied(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server refused a vote or a pre-vote. term: that of the election."""
+    """The server refused a vote or a pre-vote. term: the term of the election."""
 
     candidate: ServerId
     term: Term
@@ -95,8 +95,8 @@ class PreVoteStarted(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class PreVoteWithdrawn(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server stops asking for pre-votes for `term`, since `candidate` asks too, and they might
-    split the vote.
+    """The server stops asking for pre-votes for `term`, since `candidate` is also asking, and they
+    might split the vote.
     """
 
     candidate: ServerId
@@ -145,7 +145,7 @@ class Committed(ServerEvent, frozen=True, gc=False, tag=True):
 class TimerSet(ServerEvent, frozen=True, gc=False, tag=True):
     """The server's next deadline: the end of its election timeout, or a leader's next heartbeat.
 
-    deadline_ms: infinity if the server's node has no such timer any more.
+    deadline_ms: infinity if the server's node no longer has such a timer.
     """
 
     deadline_ms: float
@@ -173,15 +173,15 @@ class ConfigurationChanged(ServerEvent, frozen=True, gc=False, tag=True):
 class MembershipChangeEnded(ServerEvent, frozen=True, gc=False, tag=True):
     """A requested membership change is complete, or has failed.
 
-    why: the reason of the failure, or "".
+    why: the reason for the failure, or "".
     """
 
     why: str
 
 
 class TransferStarted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The leader `server` transfers its leadership to `target`, and refuses commands until
-    `deadline_ms` at most (thesis 3.10).
+    """The leader `server` is transferring its leadership to `target`, and refuses commands until
+    `deadline_ms` at the latest (thesis 3.10).
     """
 
     target: ServerId
@@ -231,7 +231,7 @@ class SnapshotTaken(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class SnapshotInstalled(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server replaced its state by a leader's snapshot.
+    """The server replaced its state with a leader's snapshot.
 
     kept: whether it kept log entries that follow the snapshot. data: a SnapshotData as MessagePack.
     """
@@ -280,7 +280,7 @@ class Applied(ServerEvent, frozen=True, gc=False, tag=True):
 class Started(ServerEvent, frozen=True, gc=False, tag=True):
     """The server starts the run with this term and log on its disk, as Scenario.logs says.
 
-    Without that, it starts with neither.
+    Without this event, a server starts in term 0 with an empty log.
     """
 
     current_term: Term
@@ -288,7 +288,7 @@ class Started(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server runs another Raft than the built-in one. node: its name."""
+    """The server runs a Raft implementation other than the built-in one. node: its name."""
 
     node: str
 
@@ -316,7 +316,7 @@ class Crashed(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class Halted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server stopped by itself, or did not start, because it can't trust its disk.
+    """The server stopped on its own, or did not start, because it can't trust its disk.
 
     reason: a sentence.
     """
@@ -387,7 +387,7 @@ class MessageSent(Event, frozen=True, gc=False, tag=True):
 
 
 class MessageRescheduled(Event, frozen=True, gc=False, tag=True):
-    """The message will arrive at another time.
+    """The message will arrive at a different time.
 
     deliver_at_ms: infinity for a message that is held until it is released.
     """
@@ -427,7 +427,7 @@ class LinkChanged(Event, frozen=True, gc=False, tag=True):
 
 
 class ConfigChanged(Event, frozen=True, gc=False, tag=True):
-    """The cluster has another Config.
+    """The cluster's Config changed.
 
     Links that are not healthy have a LinkChanged too. (ConfigurationChanged is about membership.)
     """
@@ -464,8 +464,8 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     """A client's command ended.
 
     ok: the state machine's result; None if the client gave up and the outcome is unknown. attempts:
-    number of servers asked. latency_ms: since the client started the command, so without the time
-    for which it was queued.
+    number of servers asked. latency_ms: since the client started the command, excluding the time
+    that it was queued.
     """
 
     client: ClientId

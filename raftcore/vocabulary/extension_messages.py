@@ -40,8 +40,8 @@ class PreVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
 
 
 class InstallSnapshot(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A leader sends a chunk of its snapshot to a follower that needs entries which are compacted
-    away (§7, Figure 13).
+    """A leader sends a chunk of its snapshot to a follower that needs entries that have been
+    compacted (§7, Figure 13).
     """
 
     term: Term
@@ -74,7 +74,7 @@ class InstallSnapshotReply(Struct, frozen=True, gc=False, array_like=True, tag=T
 
 
 class TimeoutNow(Struct, frozen=True, gc=False, array_like=True, tag=True):
-    """A leader asks a follower with a complete log to start an election at once (thesis 3.10).
+    """A leader asks a follower with a complete log to start an election immediately (thesis 3.10).
 
     round: the leader's latest heartbeat round. The leader repeats the request in every round while
     the transfer lasts, so the follower can ignore one that is older than the latest round it

@@ -1,5 +1,5 @@
-"""Logs with which a run can start, written as the paper's figures draw them: the terms of each
-server's entries.
+"""Initial logs for a run, written as the paper's figures draw them: the terms of each server's
+entries.
 """
 
 from collections.abc import Mapping
@@ -60,12 +60,12 @@ def log_of(terms: str) -> tuple[Entry, ...]:
 
 
 def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, str], Term]:
-    """The logs with normalised values, and the term that all servers have reached; for 0 the latest
-    in the logs.
+    """The logs with normalised values, and the term that all servers have reached; 0 means the
+    latest in the logs.
 
-    Raises ConfigError if Raft can't lead to these logs: terms never decrease along a log, and one
-    leader appends all entries of a term. It is not checked whether each of these leaders could have
-    been elected.
+    Raises ConfigError if Raft can't produce these logs: terms never decrease along a log, and one
+    leader appends all entries of a term. This does not check whether each of these leaders could
+    have been elected.
     """
     if not isinstance(logs, Mapping):
         raise ConfigError(

@@ -16,10 +16,10 @@ from msgspec import StructMeta
 from raftcore.vocabulary.errors import ConfigError
 
 MAX_REPR_LENGTH = 80
-"""Characters of an invalid value that an error shows."""
+"""How many characters of an invalid value an error shows."""
 
 LONGEST_REMARK = 300
-"""Characters of another library's message that an error repeats."""
+"""How many characters of another library's message an error repeats."""
 
 _ADDRESS = re.compile(" at 0x[0-9a-fA-F]+(?=>|$)")
 
@@ -32,7 +32,7 @@ class KeywordsOnly(StructMeta):
 
     Raises ConfigError for positional values and unknown names.
 
-    A metaclass, because msgspec allows a Struct no `__init__` of its own.
+    A metaclass, because msgspec does not let a Struct define its own `__init__`.
     """
 
     def __call__(self, *values: Any, **named: Any) -> Any:

@@ -86,7 +86,7 @@ class AppendEntries(Struct, frozen=True, gc=False, array_like=True, tag=True):
 class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
     """The reply to AppendEntries.
 
-    match_index: on success, the follower's log equals the leader's up to there.
+    match_index: on success, the follower's log equals the leader's up to this index.
     prev_log_index: on refusal, that of the request.
     conflict_term, conflict_index: the term at `prev_log_index` and its first index, or 0 and the
         first missing index; they let the leader skip a whole term (end of §5.3).

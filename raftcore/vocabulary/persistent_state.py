@@ -22,7 +22,7 @@ class HardState(Struct, frozen=True, gc=False, array_like=True, tag="hard_state"
 
 
 class LogSuffix(Struct, frozen=True, gc=False, array_like=True, tag="log_suffix"):
-    """Replaces the log from `first_index` on by these entries."""
+    """Replaces the log from `first_index` onward with these entries."""
 
     first_index: Index
     entries: tuple[Entry, ...]
@@ -51,7 +51,7 @@ class SnapshotData(Struct, frozen=True):
 
 
 def is_snapshot_data(data: bytes) -> bool:
-    """Whether what custom code gives as the data of a snapshot is a SnapshotData as MessagePack."""
+    """Whether snapshot data from custom code is a SnapshotData encoded as MessagePack."""
     try:
         _SNAPSHOTS.decode(data)
     except (msgspec.MsgspecError, UnicodeError, RecursionError, TypeError):

@@ -36,7 +36,7 @@ def has_majority(voters: Collection[ServerId], agreeing: Container[ServerId]) ->
 def groups_without_majority(
     configuration: Configuration, agreeing: Container[ServerId]
 ) -> list[tuple[ServerId, ...]]:
-    """The groups of voters in which the agreeing servers are no majority; at most two."""
+    """The groups of voters in which the agreeing servers are not a majority; at most two."""
     return [voters for voters in configuration.voter_groups if not has_majority(voters, agreeing)]
 
 

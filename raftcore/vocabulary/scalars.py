@@ -10,14 +10,14 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 
 LONGEST_MS = 1e12
-"""The longest duration and the end of every run: about 32 years. Up to there a float distinguishes
-a hundredth of a millisecond, the shortest heartbeat of the fastest clock. If now + duration == now,
-time would never advance.
+"""The longest duration and the end of every run: about 32 years. Up to this value, a float
+distinguishes a hundredth of a millisecond, the shortest heartbeat of the fastest clock. If now +
+duration == now, time would never advance.
 """
 
 
 def as_int(value: object) -> int | None:
-    """The value as an int; None if it is no integer. Booleans and 2.0 are not.
+    """The value as an int; None if it is not an integer. Booleans and 2.0 don't count.
 
     >>> as_int(3), as_int(2.0), as_int(True), as_int("3")
     (3, None, None, None)
@@ -33,7 +33,8 @@ def as_int(value: object) -> int | None:
 
 
 def as_float(value: object) -> float | None:
-    """The value as a float; None if it is no number. A number that is too large becomes infinity.
+    """The value as a float; None if it is not a number. A number that is too large becomes
+    infinity.
 
     >>> as_float(3), as_float(10**400), as_float(False), as_float("3")
     (3.0, inf, None, None)
@@ -50,7 +51,7 @@ def as_float(value: object) -> float | None:
 
 
 def as_bool(value: object) -> bool | None:
-    """The value as a bool; None if it is no boolean.
+    """The value as a bool; None if it is not a boolean.
 
     >>> as_bool(True), as_bool(1), as_bool("yes")
     (True, None, None)

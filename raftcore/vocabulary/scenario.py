@@ -41,12 +41,11 @@ class Scenario(
 ):
     """Everything that determines a run.
 
-    rules: the custom rules. actions: in order of time.
-    logs, term: with which the initial servers start, as if all had just been restarted. Their disks
+    rules: the custom rules. actions: in chronological order.
+    logs, term: what the initial servers start with, as if all had just been restarted. Their disks
         have entries of these terms ("1 1 4"), no server has voted in `term`, and none knows of a
         leader or of a committed entry. term: 0 stands for the latest in the logs.
-    live: whether the run was that of real processes. Nothing determines such a run, so nothing can
-        repeat it.
+    live: whether the run used real processes. Such a run can't be repeated.
 
     Files with unknown fields are refused, because those might affect the run.
     """
@@ -132,8 +131,8 @@ class Scenario(
     def from_json(cls, text: str | bytes, name: str = "this text") -> "Scenario":
         """Parse a scenario file.
 
-        name: what errors call it. Raises FileError for invalid contents, and ConfigError for other
-        types.
+        name: its name in error messages. Raises FileError for invalid contents, and ConfigError for
+        other types.
         """
         if not isinstance(text, str | bytes):
             raise ConfigError(
@@ -173,7 +172,7 @@ class Scenario(
 
 
 def check_repeatable(scenario: object) -> None:
-    """Raise ConfigError if this is no scenario, and ControlError if it is that of a live run."""
+    """Raise ConfigError if this is not a scenario, and ControlError if it comes from a live run."""
     if not isinstance(scenario, Scenario):
         raise ConfigError(
             f"{short_repr(scenario)} is not a scenario; give cluster.scenario, "
@@ -188,10 +187,10 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
 
     Raises ConfigError or CommandError, naming the action, if one is invalid.
 
-    Actions must be in order of time and name only servers that exist by then.
+    Actions must be in chronological order and name only servers that exist by then.
     """
     servers, at_ms, sound = {f"S{number}" for number in range(1, scenario.size + 1)}, 0.0, []
-    # else each SetConfig checks them again
+    # otherwise each SetConfig checks them again
     config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())
     for number, asked in enumerate(scenario.actions, 1):
         try:

@@ -10,8 +10,8 @@ def answer_repeated_command(session: Session | None, entry: Entry) -> Result | N
     """The result of a command that its session has seen before, or None if it is new and must be
     applied (thesis, Figure 6.1).
 
-    session: that of the client; None if it has expired. Sequence numbers increase within a session,
-    and a client waits only for its latest command, so earlier results are not kept.
+    session: the client's session; None if it has expired. Sequence numbers increase within a
+    session, and a client waits only for its latest command, so earlier results are not kept.
 
     >>> session = Session("C1", sequence_num=2, ok=True, value="1", active_at_ms=0.0)
     >>> answer_repeated_command(session, Entry(1, sequence_num=3)) is None

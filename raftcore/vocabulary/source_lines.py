@@ -37,7 +37,7 @@ def notebook_cells() -> dict[str, str]:
 
 
 def definition_place(function: Callable[..., Any]) -> str:
-    """Where a function is defined, or the first method of a class or of a class that it names; ""
+    """The location of a function, or of the first method of a class or of a class that it names; ""
     if it is not written in Python.
     """
     classes = (
@@ -94,7 +94,7 @@ def is_user_code(filename: str) -> bool:
 
 
 def is_user_module(module: ModuleType) -> bool:
-    """Whether a module's file, or else each of its folders, is the user's code."""
+    """Whether a module's file, or failing that each of its folders, is the user's code."""
     file = getattr(module, "__file__", None)
     places = [file] if file else getattr(module, "__path__", None)
     return places is not None and all(map(is_user_code, places))

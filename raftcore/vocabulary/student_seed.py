@@ -10,10 +10,10 @@ from raftcore.vocabulary.keywords import short_repr
 def student_seed(student: str | int, assignment: str | int) -> int:
     """A seed that differs between students and assignments, and is the same on every machine.
 
-    Capital letters do not matter.
+    Case does not matter.
 
-    Neither does how an accent is encoded, in which names of folders from macOS differ from what
-    students type. Raises ConfigError without a name.
+    Neither does how an accent is encoded, since folder names from macOS encode accents differently
+    from what students type. Raises ConfigError if the name is missing.
 
     >>> student_seed("ada", "lab 01")
     1493649129

@@ -174,7 +174,7 @@ def check_time(doing: str, ms: object) -> float:
 def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
     """The seeds to run: 0, 1, … for a number of seeds, or the given ones.
 
-    Raises ConfigError, for a later one when its turn comes.
+    Raises ConfigError; for a later seed, only when the iteration reaches it.
     """
     count = as_int(seeds)
     numbers = iter(
@@ -264,7 +264,7 @@ def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
 
 
 def is_valid_name(kind: str, name: object) -> bool:
-    """Whether a server, a client or either can have this name."""
+    """Whether this is a valid name for a server, a client or either."""
     return (kind != "client" and is_server_name(name)) or (
         kind != "server" and is_client_name(name)
     )
@@ -445,5 +445,5 @@ def check_path(path: object) -> Path:
             f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"'
         )
     found = Path(path)
-    # a name such as ~old.json is no user's folder
+    # a name such as ~old.json is not a user's folder
     return found.expanduser() if found.parts[:1] == ("~",) else found

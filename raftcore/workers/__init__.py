@@ -1,7 +1,7 @@
 """Worker processes for hunts and campaigns.
 
-`LocalProcesses` is an executor that calls importable functions. `pack` and `unpack` bring the code
-of a notebook there.
+`LocalProcesses` is an executor that calls importable functions. `pack` and `unpack` send a
+notebook's code to those processes.
 """
 
 from raftcore.workers.cores import count_cores

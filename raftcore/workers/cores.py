@@ -1,4 +1,4 @@
-"""How many cores this process may use, which may be few of the machine's.
+"""How many cores this process may use, which may be far fewer than the machine has.
 
 Slurm and `taskset` limit them by affinity; Docker, Kubernetes and JupyterHub by a cgroup's quota.
 Both are read on Linux only.
@@ -53,7 +53,7 @@ def _quotas() -> Iterator[float]:
 
 
 def _read(path: Path) -> str:
-    """The text of a file of the kernel; empty where this system does not have it or hides it."""
+    """The text of a kernel file; empty if this system does not have it or hides it."""
     try:
         return os.fsdecode(path.read_bytes())
     except OSError:

@@ -58,7 +58,7 @@ class LocalProcesses(Executor):
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """End the processes: after the calls in progress if `wait` is true and no future is
-        cancelled, and otherwise at once.
+        cancelled, and otherwise immediately.
         """
         if wait and not cancel_futures:
             self._threads.shutdown()

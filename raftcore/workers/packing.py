@@ -25,7 +25,7 @@ After `from random import gauss`, a copy of it would ignore the seed.
 
 
 def pack(work: object) -> bytes | None:
-    """Pickle `work` with the code and values that it uses of the notebook and the user's modules.
+    """Pickle `work` with the code and values that it uses from the notebook and the user's modules.
 
     Returns None if one of them can't be pickled.
     """

@@ -1,4 +1,4 @@
-"""One worker process. It calls one function after the other, and ends with its parent."""
+"""One worker process. It calls one function at a time, and ends with its parent."""
 
 import os
 import signal
@@ -21,7 +21,7 @@ Outcome: TypeAlias = tuple[object, Exception | None]
 """The result of a call, or its exception. A worker sends that, or None as a heartbeat."""
 
 SPAWN = get_context("spawn")
-"""Workers are spawned: a forked one could wait for ever for a lock that a thread of this process
+"""Workers are spawned: a forked one could wait forever for a lock that a thread of this process
 held.
 """
 
@@ -29,7 +29,7 @@ HEARTBEAT_S = 1
 """Interval at which a worker sends a heartbeat, and checks that its parent process is alive."""
 
 SILENCE_LIMIT_S = 20
-"""A worker without a heartbeat for so long is killed: code that does not return holds its
+"""A worker without a heartbeat for this long is killed: code that does not return holds its
 interpreter lock.
 """
 
@@ -132,7 +132,7 @@ def _serve(connection: Connection, cells: dict[str, str]) -> None:
 
 
 def _let_system_exit_with_parent() -> None:
-    """Let Linux end this process with its parent.
+    """Have Linux end this process with its parent.
 
     No thread can do that while a rule holds the interpreter lock.
 

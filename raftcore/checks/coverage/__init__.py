@@ -1,6 +1,6 @@
 """Situations that a run can reach, such as a split vote, a truncation or Figure 8.
 
-What no run has reached is not tested.
+A situation that no run has reached is untested.
 
 Each situation is a function whose docstring is its definition; the monitor evaluates them event by
 event (tracker.py). The premise of each property is a situation: a run that has not reached it does

@@ -14,7 +14,7 @@ def timer_set(run: CoverageState, event: ev.TimerSet) -> bool:
 
 @situation(ev.RoleChanged)
 def election_started(run: CoverageState, event: ev.RoleChanged) -> bool:
-    """A server becomes candidate in a new term (§5.2)."""
+    """A server becomes a candidate in a new term (§5.2)."""
     return event.role is CANDIDATE
 
 
@@ -38,7 +38,7 @@ def leader_elected_after_a_commit(run: CoverageState, event: ev.RoleChanged) -> 
 
 @situation(ev.RoleChanged)
 def leader_with_uncommitted_entries(run: CoverageState, event: ev.RoleChanged) -> bool:
-    """A server becomes leader with uncommitted entries of earlier terms at the end of its log
+    """A server becomes leader with uncommitted entries from earlier terms at the end of its log
     (§5.4.2).
     """
     last = run.servers[event.server].last

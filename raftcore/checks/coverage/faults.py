@@ -22,7 +22,7 @@ def process_crash(run: CoverageState, event: ev.Crashed) -> bool:
 
 @situation(ev.Restarted)
 def unsynced_data_lost(run: CoverageState, event: ev.Restarted) -> bool:
-    """A server restarts without a term or entries that it had before."""
+    """A server restarts and has lost its term or some entries."""
     server = run.servers[event.server]
     return event.current_term < server.term or _last_index(event) < server.last.index
 
@@ -81,7 +81,7 @@ def message_duplicated(run: CoverageState, event: ev.MessageSent) -> bool:
 
 @situation(ev.MessageDelivered, requires=unreliable_link)
 def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
-    """A message arrives after a later one of the same link."""
+    """A message arrives after a later one on the same link."""
     link, number = (event.source, event.target), event.id
     latest = run.latest_delivered.get(link, 0)
     run.latest_delivered[link] = max(latest, number)

@@ -42,7 +42,7 @@ def entry_committed(run: CoverageState, event: ev.Committed) -> bool:
 
 @situation(ev.Committed, requires=leader_with_uncommitted_entries)
 def entry_of_an_earlier_term_committed(run: CoverageState, event: ev.Committed) -> bool:
-    """A leader commits entries of earlier terms together with one of its own term (§5.4.2)."""
+    """A leader commits entries from earlier terms together with one from its own term (§5.4.2)."""
     server = run.servers[event.server]
     if server.role is not LEADER:
         return False
@@ -71,7 +71,7 @@ def truncation(run: CoverageState, event: ev.LogTruncated) -> bool:
 
 @situation(ev.ProgressChanged, name="Figure 8", requires=leader_with_uncommitted_entries)
 def figure_8(run: CoverageState, event: ev.ProgressChanged) -> bool:
-    """An entry of an earlier term is on a majority, and the leader must not commit it by counting
+    """An entry from an earlier term is on a majority, and the leader must not commit it by counting
     (§5.4.2, Figure 8 c).
     """
     return _uncommitted_on_majority(run, event) is not None

@@ -12,7 +12,7 @@ from raftcore.vocabulary.disk_state import DiskState
 
 
 class CoverageState:
-    """The run before the event at hand.
+    """The state of the run just before the current event.
 
     state: as for the invariants. The rest is updated by the situations themselves.
 

@@ -1,6 +1,6 @@
 """Tracks the situations that a run has reached.
 
-Situations that have occurred cost nothing any more.
+A situation costs nothing once it has occurred.
 """
 
 from collections.abc import Iterable
@@ -16,7 +16,7 @@ class CoverageTracker:
     The monitor asks those in `pending` about each event, before the run state handles it.
 
     first_seen: the positions in the trace where situations first occurred, by name. pending: the
-    other situations, by event type. state: what they are asked with.
+    other situations, by event type. state: the state that they are evaluated on.
     """
 
     def __init__(self, state: RunState) -> None:

@@ -27,7 +27,7 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
 
     server: whose log; None: the latest leader's, or without a leader, the log with the entry of the
     latest term. Raises ServerNotFound for an unknown server, and ConfigError if that log has no
-    such entry or `view` is no view.
+    such entry or `view` is not a view.
     """
     require_view(view)
     valid_index = as_int(index)
@@ -98,7 +98,7 @@ def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerV
 
 
 def _term(server: ServerView, index: Index) -> int:
-    """The term of an entry; 0 if it is compacted away."""
+    """The term of an entry; 0 if it has been compacted."""
     return server.log.term_at(index) if index >= server.log.base_index else 0
 
 
@@ -284,7 +284,7 @@ def _why_not_counted(view: ClusterView, leader: ServerView, name: ServerId, inde
 def _carrier(
     view: ClusterView, source: ServerId, target: ServerId, index: Index
 ) -> MessageSent | None:
-    """A message on its way that carries the entry, or acknowledges it; a held one only if there is
+    """A message in flight that carries the entry, or acknowledges it; a held one only if there is
     no other.
     """
     carriers = [

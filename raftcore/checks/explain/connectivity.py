@@ -1,4 +1,4 @@
-"""Which servers run and reach each other, and clauses that say so of several servers."""
+"""Which servers are running and can reach each other, and the clauses that describe this."""
 
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
 from itertools import groupby
@@ -10,7 +10,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import groups_without_majority, is_quorum, majority
 
 PLURALS = {"is": "are", "has": "have", "holds": "hold", "does": "do"}
-"""By the first word of a predicate; verbs in the past tense have no other plural."""
+"""Plural forms by the first word of a predicate; past-tense verbs don't change."""
 
 
 def clause(names: Collection[str], predicate: str) -> str:

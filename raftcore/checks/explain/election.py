@@ -23,13 +23,13 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import groups_without_majority
 
 SLOW_TIMER_MS = 60_000.0
-"""Nobody waits for a timer with more time left: such a run is meant to be timed out by hand."""
+"""A timer with more time left than this is ignored: such a run is meant to be timed out by hand."""
 
 
 def why_no_leader(view: ClusterView) -> str:
     """Why no leader has a majority of followers, in a sentence; or which server leads.
 
-    Raises ConfigError if `view` is no view.
+    Raises ConfigError if `view` is not a view.
     """
     require_view(view)
     if view.leader is not None:
@@ -48,7 +48,7 @@ def why_no_leader(view: ClusterView) -> str:
 
 
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
-    """When the next election timer of a voter runs out, and whose; None if none runs, or if a
+    """When the next election timer of a voter runs out, and whose; None if none is running, or if a
     node does not report its own.
     """
     able = _may_stand(view)
@@ -187,7 +187,7 @@ def _election(view: ClusterView) -> str:
 
 
 def is_split(view: ClusterView, rivals: list[ServerView]) -> bool:
-    """Whether no candidate of a term can win any more.
+    """Whether no candidate in a term can still win.
 
     Votes that are still in flight count as given.
     """

@@ -25,8 +25,8 @@ def why_pending(view: ClusterView, operation: OperationView) -> str:
     """Why a client has no answer to its operation yet, in a sentence.
 
     operation: one of `view.pending`, or the same operation from an earlier view. Raises
-    ClientNotFound if it is not pending in this view, and ConfigError if it is no operation or
-    `view` is no view.
+    ClientNotFound if it is not pending in this view, and ConfigError if it is not an operation or
+    `view` is not a view.
     """
     require_view(view)
     if not isinstance(operation, OperationView):
@@ -100,7 +100,7 @@ def _arrival(view: ClusterView, sent: MessageSent) -> str:
 
 
 def _read_waits(view: ClusterView, operation: OperationView) -> str:
-    """A leader must confirm with a majority that it still leads before it answers a read
+    """A leader must confirm with a majority that it is still the leader before it answers a read
     (thesis 6.4).
     """
     for leader in view.leaders:

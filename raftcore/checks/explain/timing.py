@@ -35,9 +35,9 @@ def timing_problem(config: Config) -> str:
     """How the configuration violates the timing requirements, as a sentence; "" if it does not.
 
     The paper asks for an order of magnitude between the two times. This reports values with which
-    elections or leaders fail by themselves. With pre-vote, timeouts may be equal, since a server
-    withdraws in favour of another one. Only in a joint configuration, two candidates can each keep
-    the other from one of its majorities, again and again.
+    elections or leaders fail even without faults. With pre-vote, timeouts may be equal, since a
+    server withdraws in favour of another one. Only in a joint configuration can two candidates each
+    keep the other from one of its majorities, again and again.
 
     >>> timing_problem(Config()), timing_problem(Config(delay_ms=(10, 100))).partition(",")[0]
     ('', 'Votes may take 202 ms to arrive')

@@ -64,7 +64,7 @@ class ElectedByMajority(Invariant):
 
 
 class VoteOnce(Invariant):
-    """A server votes for at most one candidate in a term, also across crashes: it syncs a vote
+    """A server votes for at most one candidate in a term, even across crashes: it syncs a vote
     before it sends it.
 
     It may grant its vote to the same candidate again. A candidate counts only votes that were
@@ -224,8 +224,8 @@ class MonotonicTerm(Invariant):
 
 
 class LegalTransitions(Invariant):
-    """A follower or candidate becomes candidate in a later term, a candidate becomes leader in its
-    term, and any role becomes follower.
+    """A follower or candidate becomes a candidate in a later term, a candidate becomes leader in
+    its term, and any role becomes follower.
     """
 
     name = "Legal Transitions"

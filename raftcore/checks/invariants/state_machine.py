@@ -131,7 +131,7 @@ def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:
 
 
 def _contrast_sessions(one: Entry, other: Entry) -> tuple[str, str]:
-    """The fields beside term and command in which two entries differ."""
+    """The fields other than term and command in which two entries differ."""
     fields = [
         (f"{name}={mine!r}", f"{name}={theirs!r}")
         for name in ("client_id", "sequence_num", "session_id", "at_ms")

@@ -28,7 +28,7 @@ STEPS_PER_TURN = 1_024
 MEMORY_BYTES = 256 * 1024**2
 """The limit on the memory of all searches of a check.
 
-It includes values, so a few long ones can use it up within few steps.
+It includes values, so a few long ones can use it up in a few steps.
 """
 
 
@@ -46,7 +46,7 @@ class LinearizabilityResult(Struct, frozen=True):
     longest_prefix: operations in a legal order. For LINEARIZABLE, all operations that are known to
     have happened. For NOT_LINEARIZABLE, operations of one key, among them all that were answered
     before `cannot_follow`; no legal order contains `cannot_follow` as well. For UNKNOWN, as far as
-    the searches came. steps: the number of steps. out_of_memory: whether a search was stopped at
+    the searches got. steps: the number of steps. out_of_memory: whether a search was stopped at
     MEMORY_BYTES.
     """
 

@@ -18,7 +18,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked, Started
 
 EARLIER_CLIENTS: ClientId = "earlier clients"
-"""Stands for those that sent the commands in the logs with which a run starts."""
+"""The client that is credited with the commands in a run's initial logs."""
 
 
 class Operation(Struct, frozen=True):
@@ -57,7 +57,7 @@ def history(run: Run) -> tuple[Operation, ...]:
     `check` ignores those that are marked as stale.
 
     Lease reads are marked as stale if Raft did not guarantee leases meanwhile (checks/leases.py,
-    thesis 6.4.1). Raises ConfigError if `run` is no run.
+    thesis 6.4.1). Raises ConfigError if `run` is not a run.
     """
     require_run(run)
     operations = ClientHistory(run.trace.server_ids, run.scenario.config)
@@ -114,7 +114,7 @@ class ClientHistory:
         return tuple(self._operations[:count])
 
     def absorb(self, events: Iterable[Event]) -> None:
-        """Take in the next events."""
+        """Process the next events."""
         position, relevant = self._position - 1, frozenset(self.EVENT_TYPES)
         for position, event in enumerate(events, self._position):
             if type(event) not in relevant:

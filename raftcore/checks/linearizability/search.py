@@ -1,10 +1,10 @@
 """The search for a legal order of one key's operations (Wing and Gong, Lowe).
 
-Calls and answers are in a linked list, in order of time. An operation that is linearized is removed
-from the list. The calls before the first remaining answer are those that may come next. Operations
-without an answer are in a second list and are tried after the others, since most histories need few
-of them. When no call is left to try, the search backtracks: it puts the last linearized operation
-back.
+Calls and answers are in a linked list, in chronological order. An operation that is linearized is
+removed from the list. The calls before the first remaining answer are those that may come next.
+Operations without an answer are in a second list and are tried after the others, since most
+histories need few of them. When no call is left to try, the search backtracks: it puts the last
+linearized operation back.
 
 The XOR of random codes stands for a set of linearized operations (Zobrist hashing), since the sets
 of a long history would take too much memory. Two different sets have the same code with a
@@ -23,7 +23,7 @@ from raftcore.vocabulary.commands import Command, Get
 HEAD = 0
 OPEN, IS_ANSWER = 0, -1
 NO_STATE = -1
-"""Instead of the number of a state: the operation is impossible here, or unnecessary."""
+"""Used in place of a state's number: the operation is impossible here, or unnecessary."""
 
 BYTES_PER_STEP = 400
 """The approximate memory for one entry of `_seen`."""
@@ -37,7 +37,7 @@ CODE_BITS = 128
 class _EntryList:
     """Two doubly linked lists of entries: calls with their answers, and calls without one.
 
-    Entries are numbered in order of time, from 1.
+    Entries are numbered in chronological order, from 1.
 
     HEAD is the head of the first list; `open_head`, higher than every entry, is that of the second.
     These are indexed by entry: operation; answer, the entry of a call's answer, OPEN if there is
@@ -88,7 +88,7 @@ class _EntryList:
             self.unanswered -= 1
 
     def unlift(self, call: int) -> None:
-        """Put the operation back that was removed last."""
+        """Put back the operation that was removed last."""
         answer, self.is_lifted[call] = self.answer[call], False
         if answer != OPEN:
             self._link(self.before[answer], answer)
@@ -104,7 +104,7 @@ class _EntryList:
 class Search:
     """A search that can be interrupted and continued.
 
-    Operations without an answer may be missing in the order.
+    Operations without an answer may be missing from the order.
 
     found: there is a legal order. refuted: there is none.
     """
@@ -128,7 +128,7 @@ class Search:
         # the latest answer that no order got past, and the order that reached it
         self._furthest = HEAD
         self._furthest_order: list[int] = []
-        # so many operations at the beginning of that order are still those of `_order`
+        # this many operations at the beginning of that order are still those of `_order`
         self._shared = 0
         self.found, self.refuted = not self._list.unanswered, False
 
@@ -244,7 +244,7 @@ class Search:
 
     @property
     def cannot_follow(self) -> Operation:
-        """Of a history without a legal order: the operation whose answer no order got past."""
+        """For a history without a legal order: the operation whose answer no order got past."""
         return self._list.operation[self._furthest]
 
     def prefix(self) -> tuple[Operation, ...]:

@@ -90,8 +90,8 @@ def makes_progress(before: ClusterView, now: ClusterView) -> bool:
 
 
 def works_off_backlog(before: ClusterView, now: ClusterView, config: Config) -> bool:
-    """Whether more entries wait for their commitment, then or now, than can be in flight, and some
-    server has made progress since then.
+    """Whether more entries are waiting to be committed, then or now, than can be in flight, and
+    some server has made progress since then.
     """
     return (_has_backlog(before, config) or _has_backlog(now, config)) and makes_progress(
         before, now
@@ -221,7 +221,7 @@ def unfinished_change(leader: ServerView) -> NotConverged | None:
 
 
 def check_answered(view: ClusterView) -> NotConverged | None:
-    """The client that has waited longest for an outcome; None if none waits."""
+    """The client that has waited longest for an outcome; None if none is waiting."""
     if not view.pending:
         return None
     operation = view.waiting[0]

@@ -45,7 +45,7 @@ def with_actual_delays(view: ClusterView, config: Config) -> Config:
 
 
 def guarantees_leader(config: Config) -> bool:
-    """Whether the configuration has all that a leader is guaranteed with while links are cut."""
+    """Whether the configuration has everything needed to guarantee a leader while links are cut."""
     return (
         has_reliable_network(config)
         and config.pre_vote
@@ -57,7 +57,7 @@ def guarantees_leader(config: Config) -> bool:
 def eligible_leaders(view: ClusterView, config: Config) -> tuple[ServerId, ...]:
     """The servers that can be elected and commit while links and servers stay as they are.
 
-    Servers with a faulty disk or clock do not count, nor links that lose messages or are slower
+    Servers with a faulty disk or clock do not count, nor do links that lose messages or are slower
     than configured.
     """
     return tuple(
@@ -92,8 +92,8 @@ def _carries_in_time(link: Link, config: Config) -> bool:
 def all_healthy(view: ClusterView, config: Config) -> bool:
     """Whether all members and all links are free of faults.
 
-    So must be every other server that is not down: it may be the only one that knows of its
-    removal.
+    The same must hold for every other server that is not down: it may be the only one that knows of
+    its removal.
     """
     members = view.configuration.members
     servers = (server for server in view.servers.values() if server.alive or server.id in members)
@@ -139,8 +139,8 @@ def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> boo
     """Whether a server reaches a quorum, but only with a faulty disk or clock, or over links that
     are slow or lose messages.
 
-    As a leader it may take long for a command, and it may be deposed at any time, long after the
-    fault began.
+    As a leader it may take a long time over a command, and it may be deposed at any time, long
+    after the fault began.
     """
     cut = {
         name

@@ -37,11 +37,11 @@ from raftcore.vocabulary.config import Config
 
 PAST_SAMPLES = 8
 """The number of earlier moments to look at: a condition that never held in them counts as missing
-all the time.
+throughout.
 """
 
 CATCH_UP_TIMEOUTS = 120
-"""Election timeouts for which a leader may wait for new servers: 10 rounds of up to 10 timeouts and
+"""How many election timeouts a leader may wait for new servers: 10 rounds of up to 10 timeouts and
 a heartbeat each (thesis 4.2.1).
 """
 
@@ -60,10 +60,10 @@ def overdue(
     situation.
 
     since_ms: the last change to the run other than client commands, or the last time that a server
-    halted. Without faults since then, the cluster must have converged under a leader that stays;
-    with faults, there must be a leader if one is eligible. In both cases clients must have answers.
-    The time limits are those of fuzzing. Raft guarantees nothing while the network loses messages,
-    or is too slow for the timeouts of some server (§5.6), and no time for a backlog that is being
+    halted. Without faults since then, the cluster must have converged under a stable leader; with
+    faults, there must be a leader if one is eligible. In both cases clients must have answers. The
+    time limits are those of fuzzing. Raft guarantees nothing while the network loses messages, or
+    is too slow for the timeouts of some server (§5.6), and no time for a backlog that is being
     worked off. exactly_at: needed if `view_at` rounds times, since a command may begin and end
     within one of its steps.
     """
@@ -120,7 +120,7 @@ def _slow_clock_ms(now: ClusterView, config: Config) -> float:
 def _not_converged(
     now: ClusterView, before: ClusterView, wait_ms: float, view_at: ViewAt, is_early: bool
 ) -> NotConverged | None:
-    """Why the cluster has not converged all the time.
+    """Why the cluster has not converged at any point in this period.
 
     A server may be slightly behind while clients send commands.
     """
@@ -193,7 +193,7 @@ def _no_step_of_change(
     now: ClusterView, since_ms: float, config: Config, view_at: ViewAt
 ) -> NotConverged | None:
     """A membership change whose leader takes no step after its latest configuration was committed,
-    also while clients send commands.
+    even while clients send commands.
     """
     leader = now.servers[now.leader] if now.leader else None
     missing = unfinished_change(leader) if leader else None
@@ -312,8 +312,8 @@ def _is_busy(before: ClusterView, now: ClusterView, config: Config) -> bool:
 
 
 def _has_led_since(then: ClusterView, now: ClusterView) -> bool:
-    """Whether the servers followed the leader of now then, so that a command needed no time for an
-    election.
+    """Whether the servers already followed the current leader then, so that a command did not have
+    to wait for an election.
 
     A server may be slightly behind while clients send commands.
     """

@@ -291,7 +291,7 @@ class RoundsInOrder(SingleServerInvariant):
 class ReadsInOrder(SingleServerInvariant):
     """Reads wait in the order of their rounds, none for a future round.
 
-    Only before a leader's first commit do reads wait for it.
+    Reads wait for a commit only before a leader's first commit.
     """
 
     name = "Reads In Order"

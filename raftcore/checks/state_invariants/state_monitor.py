@@ -127,7 +127,7 @@ class StateMonitor:
     # ---- events
 
     def emit(self, event: Event) -> None:
-        """Take in an event. Every server is between two steps then."""
+        """Process an event. At that point every server is between two steps."""
         self._emit(event)
         handle = self._handlers.get(type(event))
         if handle:

@@ -13,7 +13,7 @@ from raftcore.vocabulary.quorum import quorum_index
 
 class Match(NamedTuple):
     """A leader's matchIndex for a follower, with the term of the leader's entry there; None if that
-    is compacted away.
+    has been compacted.
     """
 
     follower: ServerId
@@ -24,7 +24,7 @@ class Match(NamedTuple):
 class ServerSummary(NamedTuple):
     """The part of a server's state that the next step is compared with.
 
-    leader: the one that it follows, or last followed in this term. Of leaders only: round, the
+    leader: the one that it follows, or last followed in this term. For leaders only: round, the
     latest heartbeat round; answered, the latest round that each server has answered; quorum_round,
     the latest that a quorum has answered; oldest_pending_round, the oldest without a quorum, or 0;
     matches, by follower.
@@ -82,7 +82,7 @@ def _matches(me: NodeState) -> dict[ServerId, Match]:
 
 class OneLeaderPerTerm(StateInvariant):
     """Within a term, a server votes for at most one candidate and follows at most one leader, even
-    with a time without a leader between.
+    if it has no leader in between.
     """
 
     name = "One Leader Per Term"

@@ -173,8 +173,8 @@ class SimWorld:
     def _start_with_log(
         self, name: ServerId, entries: tuple[Entry, ...], current_term: Term
     ) -> None:
-        """Start a server from a disk that has all of this, and is synced at once, so that the run
-        begins with it.
+        """Start a server from a disk that has all of this, and is synced immediately, so that the
+        run begins with it.
         """
         disk = self.disks[name]
         disk.set_state(INSTANT)

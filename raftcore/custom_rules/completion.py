@@ -56,7 +56,7 @@ def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedStat
     progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
     if progress is None or leader_state is None or reply.term != me.current_term:
         return
-    if reply.reason is not STALE_TERM:  # else it answers a request of an earlier term
+    if reply.reason is not STALE_TERM:  # otherwise it answers a request of an earlier term
         leader_state.note_answer(reply.follower_id, reply.round)
     next_before = {follower: next_index for follower, next_index, *_ in before.progress}
     is_lowered = progress.next_index < next_before.get(reply.follower_id, 1)

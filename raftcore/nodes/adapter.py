@@ -72,7 +72,8 @@ MAX_QUOTED = 500
 class NodeAdapter:
     """Lets a server run another Raft (see `Raft` in server.py). Its steps raise RuleError.
 
-    emit: gets what the node prints at once, so that a step that fails does not lose it.
+    emit: receives the node's printed output immediately, so that a step that fails does not lose
+    it.
     """
 
     emits_timers = True  # a node may have several, so the mirror emits the one that counts

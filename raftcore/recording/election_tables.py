@@ -142,7 +142,7 @@ def _stopped_by(event: Any) -> str:
 
 
 def leaderships_frame(rows: EventRows) -> pd.DataFrame:
-    """One row for each leader of a term, in order of time."""
+    """One row for each leader of a term, in chronological order."""
     leaderships: list[dict[str, Any]] = []
     running: dict[ServerId, dict[str, Any]] = {}
     commits = _Commits(rows)

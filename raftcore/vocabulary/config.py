@@ -47,8 +47,8 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     delay_quantiles: how the delays of every link are distributed between its shortest (0) and its
         longest (1), as evenly spaced quantiles; () is uniform. raftcore.study computes them:
         Config(**normal(5, 3)).
-    reply_delays_ms: the transmission time of a reply on a link that has `delay_ms`, as evenly spaced
-        quantiles; (1, 3) is uniform from 1 to 3 ms, and () is the same as a request.
+    reply_delays_ms: the transmission time of a reply on a link that has `delay_ms`, as evenly
+        spaced quantiles; (1, 3) is uniform from 1 to 3 ms, and () is the same as a request.
     late_replies_ms: how much longer a reply takes than a request, as evenly spaced quantiles;
         (0, 50) is uniform up to 50 ms, and () adds nothing. Later messages overtake a late reply.
     loss: the probability that a healthy link loses a message.

@@ -27,7 +27,7 @@ def as_int(value: object) -> int | None:
     if as_bool(value) is not None:
         return None
     try:
-        return index(value)  # type: ignore[arg-type]  # raises TypeError if it is no integer
+        return index(value)  # type: ignore[arg-type]  # raises TypeError if it is not an integer
     except TypeError:
         return None
 

@@ -59,8 +59,8 @@ class LeaderAppendOnly(Invariant):
 
 
 class LogMatching(Invariant):
-    """If two logs, present or past, have an entry with the same index and term, they have the
-    same terms and commands up to there. No log has gaps.
+    """If two logs, present or past, have an entry with the same index and term, they have the same
+    terms and commands up to that index. No log has gaps.
     """
 
     name = "Log Matching"

@@ -188,7 +188,7 @@ class Server:
         self.node.stop()
         leader_state = self.node.state.leader_state
         was_asked = (leader_state and leader_state.change) or any(
-            isinstance(it, ProposeConfChange) for it in self._inbox
+            isinstance(stimulus, ProposeConfChange) for stimulus in self._inbox
         )
         if was_asked and self._emit:
             self._emit(

@@ -91,7 +91,11 @@ def contrast_times(*times_ms: float) -> list[str]:
     (['1.000 ms', '2.500 ms'], ['1.0 ms', '1.0001 ms'])
     """
     texts = [f"{time_ms:.3f} ms" for time_ms in times_ms]
-    return texts if len(set(texts)) == len(set(times_ms)) else [f"{it!r} ms" for it in times_ms]
+    return (
+        texts
+        if len(set(texts)) == len(set(times_ms))
+        else [f"{time_ms!r} ms" for time_ms in times_ms]
+    )
 
 
 def describe_configuration(configuration: Configuration) -> str:

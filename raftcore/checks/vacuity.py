@@ -24,7 +24,7 @@ def exercised(
 
     situations: names, as in CoverageTracker.first_seen.
     """
-    return [it.name for it in properties if it.premise.name in situations]
+    return [invariant.name for invariant in properties if invariant.premise.name in situations]
 
 
 def lacking_reports(situations: Container[str]) -> list[str]:

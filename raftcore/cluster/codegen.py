@@ -44,7 +44,9 @@ def as_code(
     names = RuleNames(trusted, reference)
     lines = [
         *(["from contextlib import suppress"] if refused else []),
-        *import_lines(scenario, ["Cluster", *{it.__name__ for it in refused.values()}], names),
+        *import_lines(
+            scenario, ["Cluster", *{error.__name__ for error in refused.values()}], names
+        ),
         "",
         *_run(scenario, now_ms, names, state_invariants, refused),
     ]
@@ -215,7 +217,7 @@ def _facts(view: ClusterView) -> Iterator[str]:
     yield from _facts_of_log(
         view.servers[view.leader]
         if view.leader
-        else max(view.servers.values(), key=lambda it: it.commit_index)
+        else max(view.servers.values(), key=lambda server: server.commit_index)
     )
     yield from _facts_of_clients(view)
 

@@ -58,14 +58,21 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
         """
         past = run.scenario.until(at_ms)
         edited = next(
-            filter(None, (EditedRule.of(getattr(rules, it)) for it in rules.custom)), None
+            filter(None, (EditedRule.of(getattr(rules, rule)) for rule in rules.custom)), None
         )
-        named = tuple(it for it in past.rules if not edited or it.server or it.rule != edited.rule)
+        named = tuple(
+            rule for rule in past.rules if not edited or rule.server or rule.rule != edited.rule
+        )
         later = (
-            it.action for it in given if it.given_ms <= at_ms < it.action.at_ms and not it.is_undone
+            given_action.action
+            for given_action in given
+            if given_action.given_ms <= at_ms < given_action.action.at_ms
+            and not given_action.is_undone
         )
         actions = (*past.actions, *sorted(later, key=lambda action: action.at_ms))
-        swapped = (name for it in actions if isinstance(it, SwapRules) for name in it.rules)
+        swapped = (
+            name for action in actions if isinstance(action, SwapRules) for name in action.rules
+        )
         for name in (*named, *swapped):
             if name.rule == NODE or not name.is_builtin:
                 raise ControlError(
@@ -83,7 +90,9 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
         """The end of an address, from "#" on. Raises ControlError if the run is too large."""
         data, usual = msgspec.to_builtins(self), msgspec.to_builtins(Config())
         config = data["scenario"]["config"]
-        data["scenario"]["config"] = {key: it for key, it in config.items() if it != usual[key]}
+        data["scenario"]["config"] = {
+            key: value for key, value in config.items() if value != usual[key]
+        }
         text = msgspec.json.encode(data)
         if len(text) > LARGEST_LINK:
             raise ControlError(

@@ -373,7 +373,11 @@ class SimNetwork:
         The queue is short, so messages need no index.
         """
         return next(
-            (it for it in self.clock.queue if type(it[3]) is MessageSent and it[3].id == number),
+            (
+                call
+                for call in self.clock.queue
+                if type(call[3]) is MessageSent and call[3].id == number
+            ),
             None,
         )
 

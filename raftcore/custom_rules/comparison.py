@@ -185,7 +185,10 @@ class _Start(NamedTuple):
 
 def monotonic_indexes(me: NodeState) -> dict[str, Index]:
     """The indexes that "increase monotonically" (Figure 2), by how a rule writes them."""
-    matched = {f"me.progress[{to!r}].match_index": it.match_index for to, it in me.progress.items()}
+    matched = {
+        f"me.progress[{to!r}].match_index": progress.match_index
+        for to, progress in me.progress.items()
+    }
     return {"me.commit_index": me.commit_index, **matched}
 
 
@@ -232,7 +235,10 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
         follower, next_index = start.refused
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
     if start.is_stale:
-        yield "left me.next_index =", {peer: it.next_index for peer, it in me.progress.items()}
+        yield (
+            "left me.next_index =",
+            {peer: progress.next_index for peer, progress in me.progress.items()},
+        )
     yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
     yield (
         "emitted",
@@ -270,7 +276,11 @@ def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
         yield "match_index", {peer: progress.match_index for peer, progress in me.progress.items()}
         yield (
             "followers with next_index > match_index",
-            [peer for peer, it in me.progress.items() if it.next_index > it.match_index],
+            [
+                peer
+                for peer, progress in me.progress.items()
+                if progress.next_index > progress.match_index
+            ],
         )
         for name in ("reads", "early_reads", "lease_until_ms", "transfer", "transferred", "change"):
             yield f"leader_state.{name}", getattr(leader_state, name)

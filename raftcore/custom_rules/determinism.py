@@ -66,7 +66,7 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
                 at = next(
                     n for n, (a, b) in enumerate(zip_longest(one.output, other.output)) if a != b
                 )
-                was, now = (it.output[max(at - 80, 0) : at + 40] for it in (one, other))
+                was, now = (step.output[max(at - 80, 0) : at + 40] for step in (one, other))
                 return (
                     f"{one.server} was sent {short_repr(one.given, MAX_QUOTED, str)}, and "
                     f"{one.title} answered `…{now}…` in a replay, where `…{was}…` was expected; a "

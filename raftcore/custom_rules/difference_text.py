@@ -64,7 +64,9 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
         return f"left {show(wrong)} after index {place} of the log; Raft leaves {show(right)}"
     if isinstance(right, dict) and isinstance(wrong, dict):
         other = [name for name in right if wrong.get(name) != right[name]]
-        right, wrong = ({name: it[name] for name in other if name in it} for it in (right, wrong))
+        right, wrong = (
+            {name: value[name] for name in other if name in value} for value in (right, wrong)
+        )
     if effect == NEXT_ABOVE_MATCH:
         names = ", ".join(sorted(set(right) ^ set(wrong)))
         return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
@@ -119,12 +121,12 @@ def value_text(value: Any) -> str:
     if isinstance(value, Struct):
         usual = {field.name: field.default for field in fields(value)}
         shown = (
-            f"{name}={value_text(it)}"
-            for name, it in asdict(value).items()
-            if name != "at_ms" and it != usual[name]
+            f"{name}={value_text(part)}"
+            for name, part in asdict(value).items()
+            if name != "at_ms" and part != usual[name]
         )
         return safe_repr(f"{type(value).__name__}({', '.join(shown)})", show=str)
-    if isinstance(value, tuple) and any(isinstance(it, Struct) for it in value[:1]):
+    if isinstance(value, tuple) and any(isinstance(part, Struct) for part in value[:1]):
         return safe_repr(
             f"({', '.join(map(value_text, value[:MAX_VALUES]))}{',' * (len(value) == 1)})", show=str
         )

@@ -64,7 +64,12 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
     def checked_rule(*arguments: Any) -> Any:
         failure, answer = None, None
         try:
-            answer = rule(*[frozenset(it) if isinstance(it, set) else it for it in arguments])
+            answer = rule(
+                *[
+                    frozenset(argument) if isinstance(argument, set) else argument
+                    for argument in arguments
+                ]
+            )
         except KeyboardInterrupt:
             raise
         except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit

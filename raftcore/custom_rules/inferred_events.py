@@ -50,7 +50,13 @@ class ReportedState(NamedTuple):
 def reported_state(me: NodeState) -> ReportedState:
     """The current values."""
     progress = [
-        (follower, it.next_index, it.match_index, it.state) for follower, it in me.progress.items()
+        (
+            follower,
+            follower_progress.next_index,
+            follower_progress.match_index,
+            follower_progress.state,
+        )
+        for follower, follower_progress in me.progress.items()
     ]
     votes, pre_votes = frozenset(me.votes), frozenset(me.pre_votes)
     change, transfer = (

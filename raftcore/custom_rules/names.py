@@ -95,7 +95,9 @@ def refuse_nodes(names: Collection[CustomRule]) -> None:
     """
     nodes = [name for name in names if name.rule == NODE]
     if nodes:
-        was = ", ".join(f"{it.server or 'every server'} ran {it.display_name}" for it in nodes)
+        was = ", ".join(
+            f"{node.server or 'every server'} ran {node.display_name}" for node in nodes
+        )
         raise UnknownRulesError(
             f"{was}. A scenario never starts a node automatically. If you trust it, pass it "
             "yourself: Cluster.from_scenario(scenario, node=…)"

@@ -321,8 +321,10 @@ class Rulebook(Struct, frozen=True):
         if not self.functions:
             return tuple(actions)
         return tuple(
-            replace(it, rules=tuple(map(self._as_used, it.rules))) if type(it) is SwapRules else it
-            for it in actions
+            replace(action, rules=tuple(map(self._as_used, action.rules)))
+            if type(action) is SwapRules
+            else action
+            for action in actions
         )
 
     def _as_used(self, name: CustomRule) -> CustomRule:

@@ -64,7 +64,7 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
     code, kind = frame.tb_frame.f_code, type(error).__name__
-    server_class = next((title for title, it in rules.items() if isinstance(it, type)), None)
+    server_class = next((title for title, rule in rules.items() if isinstance(rule, type)), None)
     if server_class and is_user_code(code.co_filename) and frame.tb_next is None:
         return raised_error(server_class, error)
     where = line_of(code.co_filename, frame.tb_lineno)

@@ -184,7 +184,9 @@ if hasattr(os, "register_at_fork"):
 def with_timeout(rules: Rules, timeout_s: float) -> Rules:
     """A table in which the custom rules raise RuleError after the timeout."""
     custom = {name: getattr(rules, name) for name in rules.custom}
-    timed = {name: limited(it, timeout_s, rule_title(name, it)) for name, it in custom.items()}
+    timed = {
+        name: limited(rule, timeout_s, rule_title(name, rule)) for name, rule in custom.items()
+    }
     return replace(rules, **timed) if timed else rules
 
 

@@ -146,9 +146,9 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
             return mismatch
         return next(
             (
-                f"the item {safe_repr(it)} is invalid: {flaw}"
-                for it in checked_items(value)
-                if (flaw := check_part(it))
+                f"the item {safe_repr(item)} is invalid: {flaw}"
+                for item in checked_items(value)
+                if (flaw := check_part(item))
             ),
             "",
         )

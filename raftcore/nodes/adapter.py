@@ -178,17 +178,21 @@ class NodeAdapter:
 
     def _answer_client_requests(self, requests: tuple[lab.ClientRequest, ...]) -> None:
         me = self.state
-        for it in requests:
-            if type(it.command) is Get and it.command.mode is ReadMode.STALE:
-                me.reads.append(it)
+        for request in requests:
+            if type(request.command) is Get and request.command.mode is ReadMode.STALE:
+                me.reads.append(request)
             elif me.role is LEADER:
                 command = protocol.ClientCommand(
-                    it.client_id, it.sequence_num, it.session_id, me.now_ms, it.command
+                    request.client_id,
+                    request.sequence_num,
+                    request.session_id,
+                    me.now_ms,
+                    request.command,
                 )
                 self._call(protocol.OnCommand(me.own_ms(me.now_ms), command))
             else:
                 leader = me.leader_id if me.leader_id != me.id else None
-                me.send(it.client_id, refuse(me, it, Reason.NOT_LEADER, leader))
+                me.send(request.client_id, refuse(me, request, Reason.NOT_LEADER, leader))
 
     def _offer_snapshot(self, ready: SnapshotReady) -> None:
         me = self.state
@@ -267,8 +271,8 @@ class NodeAdapter:
             me.note_applied(applied.index, entry_of_node(applied.entry))
         me.note_timers(output.timers)
         source = given.source if type(given) is protocol.OnMessage else None
-        for it in output.send:
-            self._send(it.target, it.message, request if it.target == source else None)
+        for send in output.send:
+            self._send(send.target, send.message, request if send.target == source else None)
 
     def _send(self, target: ServerId, given: protocol.Message, request: lab.Rpc | None) -> None:
         me = self.state

@@ -230,11 +230,11 @@ class Mirror(NodeState):
         self, snapshot: Snapshot, applies: list[protocol.Apply]
     ) -> list[protocol.Apply]:
         """Record what it applied before it saved this snapshot, and return the rest."""
-        for done, it in enumerate(applies):
-            is_next = it.index == self.last_applied + 1 <= snapshot.last_included_index
-            if not is_next or self.log.after(it.index - 1, 1) != (entry_of_node(it.entry),):
+        for done, apply in enumerate(applies):
+            is_next = apply.index == self.last_applied + 1 <= snapshot.last_included_index
+            if not is_next or self.log.after(apply.index - 1, 1) != (entry_of_node(apply.entry),):
                 return applies[done:]
-            self.last_applied = it.index
+            self.last_applied = apply.index
         return []
 
     # ---- time

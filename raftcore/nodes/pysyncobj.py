@@ -235,7 +235,7 @@ def _write(message: Message) -> dict[str, Any] | None:
                 "type": "append_entries",
                 "term": term,
                 "commit_index": commit_index + 1,
-                "entries": [_record(*it) for it in enumerate(entries, index + 1)],
+                "entries": [_record(*entry) for entry in enumerate(entries, index + 1)],
                 "prevLogIdx": index + 1 if prev_term or not index else None,
                 "prevLogTerm": prev_term,
             }

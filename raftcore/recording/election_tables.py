@@ -45,19 +45,23 @@ def elections_frame(rows: EventRows) -> pd.DataFrame:
                 event.server,
                 event.at_ms,
             )
-    return rows_to_frame(ELECTIONS, [_election(term, it) for term, it in elections.items()])
+    return rows_to_frame(
+        ELECTIONS, [_election(term, election) for term, election in elections.items()]
+    )
 
 
-def _election(term: Term, it: _Election) -> dict[str, Any]:
+def _election(term: Term, election: _Election) -> dict[str, Any]:
     return {
         "term": term,
-        "started_at_ms": it.started_at_ms,
-        "candidates": " ".join(it.votes),
-        "votes": " ".join(map(str, it.votes.values())),
-        "winner": it.winner,
-        "won_at_ms": it.won_at_ms,
-        "duration_ms": it.won_at_ms - it.started_at_ms if it.won_at_ms is not None else None,
-        "split": len(it.votes) > 1 and it.winner is None,
+        "started_at_ms": election.started_at_ms,
+        "candidates": " ".join(election.votes),
+        "votes": " ".join(map(str, election.votes.values())),
+        "winner": election.winner,
+        "won_at_ms": election.won_at_ms,
+        "duration_ms": election.won_at_ms - election.started_at_ms
+        if election.won_at_ms is not None
+        else None,
+        "split": len(election.votes) > 1 and election.winner is None,
     }
 
 

@@ -95,12 +95,13 @@ def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any
     events = [event for _, event in rows.events(*ClientHistory.EVENT_TYPES)]
     operations.absorb(events)
     history = operations.first(len(operations))
-    stale = [events[int(it.began)] for it in history if it.stale]
+    stale = [events[int(operation.began)] for operation in history if operation.stale]
     skipped = {(event.client, event.sequence_num) for event in stale}
     asked = [
-        it
-        for it in events
-        if isinstance(it, ev.Invoked | ev.Completed) and (it.client, it.sequence_num) not in skipped
+        event
+        for event in events
+        if isinstance(event, ev.Invoked | ev.Completed)
+        and (event.client, event.sequence_num) not in skipped
     ]
     return [*_earlier_commands(history), *asked]
 

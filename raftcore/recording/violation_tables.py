@@ -11,15 +11,15 @@ from raftcore.recording.table_schemas import VIOLATIONS, rows_to_frame
 
 def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
     """One row for each violation, in order of detection."""
-    return rows_to_frame(VIOLATIONS, [_violation(it) for it in violations])
+    return rows_to_frame(VIOLATIONS, [_violation(violation) for violation in violations])
 
 
-def _violation(it: Violation) -> dict[str, Any]:
-    servers, evidence = " ".join(it.servers), " ".join(map(str, it.evidence))
+def _violation(violation: Violation) -> dict[str, Any]:
+    servers, evidence = " ".join(violation.servers), " ".join(map(str, violation.evidence))
     return {
-        "property": it.property,
-        "at_ms": it.at_ms,
-        "sentence": it.sentence,
+        "property": violation.property,
+        "at_ms": violation.at_ms,
+        "sentence": violation.sentence,
         "servers": servers,
         "evidence": evidence,
     }

@@ -296,7 +296,9 @@ def _header_flaw(data: bytes, owner: str) -> _Flaw | None:
         if version != VERSION:
             reason = f"it is in version {version} of the format"
             return _Flaw(0, True, f"{reason}, and this program reads version {VERSION}")
-        found, own = (it or "an unnamed server" for it in (writer.decode(errors="replace"), owner))
+        found, own = (
+            who or "an unnamed server" for who in (writer.decode(errors="replace"), owner)
+        )
         return _Flaw(0, True, f"it is the log of {found}, and not that of {own}")
     if len(data) < len(right):
         reason = f"a file's header takes {len(right)} bytes, and there are {len(data)}"

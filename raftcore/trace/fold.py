@@ -182,7 +182,7 @@ def _with_new_transfer_deadline(server: ServerView, event: ev.ConfigChanged) -> 
 def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
     """A membership change goes to the leader of the highest term that is not paused."""
     leaders = (
-        [it for it in view.leaders if not it.paused]
+        [server for server in view.leaders if not server.paused]
         if type(event.action) is ChangeMembership
         else []
     )

@@ -105,7 +105,7 @@ def _timer_set(server: ServerView, event: ev.TimerSet) -> ServerView:
 def _synced(server: ServerView, event: ev.Synced) -> ServerView:
     snapshots = server.snapshots
     if snapshots and not snapshots[-1].synced:
-        synced_before = [it for it in snapshots if it.synced][-1:]
+        synced_before = [snapshot for snapshot in snapshots if snapshot.synced][-1:]
         snapshots = (*synced_before, replace(snapshots[-1], synced=True))
     return replace(server, synced_index=event.last_index, snapshots=snapshots)
 
@@ -159,8 +159,8 @@ def _snapshot_view(saved: ev.SnapshotInstalled | Snapshot) -> SnapshotView:
     data = _SNAPSHOTS.decode(saved.data)
     sessions = Map(
         {
-            number: SessionView(it.client_id, it.sequence_num, it.active_at_ms)
-            for number, it in data.sessions.items()
+            number: SessionView(session.client_id, session.sequence_num, session.active_at_ms)
+            for number, session in data.sessions.items()
         }
     )
     return SnapshotView(
@@ -267,10 +267,12 @@ def _halted(server: ServerView, event: ev.Halted) -> ServerView:
 def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
     base = event.snapshot_index
     # all of them, since the latest may not be synced
-    kept = tuple(it for it in server.snapshots if it.last_included_index <= base)
+    kept = tuple(stored for stored in server.snapshots if stored.last_included_index <= base)
     if event.snapshot and not (kept and kept[-1].last_included_index == base):
         kept = (*kept, _snapshot_view(event.snapshot))
-    snapshot = next((it for it in kept if it.last_included_index == base), None)
+    snapshot = next(
+        (kept_snapshot for kept_snapshot in kept if kept_snapshot.last_included_index == base), None
+    )
     base_term = snapshot.last_included_term if snapshot else 0
     if event.kept_index > base:
         log = server.log.truncate(event.kept_index).append(event.entries)

@@ -247,9 +247,11 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     def followers_of(self, leader: ServerView) -> set[ServerId]:
         """The running servers that recognise this leader in its term, including itself."""
         return {
-            it.id
-            for it in self.servers.values()
-            if it.alive and it.leader == leader.id and it.current_term == leader.current_term
+            server.id
+            for server in self.servers.values()
+            if server.alive
+            and server.leader == leader.id
+            and server.current_term == leader.current_term
         }
 
     @property

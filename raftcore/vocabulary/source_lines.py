@@ -41,13 +41,22 @@ def definition_place(function: Callable[..., Any]) -> str:
     if it is not written in Python.
     """
     classes = (
-        [it for it in (function, *vars(function).values()) if isinstance(it, type)]
+        [
+            candidate
+            for candidate in (function, *vars(function).values())
+            if isinstance(candidate, type)
+        ]
         if isinstance(function, type)
         else ()
     )
     code = code_of(
         next(
-            (it for kind in classes for it in vars(kind).values() if isinstance(it, FunctionType)),
+            (
+                candidate
+                for kind in classes
+                for candidate in vars(kind).values()
+                if isinstance(candidate, FunctionType)
+            ),
             function,
         )
     )

@@ -31,7 +31,10 @@ def test_every_version_keeps_its_contents(kind: str) -> None:
         current, model = current.set(key, step), model | {key: step}
         versions.append((current, model))
     for key in choices.sample(list(model), len(model)):
-        current, model = current.delete(key), {it: model[it] for it in model if it != key}
+        current, model = (
+            current.delete(key),
+            {model_key: model[model_key] for model_key in model if model_key != key},
+        )
         assert key not in current
         versions.append((current, model))
 

@@ -37,9 +37,9 @@ def test_two_logs_have_the_same_node_if_and_only_if_they_agree_up_to_there(
                 index <= alike for index in range(min(len(nodes), len(theirs)))
             ]
             assert all(
-                nodes[-1].may_contain(it) == (it.index <= alike)
-                for it in theirs
-                if it.index < len(nodes)
+                nodes[-1].may_contain(node) == (node.index <= alike)
+                for node in theirs
+                if node.index < len(nodes)
             )
 
 
@@ -67,7 +67,7 @@ def test_each_node_has_the_latest_configuration() -> None:
     before = insert(entry_tree, [1])[-1]
     changed = entry_tree.insert(before, Entry(1, configuration), at=0, server="S1")
     after = entry_tree.insert(changed, Entry(1), at=0, server="S1")
-    assert [it.latest_configuration for it in (before, changed, after)] == [
+    assert [node.latest_configuration for node in (before, changed, after)] == [
         None,
         (2, configuration),
         (2, configuration),

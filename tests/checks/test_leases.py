@@ -161,22 +161,25 @@ LEASE_MS = 300 / 1.1
 @pytest.mark.parametrize(
     "happens, holds",
     [
-        (lambda it: it.rate("S1", 1), True),
-        (lambda it: it.rate("S1", 1.1), True),
-        (lambda it: it.rate("S1", 1 / 1.1), True),
-        (lambda it: it.rate("S1", 1.2), False),
-        (lambda it: (it.rate("S1", 1.06), it.rate("S2", 1 / 1.06)), False),
-        (lambda it: (it.rate("S1", 1.06), it.rate("S1", 1), it.rate("S2", 0.95)), True),
-        (lambda it: (it.rate("S1", 1.2), it.rate("S1", 1)), False),
-        (lambda it: (*(it.rate(name, 1.1) for name in ("S1", "S2", "S3")), it.create("S4")), True),
+        (lambda run: run.rate("S1", 1), True),
+        (lambda run: run.rate("S1", 1.1), True),
+        (lambda run: run.rate("S1", 1 / 1.1), True),
+        (lambda run: run.rate("S1", 1.2), False),
+        (lambda run: (run.rate("S1", 1.06), run.rate("S2", 1 / 1.06)), False),
+        (lambda run: (run.rate("S1", 1.06), run.rate("S1", 1), run.rate("S2", 0.95)), True),
+        (lambda run: (run.rate("S1", 1.2), run.rate("S1", 1)), False),
         (
-            lambda it: (
-                *(it.rate(name, rate) for rate in (1.1, 1.2) for name in ("S1", "S2", "S3")),
-                it.create("S4"),
+            lambda run: (*(run.rate(name, 1.1) for name in ("S1", "S2", "S3")), run.create("S4")),
+            True,
+        ),
+        (
+            lambda run: (
+                *(run.rate(name, rate) for rate in (1.1, 1.2) for name in ("S1", "S2", "S3")),
+                run.create("S4"),
             ),
             False,
         ),
-        (lambda it: it.time_out("S1"), False),
+        (lambda run: run.time_out("S1"), False),
     ],
     ids=[
         "true",
@@ -231,9 +234,9 @@ def test_a_timer_that_was_set_counts_as_a_forced_timeout_at_its_end(
 @pytest.mark.parametrize(
     "trouble",
     [
-        lambda it: it.time_out("S1"),
-        lambda it: it.let_run("S1", 20),
-        lambda it: (it.rate("S1", 2), it.rate("S1", 1)),
+        lambda run: run.time_out("S1"),
+        lambda run: run.let_run("S1", 20),
+        lambda run: (run.rate("S1", 2), run.rate("S1", 1)),
     ],
     ids=["jump", "timer", "rate"],
 )

@@ -56,7 +56,7 @@ def test_a_cluster_reports_violations_and_continues() -> None:
     violation = cluster.violations[0]
     assert str(violation).startswith("Vote Once (§5.2), at ")
     assert violation.sentence == Mentions("S3 saved … vote … S2 … S1 … term 1")
-    assert "Election Safety" in {it.property for it in cluster.violations}
+    assert "Election Safety" in {found.property for found in cluster.violations}
     assert all(position < len(cluster.trace) for position in violation.evidence)
     assert cluster.trace[violation.evidence[-1]].at_ms == violation.at_ms
     cluster.run_for(100)

@@ -14,7 +14,7 @@ from raftcore.vocabulary.errors import ControlError
 
 
 def test_the_premise_of_each_property_is_a_situation() -> None:
-    assert {it.premise for it in (*INVARIANTS, *STATE_INVARIANTS)} <= set(SITUATIONS)
+    assert {invariant.premise for invariant in (*INVARIANTS, *STATE_INVARIANTS)} <= set(SITUATIONS)
 
 
 def test_a_property_is_exercised_once_its_premise_has_occurred() -> None:

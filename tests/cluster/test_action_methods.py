@@ -36,7 +36,9 @@ def test_each_method_is_defined_in_the_source_text() -> None:
     """An editor reads only that."""
     tree = ast.parse(inspect.getsource(Cluster) + inspect.getsource(ActionMethods))
     functions = [node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)]
-    assert public_methods(Cluster) <= {it.name for it in functions if ast.get_docstring(it)}
+    assert public_methods(Cluster) <= {
+        function.name for function in functions if ast.get_docstring(function)
+    }
 
 
 @pytest.mark.parametrize("kind", get_args(Action), ids=method_name)

@@ -143,7 +143,9 @@ def test_generated_test_of_a_run_between_two_events_of_one_moment_passes() -> No
     cluster = Cluster(5, seed=1, config=Config(delay_ms=(10, 10)))
     leader = cluster.run_until_elected()
     cluster.run_until(
-        lambda view: any(it.match_index for it in view.servers[leader].progress.values())
+        lambda view: any(
+            progress.match_index for progress in view.servers[leader].progress.values()
+        )
     )
     assert cluster.view.servers[leader].commit_index == 0
     assert f"assert {leader.lower()}.commit_index == 1" in assertions(cluster)

@@ -114,7 +114,7 @@ def test_figure_8_only_an_entry_of_the_leaders_own_term_keeps_the_one_of_term_2(
     assert cluster.leader == leader
     cluster.restart("S1")
     cluster.run_for(2_000)
-    assert all(it.startswith(log) for it in logs_of(cluster))
+    assert all(terms.startswith(log) for terms in logs_of(cluster))
 
 
 def test_the_logs_are_on_disk_from_the_beginning() -> None:

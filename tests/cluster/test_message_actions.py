@@ -34,9 +34,11 @@ def with_entries_in_flight() -> tuple[Cluster, int]:
 
 def entries_to(view: Any, target: str) -> list[int]:
     return [
-        it.id
-        for it in view.messages.values()
-        if it.target == target and isinstance(it.message, AppendEntries) and it.message.entries
+        message.id
+        for message in view.messages.values()
+        if message.target == target
+        and isinstance(message.message, AppendEntries)
+        and message.message.entries
     ]
 
 
@@ -151,10 +153,14 @@ def test_a_copy_of_an_old_reply_violates_nothing() -> None:
     cluster, _ = with_entries_in_flight()
     cluster.partition({"S1", "S2"}, {"S3"})
     cluster.run_until(
-        lambda view: any(it.source == "S2" and it.target == "S1" for it in view.messages.values())
+        lambda view: any(
+            message.source == "S2" and message.target == "S1" for message in view.messages.values()
+        )
     )
     reply = next(
-        it.id for it in cluster.view.messages.values() if (it.source, it.target) == ("S2", "S1")
+        message.id
+        for message in cluster.view.messages.values()
+        if (message.source, message.target) == ("S2", "S1")
     )
     cluster.hold_message(reply)
     cluster.crash("S2")
@@ -221,7 +227,7 @@ def run_with_all_actions() -> Cluster:
     for act in (
         cluster.duplicate_message,
         cluster.drop_message,
-        lambda it: cluster.delay_message(it, 40),
+        lambda message_id: cluster.delay_message(message_id, 40),
     ):
         cluster.run_until(lambda view: len(view.messages) > len(view.held_ms))
         act(max(set(cluster.view.messages) - set(cluster.view.held_ms)))
@@ -245,7 +251,7 @@ def test_a_run_without_a_trace_has_the_same_raft_state() -> None:
     untraced = Cluster.from_scenario(cluster.scenario, trace=False)
     untraced.run_to(cluster.now_ms)
     for name in cluster.server_ids:
-        one, other = (it._world.servers[name].node.state for it in (cluster, untraced))
+        one, other = (run._world.servers[name].node.state for run in (cluster, untraced))
         assert (one.current_term, one.role, one.commit_index) == (
             other.current_term,
             other.role,

@@ -375,7 +375,7 @@ def test_workers_end_when_their_parent_is_killed(tmp_path: Path) -> None:
         while len(children) < 3:  # two workers, and the resource tracker of multiprocessing
             assert parent.poll() is None, "the hunt ended"
             threads = Path(f"/proc/{parent.pid}/task").glob("*/children")
-            children = [int(it) for thread in threads for it in thread.read_text().split()]
+            children = [int(word) for thread in threads for word in thread.read_text().split()]
             time.sleep(0.1)
         parent.send_signal(signal.SIGKILL)
     deadline = time.monotonic() + 60

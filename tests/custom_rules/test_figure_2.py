@@ -199,13 +199,17 @@ def test_a_leader_continues_after_a_refusal_from_an_earlier_term() -> None:
     cluster.run_until(
         lambda view: (
             "S3"
-            in [it.target for it in view.messages.values() if isinstance(it.message, AppendEntries)]
+            in [
+                message.target
+                for message in view.messages.values()
+                if isinstance(message.message, AppendEntries)
+            ]
         )
     )
     late = next(
         number
-        for number, it in cluster.view.messages.items()
-        if isinstance(it.message, AppendEntries) and it.target == "S3"
+        for number, message in cluster.view.messages.items()
+        if isinstance(message.message, AppendEntries) and message.target == "S3"
     )
     cluster.hold_message(late)
     for server in ("S2", "S1"):

@@ -217,7 +217,7 @@ def test_decreasing_commit_index_is_found() -> None:
     cluster.run_until(lambda view: view.leader is not None)
     cluster.submit("C1", Set("x", "1"))
     cluster.run_for(500)
-    violation = next(it for it in cluster.violations if it.property == "Monotonic Commit")
+    violation = next(found for found in cluster.violations if found.property == "Monotonic Commit")
     assert re.fullmatch("S. committed index 1 after index 2", violation.sentence)
 
 
@@ -280,13 +280,13 @@ def test_vote_event_precedes_the_reply() -> None:
     cluster.run_for(30)
     told = next(
         at
-        for at, it in enumerate(cluster.trace)
-        if isinstance(it, VoteGranted) and it.server == "S2"
+        for at, event in enumerate(cluster.trace)
+        if isinstance(event, VoteGranted) and event.server == "S2"
     )
     given = next(
         at
-        for at, it in enumerate(cluster.trace)
-        if isinstance(it, MessageSent) and isinstance(it.message, RequestVoteReply)
+        for at, event in enumerate(cluster.trace)
+        if isinstance(event, MessageSent) and isinstance(event.message, RequestVoteReply)
     )
     assert told < given
 
@@ -375,6 +375,6 @@ def test_the_view_follows_a_commit_index_that_is_lowered_and_raised_again() -> N
 
     cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer))
     cluster.run_for(790)
-    assert sorted(it.commit_index for it in cluster.view.servers.values()) == [0, 0, 1]
+    assert sorted(server.commit_index for server in cluster.view.servers.values()) == [0, 0, 1]
     cluster.run_for(200)
-    assert [it.commit_index for it in cluster.view.servers.values()] == [1, 1, 1]
+    assert [server.commit_index for server in cluster.view.servers.values()] == [1, 1, 1]

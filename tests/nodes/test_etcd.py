@@ -42,7 +42,7 @@ def led_by_s1(node=Etcd, **config) -> Cluster:
 
 
 def events(cluster: Cluster, kind: type, server: str) -> list:
-    return [it for it in cluster.trace if type(it) is kind and it.server == server]
+    return [event for event in cluster.trace if type(event) is kind and event.server == server]
 
 
 @needs_etcd
@@ -97,15 +97,17 @@ def test_a_follower_catches_up_although_its_first_snapshot_is_lost(node):
         cluster.restart("S3")
         cluster.run_for(500)
         assert events(cluster, ev.SnapshotInstalled, "S3")
-        assert len({it.commit_index for it in cluster.view.servers.values()}) == 1
+        assert len({server.commit_index for server in cluster.view.servers.values()}) == 1
         assert not cluster.violations
 
 
 def is_snapshot_sent(cluster: Cluster) -> bool:
     sent = events(cluster, ev.Restarted, "S3")[-1].at_ms
     return any(
-        type(it) is ev.MessageSent and it.at_ms >= sent and type(it.message) is InstallSnapshot
-        for it in cluster.trace
+        type(event) is ev.MessageSent
+        and event.at_ms >= sent
+        and type(event.message) is InstallSnapshot
+        for event in cluster.trace
     )
 
 
@@ -132,12 +134,14 @@ def test_timers_are_those_of_the_config_and_not_one_for_each_tick():
     with led_by_s1(election_timeout_ms=(200, 220), heartbeat_ms=40) as cluster:
         cluster.run_for(1_000)
         waits = {
-            server: [it.deadline_ms - it.at_ms for it in events(cluster, ev.TimerSet, server)]
+            server: [
+                event.deadline_ms - event.at_ms for event in events(cluster, ev.TimerSet, server)
+            ]
             for server in ("S1", "S2")
         }
     assert waits["S1"][-20:] == pytest.approx([40] * 20)
     assert 25 < len(waits["S2"]) < 40
-    assert all(200 <= it <= 220 for it in waits["S2"])
+    assert all(200 <= wait_ms <= 220 for wait_ms in waits["S2"])
 
 
 @needs_etcd

@@ -24,7 +24,7 @@ def program(tmp_path_factory: pytest.TempPathFactory) -> Program:
 def test_it_passes_every_scenario(program: Program):
     results = check_node(program, runs=5, cores=1, on_progress=lambda _: None)
     assert len(results) > 30
-    assert [(it.name, it.sentence) for it in results if not it.passed] == []
+    assert [(result.name, result.sentence) for result in results if not result.passed] == []
 
 
 def test_its_run_can_be_forked_and_exported(program: Program, tmp_path):

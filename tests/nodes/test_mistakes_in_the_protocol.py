@@ -41,44 +41,62 @@ def applies_another(node):
 @pytest.mark.parametrize(
     "node, problem",
     [
-        (as_leader(lambda it: it.log[5]), r"raised IndexError: .* \(line \d+ of .*test_mistakes"),
         (
-            as_leader(lambda it: it.log.append(Entry(1))),
+            as_leader(lambda me: me.log[5]),
+            r"raised IndexError: .* \(line \d+ of .*test_mistakes",
+        ),
+        (
+            as_leader(lambda me: me.log.append(Entry(1))),
             "index 1, but its saved log",
         ),
         (
-            as_leader(lambda it: it.save_entries(0, [])),
+            as_leader(lambda me: me.save_entries(0, [])),
             "expected an index from 1 to 1",
         ),
         (
-            as_leader(lambda it: it.save_entries(1, ["x"])),
+            as_leader(lambda me: me.save_entries(1, ["x"])),
             r"Expected `object`, got `str` - at `save",
         ),
-        (as_leader(lambda it: it.apply(2, Entry(1))), "applied index 2; expected index 1 next"),
-        (as_leader(lambda it: it.apply(1, Entry(1))), "log ends at index 0"),
-        (as_leader(applies_another), "saved log does not have"),
-        (as_leader(lambda it: it.set_timer("x", -1)), r">= 0.0 - at `timers\[0\].after_ms"),
-        (as_leader(lambda it: it.save_term_and_vote(1, "S9")), "gave voted_for as 'S9'"),
         (
-            as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, data=b"x"), [])),
+            as_leader(lambda me: me.apply(2, Entry(1))),
+            "applied index 2; expected index 1 next",
+        ),
+        (as_leader(lambda me: me.apply(1, Entry(1))), "log ends at index 0"),
+        (as_leader(applies_another), "saved log does not have"),
+        (
+            as_leader(lambda me: me.set_timer("x", -1)),
+            r">= 0.0 - at `timers\[0\].after_ms",
+        ),
+        (
+            as_leader(lambda me: me.save_term_and_vote(1, "S9")),
+            "gave voted_for as 'S9'",
+        ),
+        (
+            as_leader(lambda me: me.save_snapshot(Snapshot(1, 1, data=b"x"), [])),
             "not come from a store",
         ),
         (
-            as_leader(lambda it: it.save_snapshot(Snapshot(1, 1, b"x"), [])),
+            as_leader(lambda me: me.save_snapshot(Snapshot(1, 1, b"x"), [])),
             "Snapshot.configuration",
         ),
         (
-            as_leader(lambda it: it.send("S1", InstallSnapshot(1, it.id, 1, 1, done=False))),
+            as_leader(lambda me: me.send("S1", InstallSnapshot(1, me.id, 1, 1, done=False))),
             r"InstallSnapshot.done .* data",
         ),
-        (as_leader(lambda it: it.send(it.id, RequestVote(1, it.id, 0, 0))), "one of its peers"),
-        (as_leader(lambda it: it.send("S1", RequestVote(1, "S3", 0, 0))), "on behalf of 'S3'"),
         (
-            as_leader(lambda it: it.send("S1", RequestVote(1, it.id, -1, 0))),
+            as_leader(lambda me: me.send(me.id, RequestVote(1, me.id, 0, 0))),
+            "one of its peers",
+        ),
+        (
+            as_leader(lambda me: me.send("S1", RequestVote(1, "S3", 0, 0))),
+            "on behalf of 'S3'",
+        ),
+        (
+            as_leader(lambda me: me.send("S1", RequestVote(1, me.id, -1, 0))),
             ">= 0 .*last_log_index",
         ),
         (
-            as_leader(lambda it: it.send("S1", TimeoutNow(1, it.id))),
+            as_leader(lambda me: me.send("S1", TimeoutNow(1, me.id))),
             "not a message",
         ),
         (reporting(role="boss"), r"Invalid enum value 'boss' - at `report\(\).role`"),
@@ -162,7 +180,7 @@ def test_a_hunt_says_that_a_failure_does_not_repeat():
 
 @pytest.mark.slow
 def test_a_hunt_shrinks_a_mistake_in_the_protocol():
-    found = quiet_hunt(as_leader(lambda it: it.log.append(Entry(1))))
+    found = quiet_hunt(as_leader(lambda node: node.log.append(Entry(1))))
     assert len(found.scenario.actions) <= 2
     assert found.violation.sentence == Mentions("save … same step")
     assert found.cluster().view.leaders

@@ -75,7 +75,7 @@ def test_the_built_in_leader_confirms_reads_with_followers_that_know_no_rounds()
     cluster.time_out("S3")
     cluster.client("C1").set("x", "1")
     assert cluster.client("C1").get("x").value == "1"
-    assert [it.mode for it in events(cluster, ev.ReadServed)] == [ReadMode.READ_INDEX]
+    assert [event.mode for event in events(cluster, ev.ReadServed)] == [ReadMode.READ_INDEX]
 
 
 def test_a_refusal_of_an_earlier_term_confirms_no_round():
@@ -86,10 +86,10 @@ def test_a_refusal_of_an_earlier_term_confirms_no_round():
     cluster.set_link("S2", "S3", up=False)
     cluster.time_out("S1")
     cluster.run_for(100)
-    sent = [it.message for it in events(cluster, ev.MessageSent)]
-    refusals = [it for it in sent if getattr(it, "success", True) is False]
+    sent = [event.message for event in events(cluster, ev.MessageSent)]
+    refusals = [event for event in sent if getattr(event, "success", True) is False]
     assert refusals
-    assert {(it.term, it.round) for it in refusals} == {(2, 0)}
+    assert {(reply.term, reply.round) for reply in refusals} == {(2, 0)}
 
 
 def test_only_a_stale_read_stays_out_of_the_log():
@@ -100,7 +100,9 @@ def test_only_a_stale_read_stays_out_of_the_log():
         cluster.run_for(200)
         assert operation.answer.value == "1"
     logged = [entry.command for entry in cluster.view.servers["S1"].log]
-    assert {it.mode for it in logged if type(it) is Get} == set(ReadMode) - {ReadMode.STALE}
+    assert {event.mode for event in logged if type(event) is Get} == set(ReadMode) - {
+        ReadMode.STALE
+    }
 
 
 def test_a_fork_has_the_same_trace_and_a_recording_needs_no_node(tmp_path):
@@ -172,7 +174,7 @@ def test_what_a_node_prints_is_an_event_and_what_other_threads_print_is_not(caps
             super().start_leading()
 
     cluster = elected(Talks)
-    won = next(it for it in events(cluster, ev.RoleChanged) if it.role is Role.LEADER)
+    won = next(event for event in events(cluster, ev.RoleChanged) if event.role is Role.LEADER)
     lines = [ev.Printed(won.at_ms, won.server, text) for text in ("I lead", "term 1", "now")]
     assert events(cluster, ev.Printed) == lines
     assert capsys.readouterr() == ("a cell\n", "")
@@ -200,7 +202,7 @@ def test_a_node_without_snapshots_gets_one_offer_for_so_many_entries():
     cluster = elected(Ignores, size=1, config=Config(snapshot_every=5))
     for _ in range(15):
         cluster.client("C1").set("x", "1")
-    assert [it.text for it in events(cluster, ev.Printed)] == ["5", "10", "15"]
+    assert [event.text for event in events(cluster, ev.Printed)] == ["5", "10", "15"]
 
 
 def test_a_node_that_saves_its_whole_log_each_time_deletes_nothing():
@@ -318,7 +320,7 @@ def test_a_broken_rule_of_raft_is_a_violation_and_the_run_goes_on(node, sentence
     cluster = elected(node)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(500)
-    assert [it for it in cluster.violations if sentence in it.sentence]
+    assert [violation for violation in cluster.violations if sentence in violation.sentence]
 
 
 @pytest.mark.slow

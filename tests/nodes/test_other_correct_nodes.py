@@ -41,8 +41,10 @@ def led_by_s1(node) -> Cluster:
 
 
 def replies(cluster: Cluster, since_ms: float = 0) -> list[lab.AppendEntriesReply]:
-    sent = [it for it in cluster.trace if type(it) is ev.MessageSent and it.at_ms > since_ms]
-    return [it.message for it in sent if type(it.message) is lab.AppendEntriesReply]
+    sent = [
+        event for event in cluster.trace if type(event) is ev.MessageSent and event.at_ms > since_ms
+    ]
+    return [event.message for event in sent if type(event.message) is lab.AppendEntriesReply]
 
 
 def depose_s1_unnoticed(cluster: Cluster) -> float:
@@ -56,7 +58,7 @@ def depose_s1_unnoticed(cluster: Cluster) -> float:
 def test_the_refusal_of_an_earlier_term_confirms_no_round_even_if_the_node_copies_it():
     cluster = led_by_s1(Echoes)
     depose_s1_unnoticed(cluster)
-    assert {it.round for it in replies(cluster) if it.term == 2} == {0}
+    assert {reply.round for reply in replies(cluster) if reply.term == 2} == {0}
 
 
 def test_a_late_reply_of_an_earlier_term_confirms_no_new_round():
@@ -65,7 +67,7 @@ def test_a_late_reply_of_an_earlier_term_confirms_no_new_round():
 
     cluster = led_by_s1(CopiesNothing)
     deposed_ms = depose_s1_unnoticed(cluster)
-    assert {it.round for it in replies(cluster, deposed_ms) if it.term == 1} == {0}
+    assert {reply.round for reply in replies(cluster, deposed_ms) if reply.term == 1} == {0}
 
 
 def test_a_late_reply_keeps_the_fields_of_its_own_request():
@@ -75,11 +77,11 @@ def test_a_late_reply_keeps_the_fields_of_its_own_request():
     cluster.run_for(200)
     first, *_, last = replies(cluster, since_ms)
     asked = next(
-        it.message
-        for it in cluster.trace
-        if type(it) is ev.MessageSent
-        and type(it.message) is lab.AppendEntries
-        and it.at_ms > since_ms
+        event.message
+        for event in cluster.trace
+        if type(event) is ev.MessageSent
+        and type(event.message) is lab.AppendEntries
+        and event.at_ms > since_ms
     )
     assert first.round < asked.round <= last.round
 

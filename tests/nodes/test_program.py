@@ -37,7 +37,11 @@ def script(after_start: str, timeout_s: float = 10) -> Program:
 
 
 def process_ids(cluster: Cluster) -> list[int]:
-    return [int(it.text) for it in cluster.trace if type(it) is Printed and it.text.isdecimal()]
+    return [
+        int(event.text)
+        for event in cluster.trace
+        if type(event) is Printed and event.text.isdecimal()
+    ]
 
 
 def running(ids: list[int]) -> list[int]:
@@ -124,7 +128,7 @@ def test_a_crash_ends_one_process_and_the_end_of_the_cluster_all():
 def test_closing_ends_what_a_program_has_started():
     with Cluster(size=1, node=script(f"sleep 60 & echo $! >&2; echo '{STARTED}'; wait")) as cluster:
         cluster.run_for(100)
-        processes = [psutil.Process(it) for it in process_ids(cluster)]
+        processes = [psutil.Process(process_id) for process_id in process_ids(cluster)]
     assert len(processes) == 2
     psutil.wait_procs(processes, timeout=0.5)
     assert running(process_ids(cluster)) == []
@@ -163,7 +167,9 @@ def comparable(output: Output) -> Output:
     state = output.state
     if state.role.value != "leader":
         state = msgspec.structs.replace(state, next_index=None, match_index=None)
-    timers = [(it.name, it.name == ELECTION and it.after_ms is None) for it in output.timers]
+    timers = [
+        (timer.name, timer.name == ELECTION and timer.after_ms is None) for timer in output.timers
+    ]
     return msgspec.structs.replace(output, state=state, timers=timers)
 
 
@@ -181,9 +187,13 @@ def test_the_exchange_in_the_guide_is_that_of_a_correct_node_and_fits_the_schema
 def test_the_python_node_in_the_guide_runs():
     names = {}
     exec(
-        next(it for it in re.findall(r"```python\n(.*?)```", GUIDE, re.DOTALL) if "class" in it),
+        next(
+            block
+            for block in re.findall(r"```python\n(.*?)```", GUIDE, re.DOTALL)
+            if "class" in block
+        ),
         names,
     )
     cluster = names["cluster"]
     assert cluster.violations == ()
-    assert [it for it in cluster.trace if type(it) is Printed]
+    assert [event for event in cluster.trace if type(event) is Printed]

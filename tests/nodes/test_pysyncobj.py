@@ -113,7 +113,11 @@ def elect(cluster: Cluster, server: str) -> None:
 
 def hold_next(cluster: Cluster, *link: str) -> int:
     def on_link(view):
-        return [it.id for it in view.messages.values() if (it.source, it.target) == link]
+        return [
+            message.id
+            for message in view.messages.values()
+            if (message.source, message.target) == link
+        ]
 
     cluster.run_until(on_link)
     [number] = on_link(cluster.view)

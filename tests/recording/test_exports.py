@@ -41,12 +41,15 @@ def edn_of(cluster: Cluster, folder) -> list[dict]:
 @every_run
 def test_the_history_has_each_call_and_each_outcome(seed, tmp_path):
     cluster = run_of(seed)
-    stale = [cluster.trace[int(it.began)] for it in history(cluster) if it.stale]
+    stale = [
+        cluster.trace[int(operation.began)] for operation in history(cluster) if operation.stale
+    ]
     left_out = {(event.client, event.sequence_num) for event in stale}
     told = [
-        it
-        for it in cluster.trace
-        if isinstance(it, Invoked | Completed) and (it.client, it.sequence_num) not in left_out
+        other
+        for other in cluster.trace
+        if isinstance(other, Invoked | Completed)
+        and (other.client, other.sequence_num) not in left_out
     ]
     kinds = {True: ":ok", False: ":fail", None: ":info"}
     verbs = {Set: ":put", Append: ":append", Get: ":get", Cas: ":cas"}
@@ -98,21 +101,26 @@ def evidence(operations: tuple[Operation, ...], client: Callable[[str], object])
     """What a history and its file have in common: clients are named anew there, and positions are
     numbered anew.
     """
-    kept = [it for it in operations if not it.stale]
-    moments = sorted({moment for it in kept for moment in (it.began, it.ended)})
+    kept = [operation for operation in operations if not operation.stale]
+    moments = sorted(
+        {moment for kept_snapshot in kept for moment in (kept_snapshot.began, kept_snapshot.ended)}
+    )
     asked = [
-        replace(it.command, mode=None) if isinstance(it.command, Get) else it.command for it in kept
+        replace(kept_snapshot.command, mode=None)
+        if isinstance(kept_snapshot.command, Get)
+        else kept_snapshot.command
+        for kept_snapshot in kept
     ]
     return [
         (
-            client(it.client),
+            client(operation.client),
             command,
-            moments.index(it.began),
-            moments.index(it.ended),
-            it.ok,
-            it.value,
+            moments.index(operation.began),
+            moments.index(operation.ended),
+            operation.ok,
+            operation.value,
         )
-        for it, command in zip(kept, asked, strict=True)
+        for operation, command in zip(kept, asked, strict=True)
     ]
 
 
@@ -121,7 +129,8 @@ def test_an_exported_history_can_be_read(seed, tmp_path):
     cluster = run_of(seed)
     cluster.recording.to_edn(tmp_path / "history.edn")
     clients = sorted(
-        {it.client for it in history(cluster) if not it.stale}, key=lambda name: int(name[1:])
+        {operation.client for operation in history(cluster) if not operation.stale},
+        key=lambda name: int(name[1:]),
     )
     read = read_edn(tmp_path / "history.edn")
     assert evidence(read, lambda process: int(process) % len(clients)) == evidence(
@@ -139,7 +148,9 @@ def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
     assert client.cas("absent", "z", "y").ok is False
     lines = edn_of(cluster, tmp_path)
     assert [line[":result"] for line in lines if ":result" in line] == ["a", "ab", "ab", None]
-    assert [(it.ok, it.value) for it in read_edn(tmp_path / "history.edn")] == [
+    assert [
+        (operation.ok, operation.value) for operation in read_edn(tmp_path / "history.edn")
+    ] == [
         (True, "a"),
         (True, "ab"),
         (False, "ab"),

@@ -280,7 +280,11 @@ def test_operations_equal_the_client_events(seed: int) -> None:
         for event in trace
         if isinstance(event, ev.Completed)
     }
-    calls = {(it.client, it.sequence_num): it.at_ms for it in trace if isinstance(it, ev.Invoked)}
+    calls = {
+        (other.client, other.sequence_num): other.at_ms
+        for other in trace
+        if isinstance(other, ev.Invoked)
+    }
     words = {True: "ok", False: "failed", None: "unknown"}
     expected, counts = [], Counter[str]()
     for event in trace:
@@ -404,7 +408,10 @@ def test_a_read_has_an_index_but_no_entry() -> None:
 def section(name: str) -> str:
     """The section of a table in docs/data.md."""
     head = " ".join(getattr(Recording, name).__doc__.split("\n\n")[0].split())
-    rows = [f"| `{column}` | {it.dtype} | {it.meaning} |" for column, it in TABLES[name].items()]
+    rows = [
+        f"| `{column}` | {schema.dtype} | {schema.meaning} |"
+        for column, schema in TABLES[name].items()
+    ]
     return "\n".join(
         [
             f"## run.{name}",

@@ -293,8 +293,13 @@ def test_file_without_a_checkpoint_was_interrupted_by_a_power_failure() -> None:
         for contents in (b"", CHUNKS[0][:16])
         for generation in (1, 2)
     ]
-    assert [it.is_empty for it in found] == [False, True, False, True]
-    assert [it.damage and it.damage.offset for it in found] == [None, 0, None, 16]
+    assert [violation.is_empty for violation in found] == [False, True, False, True]
+    assert [violation.damage and violation.damage.offset for violation in found] == [
+        None,
+        0,
+        None,
+        16,
+    ]
 
 
 def test_every_sector_starts_with_a_header_that_no_client_can_forge() -> None:

@@ -78,10 +78,11 @@ def test_view_matches_the_servers_states(seed: int) -> None:
             assert (set(seen.votes), set(seen.pre_votes)) == (state.votes, state.pre_votes)
             assert dict(seen.kv_store) == dict(server._machine.kv_store)
             assert {
-                peer: (it.next_index, it.match_index) for peer, it in seen.progress.items()
+                peer: (progress.next_index, progress.match_index)
+                for peer, progress in seen.progress.items()
             } == {
-                peer: (it.next_index, it.match_index)
-                for peer, it in state.progress.items()
+                peer: (progress.next_index, progress.match_index)
+                for peer, progress in state.progress.items()
                 if peer in state.configuration.members
             }
             assert seen.timer_ms is not None
@@ -160,8 +161,15 @@ def test_leader_changes_only_with_leadership_events(seed: int) -> None:
 
 def leadership(view: ClusterView) -> object:
     return view.leader, [
-        (it.id, it.alive, it.role, it.current_term, it.leader, it.configuration)
-        for it in view.servers.values()
+        (
+            server.id,
+            server.alive,
+            server.role,
+            server.current_term,
+            server.leader,
+            server.configuration,
+        )
+        for server in view.servers.values()
     ]
 
 

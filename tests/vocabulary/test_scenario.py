@@ -421,8 +421,8 @@ def test_integers_give_the_same_bytes_after_a_file() -> None:
     )
     from_file = msgspec.json.decode(msgspec.json.encode(scenario), type=Scenario)
     traces = []
-    for it in (scenario, from_file):
-        cluster = Cluster.from_scenario(it)
+    for variant in (scenario, from_file):
+        cluster = Cluster.from_scenario(variant)
         cluster.run_for(1_000)
         traces.append(cluster.trace.to_bytes())
     assert traces[0] == traces[1]

@@ -120,17 +120,17 @@ def test_every_action_has_an_example() -> None:
 def test_a_refused_action_changes_nothing(later_ms: float) -> None:
     """Even if it is scheduled for later."""
     cluster, untouched = Cluster(3, seed=1), Cluster(3, seed=1)
-    for it in (cluster, untouched):
-        it.crash("S3")
-        it.run_for(0)
+    for run in (cluster, untouched):
+        run.crash("S3")
+        run.run_for(0)
     for action, field in wrong_ones():
         with pytest.raises(RaftLabError):
             cluster.act(replace(action, at_ms=later_ms) if field != "at_ms" else action)
     assert cluster.scenario == untouched.scenario
     assert Scenario.from_json(cluster.scenario.to_json()) == untouched.scenario
     assert not cluster._world.clients
-    for it in (cluster, untouched):
-        it.run_for(1_000)
+    for run in (cluster, untouched):
+        run.run_for(1_000)
     assert cluster.trace.to_bytes() == untouched.trace.to_bytes()
     cluster.fork()
 

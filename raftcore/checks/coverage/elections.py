@@ -51,8 +51,8 @@ def leader_with_uncommitted_entries(run: CoverageState, event: ev.RoleChanged) -
 def contested_election(run: CoverageState, event: ev.RoleChanged) -> bool:
     """Two servers are candidates in the same term (§5.2)."""
     rivals = (
-        it.term == event.term and it.role is CANDIDATE and it.id != event.server
-        for it in run.servers.values()
+        server.term == event.term and server.role is CANDIDATE and server.id != event.server
+        for server in run.servers.values()
     )
     return event.role is CANDIDATE and any(rivals)
 
@@ -68,8 +68,8 @@ def split_vote(run: CoverageState, event: ev.RoleChanged | ev.PreVoteStarted) ->
     ):
         return False
     rivals = (
-        it.term == server.term and it.role is CANDIDATE and it is not server
-        for it in run.servers.values()
+        other.term == server.term and other.role is CANDIDATE and other is not server
+        for other in run.servers.values()
     )
     return run.state.latest_leader_term < server.term and any(rivals)
 
@@ -106,7 +106,7 @@ def two_leaders_at_once(run: CoverageState, event: ev.RoleChanged) -> bool:
     (§5.2).
     """
     return event.role is LEADER and any(
-        it.role is LEADER and it.id != event.server for it in run.servers.values()
+        server.role is LEADER and server.id != event.server for server in run.servers.values()
     )
 
 

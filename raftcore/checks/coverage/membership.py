@@ -30,7 +30,9 @@ def joint_decision(run: CoverageState, event: ev.RoleChanged | ev.Committed) -> 
 @situation(ev.Crashed, ev.Halted, requires=joint_configuration)
 def crash_in_a_joint_configuration(run: CoverageState, event: ev.Crashed | ev.Halted) -> bool:
     """A voter of a joint configuration crashes (§6)."""
-    joint = (it.configuration for it in run.servers.values() if it.configuration.is_joint)
+    joint = (
+        server.configuration for server in run.servers.values() if server.configuration.is_joint
+    )
     return any(event.server in configuration.all_voters for configuration in joint)
 
 

@@ -23,18 +23,18 @@ class CoverageTracker:
         self.first_seen: dict[str, int] = {}
         self.pending: dict[type, tuple[Situation, ...]] = {}
         self.state = CoverageState(state)
-        self._add_pending(it for it in SITUATIONS if it.requires is None)
+        self._add_pending(situation for situation in SITUATIONS if situation.requires is None)
 
     def mark_seen(self, situation: Situation, position: int) -> None:
         """Record that a pending situation has occurred at this position."""
         self.first_seen[situation.name] = position
         for event_type in situation.event_types:
             self.pending[event_type] = tuple(
-                it for it in self.pending[event_type] if it is not situation
+                other for other in self.pending[event_type] if other is not situation
             )
             if not self.pending[event_type]:
                 del self.pending[event_type]
-        self._add_pending(it for it in SITUATIONS if it.requires is situation)
+        self._add_pending(other for other in SITUATIONS if other.requires is situation)
 
     def _add_pending(self, situations: Iterable[Situation]) -> None:
         for situation in situations:

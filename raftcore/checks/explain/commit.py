@@ -44,9 +44,9 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
         return f"Entry {index} is committed, and {holder.id} knows it. §5.3"
     informed = next(
         (
-            it
-            for it in view.servers.values()
-            if it.alive and index <= min(it.commit_index, it.log.last_index)
+            other
+            for other in view.servers.values()
+            if other.alive and index <= min(other.commit_index, other.log.last_index)
         ),
         None,
     )
@@ -86,15 +86,15 @@ def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerV
             f"there is no server {short_repr(server)}; the servers are {', '.join(view.servers)}"
         )
     asked = [view.servers[server]] if server is not None else list(view.servers.values())
-    holders = [it for it in asked if index <= it.log.last_index]
+    holders = [other for other in asked if index <= other.log.last_index]
     if not holders:
-        longest = max(asked, key=lambda it: it.log.last_index)
+        longest = max(asked, key=lambda other: other.log.last_index)
         raise ConfigError(
             f"there is no entry {short_repr(index)}: the log of {longest.id} ends at "
             f"{longest.log.last_index}"
         )
     leader = view.latest_leader
-    return leader if leader in holders else max(holders, key=lambda it: _term(it, index))
+    return leader if leader in holders else max(holders, key=lambda other: _term(other, index))
 
 
 def _term(server: ServerView, index: Index) -> int:
@@ -118,8 +118,10 @@ def _may_be_committed(view: ClusterView, holder: ServerView, index: Index) -> bo
     """Whether the entry is on a majority by any server's configuration: a leader that has crashed
     since may have committed it.
     """
-    holding = {it.id for it in view.servers.values() if _holds_same(it, holder, index)}
-    groups = [voters for it in view.servers.values() for voters in it.configuration.voter_groups]
+    holding = {server.id for server in view.servers.values() if _holds_same(server, holder, index)}
+    groups = [
+        voters for server in view.servers.values() for voters in server.configuration.voter_groups
+    ]
     # a restarting sole server has no configuration yet
     return not groups or any(has_majority(voters, holding) for voters in groups)
 
@@ -184,9 +186,9 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
 def _not_reported_by_node(view: ClusterView, leader: ServerView, index: Index) -> str:
     """What Raft requires and what the disks hold, since a node does not report what it counts."""
     stored = [
-        it.id
-        for it in view.servers.values()
-        if _holds_same(leader, it, index) and it.synced_index >= index
+        server.id
+        for server in view.servers.values()
+        if _holds_same(leader, server, index) and server.synced_index >= index
     ]
     text = (
         f"{leader.id} has not committed entry {index}, and does not report why. Raft requires "

@@ -54,26 +54,30 @@ def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
     able = _may_stand(view)
     if _timers_unknown(able):
         return None
-    return min(((it.timer_ms[1], it.id) for it in able if it.timer_ms), default=None)
+    return min(
+        ((server.timer_ms[1], server.id) for server in able if server.timer_ms), default=None
+    )
 
 
 def _timers_unknown(servers: list[ServerView]) -> str:
     """A clause about the nodes that report no election timer; "" if there are none."""
-    names = [it.id for it in servers if it.node and not it.timer_ms]
+    names = [server.id for server in servers if server.node and not server.timer_ms]
     return clause(names, "does not report an election timer") if names else ""
 
 
 def _may_stand(view: ClusterView) -> list[ServerView]:
     """The servers that may become candidates: only voters do (§6)."""
     voters = [
-        it
-        for it in view.servers.values()
-        if it.id in view.configuration.all_voters or can_win(view, it)
+        server
+        for server in view.servers.values()
+        if server.id in view.configuration.all_voters or can_win(view, server)
     ]
     return [
-        it
-        for it in voters
-        if is_running(it) and it.role is not Role.LEADER and it.id in it.configuration.all_voters
+        server
+        for server in voters
+        if is_running(server)
+        and server.role is not Role.LEADER
+        and server.id in server.configuration.all_voters
     ]
 
 

@@ -127,7 +127,7 @@ def _why_round_unanswered(view: ClusterView, leader: ServerView) -> str:
 
 def _entry_waits(view: ClusterView, operation: OperationView) -> str:
     """The command, or the session that it needs first, is in a leader's log."""
-    for leader in sorted(view.leaders, key=lambda it: -it.current_term):
+    for leader in sorted(view.leaders, key=lambda server: -server.current_term):
         index = _uncommitted_index(leader, operation)
         if index:
             is_session = isinstance(leader.log[index].command, OpenSession)
@@ -140,8 +140,8 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
                 f"committed and applied. {why}"
             )
         if any(
-            (it.client, it.sequence_num) == (operation.client, operation.sequence_num)
-            for it in leader.sessions.values()
+            (session.client, session.sequence_num) == (operation.client, operation.sequence_num)
+            for session in leader.sessions.values()
         ):
             return (
                 f"{leader.id} has applied it, but the answer was lost; the session will return it "

@@ -137,7 +137,7 @@ def _contrast_sessions(one: Entry, other: Entry) -> tuple[str, str]:
         for name in ("client_id", "sequence_num", "session_id", "at_ms")
         if (mine := getattr(one, name)) != (theirs := getattr(other, name))
     ]
-    return join_with_and(it for it, _ in fields), join_with_and(it for _, it in fields)
+    return join_with_and(field for field, _ in fields), join_with_and(field for _, field in fields)
 
 
 def _first_wrong_key(held: dict[str, str] | None, right: dict[str, str]) -> str:

@@ -128,7 +128,7 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
             undecided.append(search)
         held_bytes += search.held_bytes - before_bytes
         if undecided and held_bytes > MEMORY_BYTES:
-            largest = max(undecided, key=lambda it: it.held_bytes)
+            largest = max(undecided, key=lambda running: running.held_bytes)
             undecided.remove(largest)
             held_bytes -= largest.held_bytes
             largest.release()
@@ -164,7 +164,9 @@ def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
             )
         if not operation.stale:
             by_key.setdefault(operation.command.key, []).append(operation)
-    return {key: sorted(operations, key=lambda it: it.began) for key, operations in by_key.items()}
+    return {
+        key: sorted(operations, key=lambda call: call.began) for key, operations in by_key.items()
+    }
 
 
 def _earliest_moments(order: Iterable[Operation]) -> list[float]:

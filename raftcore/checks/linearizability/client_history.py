@@ -103,11 +103,11 @@ class ClientHistory:
 
     def count_begun(self, position: int) -> int:
         """The number of operations that had begun by this position."""
-        return bisect_left(self._operations, float(position), key=lambda it: it.began)
+        return bisect_left(self._operations, float(position), key=lambda operation: operation.began)
 
     def count_exempt_reads(self, position: int) -> int:
         """The number of `exempt_reads` that had been answered by this position."""
-        return bisect_left(self.exempt_reads, position, key=lambda it: it.ended)
+        return bisect_left(self.exempt_reads, position, key=lambda read: read.ended)
 
     def first(self, count: int) -> tuple[Operation, ...]:
         """The first operations, in the order of their calls."""

@@ -47,9 +47,11 @@ class _EntryList:
     """
 
     def __init__(self, operations: Sequence[Operation]) -> None:
-        calls = [(it.began, False, number) for number, it in enumerate(operations)]
+        calls = [(operation.began, False, number) for number, operation in enumerate(operations)]
         answers = [
-            (it.ended, True, number) for number, it in enumerate(operations) if it.ok is not None
+            (operation.ended, True, number)
+            for number, operation in enumerate(operations)
+            if operation.ok is not None
         ]
         moments = sorted(calls + answers)
         size = len(moments) + 1
@@ -111,7 +113,11 @@ class Search:
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         self._list = _EntryList(
-            [it for it in operations if it.ok is not None or not isinstance(it.command, Get)]
+            [
+                operation
+                for operation in operations
+                if operation.ok is not None or not isinstance(operation.command, Get)
+            ]
         )
         self._states: list[KeyState] = [None]
         self._number_of: dict[KeyState, int] = {None: 0}

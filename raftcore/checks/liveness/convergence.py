@@ -188,13 +188,18 @@ def uncommitted_on_majority(view: ClusterView) -> str:
     if not leader:
         return ""
     term, log = leader.current_term, leader.log
-    own = (it for it in range(log.base_index, log.last_index + 1) if log.term_at(it) == term)
+    own = (
+        earlier_index
+        for earlier_index in range(log.base_index, log.last_index + 1)
+        if log.term_at(earlier_index) == term
+    )
     if (index := next(own, 0)) <= leader.commit_index:
         return ""
     holders = [
-        it.id
-        for it in view.servers.values()
-        if it.log.base_index <= index <= it.log.last_index and it.log.term_at(index) == term
+        server.id
+        for server in view.servers.values()
+        if server.log.base_index <= index <= server.log.last_index
+        and server.log.term_at(index) == term
     ]
     if not is_quorum(leader.configuration, holders):
         return ""
@@ -247,7 +252,8 @@ def check_not_refused(view: ClusterView, outcome: Completed, config: Config) -> 
         return None
     sessions = max(view.servers.values(), key=lambda server: server.last_applied).sessions.values()
     if not any(
-        (it.client, it.sequence_num) == (outcome.client, outcome.sequence_num) for it in sessions
+        (session.client, session.sequence_num) == (outcome.client, outcome.sequence_num)
+        for session in sessions
     ):
         return None
     sentence = (

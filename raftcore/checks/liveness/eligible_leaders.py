@@ -148,11 +148,13 @@ def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> boo
         if server.id in pair and not link.up
         for name in pair
     } - {server.id}
-    reached = [it for it in view.servers.values() if is_running(it) and it.id not in cut]
-    if not is_running(server) or not has_quorum_from(server, (it.id for it in reached)):
+    reached = [
+        other for other in view.servers.values() if is_running(other) and other.id not in cut
+    ]
+    if not is_running(server) or not has_quorum_from(server, (other.id for other in reached)):
         return False
     return not is_healthy(server, config) or not has_quorum_from(
-        server, (it.id for it in reached if _is_reached(view, config, server, it))
+        server, (other.id for other in reached if _is_reached(view, config, server, other))
     )
 
 

@@ -130,7 +130,9 @@ def _not_converged(
     if missing.kind == "behind":
         return _left_behind(now, before, is_early)
     earlier = (check_convergence(view) for view in _past_views(now, wait_ms, view_at))
-    return missing if all(it is not None and it.kind != "behind" for it in earlier) else None
+    return (
+        missing if all(found is not None and found.kind != "behind" for found in earlier) else None
+    )
 
 
 def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotConverged | None:
@@ -148,9 +150,9 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
     # without a no-op, entries of earlier terms wait for a command (§5.4.2)
     applicable = last_index if then.log.end[0] == then.current_term else then.commit_index
     behind = [
-        it
-        for it in map(now.servers.__getitem__, leader.configuration.members)
-        if it.alive and (it.last_applied < applicable or it.log.last_index < last_index)
+        server
+        for server in map(now.servers.__getitem__, leader.configuration.members)
+        if server.alive and (server.last_applied < applicable or server.log.last_index < last_index)
     ]
     receiving = {
         name
@@ -158,7 +160,8 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
         if is_early and progress.state is SNAPSHOT
     }
     if not behind or any(
-        it.id in receiving or catches_up(it, before.servers.get(it.id), last_index) for it in behind
+        server.id in receiving or catches_up(server, before.servers.get(server.id), last_index)
+        for server in behind
     ):
         return None
     return NotConverged(
@@ -177,7 +180,10 @@ def _no_stable_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotC
     members = now.configuration.members
     views = chain([now], _past_views(now, wait_ms, view_at))
     terms = (
-        max((it.current_term for it in view.servers.values() if it.id in members), default=0)
+        max(
+            (server.current_term for server in view.servers.values() if server.id in members),
+            default=0,
+        )
         for view in views
     )
     risen = list(takewhile(lambda pair: pair[0] > pair[1], pairwise(terms)))
@@ -267,9 +273,9 @@ def gave_up(
     """
     last = next(
         (
-            it
-            for it in reversed(now.completed)
-            if it.ok is None and it.latency_ms >= config.client_limit_ms
+            outcome
+            for outcome in reversed(now.completed)
+            if outcome.ok is None and outcome.latency_ms >= config.client_limit_ms
         ),
         None,
     )

@@ -223,28 +223,30 @@ class ProgressInOrder(SingleServerInvariant):
         return ""
 
 
-def _check_progress(me: NodeState, it: Progress) -> str:
-    last_index, in_flight = me.log.last_index, it.in_flight
-    if it.next_index <= it.match_index <= last_index:
+def _check_progress(me: NodeState, progress: Progress) -> str:
+    last_index, in_flight = me.log.last_index, progress.in_flight
+    if progress.next_index <= progress.match_index <= last_index:
         return "nextIndex must be higher"
-    if not 0 <= it.match_index < it.next_index <= last_index + 1:
+    if not 0 <= progress.match_index < progress.next_index <= last_index + 1:
         return f"its own log ends at {last_index}"
-    if (it.state is SNAPSHOT) is (it.snapshot is None):
+    if (progress.state is SNAPSHOT) is (progress.snapshot is None):
         return (
             "it is sending a snapshot but has none"
-            if it.state is SNAPSHOT
+            if progress.state is SNAPSHOT
             else "it has a snapshot but is not sending it"
         )
-    if it.snapshot and not 0 <= it.offset <= len(it.snapshot.data):
-        return f"{it.offset} of {len(it.snapshot.data)} bytes of the snapshot have arrived"
+    if progress.snapshot and not 0 <= progress.offset <= len(progress.snapshot.data):
+        return (
+            f"{progress.offset} of {len(progress.snapshot.data)} bytes of the snapshot have arrived"
+        )
     limit = (
         me.config.max_messages_in_flight
-        if it.state not in (PROBE, SNAPSHOT)
-        else int(it.state is PROBE)
+        if progress.state not in (PROBE, SNAPSHOT)
+        else int(progress.state is PROBE)
     )
     if len(in_flight) > limit:
         return f"{len(in_flight)} messages are in flight, with a limit of {limit}"
-    if in_flight and not it.match_index < in_flight[0] <= in_flight[-1] <= last_index:
+    if in_flight and not progress.match_index < in_flight[0] <= in_flight[-1] <= last_index:
         return f"entries {in_flight[0]} to {in_flight[-1]} are in flight"
     return ""
 

@@ -226,15 +226,15 @@ class StateMonitor:
         position = len(self._trace) - 1
         return [
             Violation(
-                it.invariant.name,
+                violation.invariant.name,
                 now_ms,
-                it.sentence,
-                it.servers,
+                violation.sentence,
+                violation.servers,
                 (position,),
-                it.invariant.section,
+                violation.invariant.section,
             )
-            for it in found
-            if self._is_new(it)
+            for violation in found
+            if self._is_new(violation)
         ]
 
     def _is_new(self, violation: StateViolation) -> bool:

@@ -204,7 +204,7 @@ PLAYS: dict[str, tuple[Play, Play]] = {
 }
 
 
-@pytest.mark.parametrize("name", [it.name for it in SITUATIONS])
+@pytest.mark.parametrize("name", [other.name for other in SITUATIONS])
 def test_a_situation_is_seen_where_it_comes_about_and_nowhere_else(name: str) -> None:
     occurs, does_not = PLAYS[name]
     assert name in came_to(occurs)
@@ -236,8 +236,10 @@ def test_a_situation_is_made_from_a_function() -> None:
 
 
 def test_each_situation_has_a_name_of_its_own_and_a_definition() -> None:
-    assert list(dict.fromkeys(it.name for it in SITUATIONS)) == [it.name for it in SITUATIONS]
-    assert all(it.about.endswith((".", ")")) for it in SITUATIONS)
+    assert list(dict.fromkeys(other.name for other in SITUATIONS)) == [
+        other.name for other in SITUATIONS
+    ]
+    assert all(other.about.endswith((".", ")")) for other in SITUATIONS)
 
 
 def test_a_situation_is_kept_with_where_it_first_came_about() -> None:
@@ -268,7 +270,7 @@ def test_a_situation_that_has_occurred_is_no_longer_pending() -> None:
     trace = TraceBuilder()
     trace.lead()
     coverage = trace.monitor.coverage
-    awaited = {it.name for it in chain.from_iterable(coverage.pending.values())}
+    awaited = {other.name for other in chain.from_iterable(coverage.pending.values())}
     assert not awaited & coverage.first_seen.keys()
     assert ev.Synced not in coverage.pending
 

@@ -69,9 +69,11 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
     cluster.run_until(lambda view: view.servers["S1"].synced_index == 2)
     cluster.run_for(1)
     assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … about … receive")
-    cluster.run_until(lambda view: all(it.log.last_index == 2 for it in view.servers.values()))
+    cluster.run_until(
+        lambda view: all(other.log.last_index == 2 for other in view.servers.values())
+    )
     assert why_not_committed(cluster.view, 2) == Mentions("S1 … S2 and S3 … not synced … disk")
-    cluster.run_until(lambda view: all(it.synced_index == 2 for it in view.servers.values()))
+    cluster.run_until(lambda view: all(other.synced_index == 2 for other in view.servers.values()))
     cluster.run_for(1)
     assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … stored … reply … flight")
     cluster.run_for(50)
@@ -298,12 +300,16 @@ def test_a_held_message_is_named() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(
-        lambda view: any(getattr(it.message, "entries", ()) for it in view.messages.values())
+        lambda view: any(
+            getattr(message.message, "entries", ()) for message in view.messages.values()
+        )
     )
-    entries = {it.target: it.id for it in cluster.view.messages.values()}
+    entries = {message.target: message.id for message in cluster.view.messages.values()}
     cluster.hold_message(entries["S2"])
-    cluster.run_until(lambda view: any(it.source == "S3" for it in view.messages.values()))
-    reply = next(it.id for it in cluster.view.messages.values() if it.source == "S3")
+    cluster.run_until(
+        lambda view: any(message.source == "S3" for message in view.messages.values())
+    )
+    reply = next(message.id for message in cluster.view.messages.values() if message.source == "S3")
     cluster.hold_message(reply)
     said = why_not_committed(cluster.view, 2)
     assert said == Mentions(f"S2 … not received … message {entries['S2']} … held")

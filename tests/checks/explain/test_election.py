@@ -26,7 +26,7 @@ def test_a_paused_leader_is_followed_until_an_election_timeout() -> None:
         f"S1 leads term 1 … paused … majority … follows … {first[1]}'s … timer … "
         f"{first[0]:,.0f} ms … §5.2"
     )
-    cluster.run_until(lambda view: any(it.leader is None for it in view.servers.values()))
+    cluster.run_until(lambda view: any(other.leader is None for other in view.servers.values()))
     assert (cluster.view.servers[first[1]].leader, cluster.now_ms) == (None, first[0])
 
 

@@ -222,7 +222,7 @@ def test_message_that_carries_the_entry_is_named(
         leader(),
         follower("S2"),
         follower("S3", alive=False),
-        messages=Map({it.id: it for it in messages}),
+        messages=Map({message.id: message for message in messages}),
         held_ms=Map(dict.fromkeys(held, 5.0)),
     )
     assert f"S2 {why}, and S3 has crashed" in why_not_committed(
@@ -336,8 +336,10 @@ COMMAND = Entry(1, Set("x", "1"), "C1", 1)
 
 def test_command_in_the_logs_of_two_leaders_waits_for_the_later_one() -> None:
     both = leader(), leader("S3", term=2)
-    logs = [it.log.append((COMMAND, no_op(1))) for it in both]
-    old, new = (replace(it, log=log, commit_index=1) for it, log in zip(both, logs, strict=True))
+    logs = [other.log.append((COMMAND, no_op(1))) for other in both]
+    old, new = (
+        replace(other, log=log, commit_index=1) for other, log in zip(both, logs, strict=True)
+    )
     assert asked(cluster_view(old, follower("S2"), new)) == Mentions("S3 … index 2")
     behind = replace(new, log=new.log.truncate(1).append((no_op(2),)))
     sentence = asked(cluster_view(old, follower("S2"), behind))

@@ -163,26 +163,32 @@ def test_other_events_are_rejected() -> None:
 def test_a_request_and_its_answer_are_in_flight() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
-    arrives = next(it for it in cluster.view.messages.values() if it.source == "C1").deliver_at_ms
+    arrives = next(
+        message for message in cluster.view.messages.values() if message.source == "C1"
+    ).deliver_at_ms
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         f"request … S1 … flight … {arrives:,.0f} ms … §8"
     )
-    cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
+    cluster.run_until(
+        lambda view: any(message.target == "C1" for message in view.messages.values())
+    )
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
 
 
 def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
     cluster = led_by_s1(3, Config())
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
+    cluster.run_until(
+        lambda view: any(message.target == "C1" for message in view.messages.values())
+    )
     assert cluster.view.servers["S1"].sessions
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
     cluster.run_for(50)
     trace = cluster.trace
     heard = next(
         place
-        for place, it in enumerate(trace)
-        if isinstance(it, MessageDelivered) and isinstance(it.message, ClientReply)
+        for place, event in enumerate(trace)
+        if isinstance(event, MessageDelivered) and isinstance(event.message, ClientReply)
     )
     arrived, asked = trace.view_after(heard + 1), trace.view_after(heard + 2)
     assert why_pending(arrived, waiting(arrived)) == "S1's answer has just arrived. §8"
@@ -205,7 +211,9 @@ def test_a_request_to_a_crashed_server() -> None:
 def test_a_redirect_is_in_flight() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S2")
-    cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
+    cluster.run_until(
+        lambda view: any(message.target == "C1" for message in view.messages.values())
+    )
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         "S2 refused (not … leader … reply … C1 … S1 … flight … §8"
     )
@@ -271,10 +279,14 @@ def test_a_client_retries_after_a_refusal() -> None:
     cluster.transfer_leadership("S2")
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(
-        lambda view: any(isinstance(it.message, ClientReply) for it in view.messages.values())
+        lambda view: any(
+            isinstance(message.message, ClientReply) for message in view.messages.values()
+        )
     )
     cluster.run_until(
-        lambda view: not any(isinstance(it.message, ClientReply) for it in view.messages.values())
+        lambda view: (
+            not any(isinstance(message.message, ClientReply) for message in view.messages.values())
+        )
     )
     cluster.run_for(10)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
@@ -293,7 +305,7 @@ def test_a_paused_leader_does_not_answer() -> None:
     )
     cluster.resume("S1")
     cluster.run_for(100)
-    assert [it.attempts for it in cluster.view.completed] == [1]
+    assert [outcome.attempts for outcome in cluster.view.completed] == [1]
 
 
 def test_a_paused_leader_does_not_answer_a_read() -> None:
@@ -451,14 +463,18 @@ def test_why_a_server_refuses_a_request_or_a_command_fails(reason: Reason, words
 def test_a_failed_compare_and_set_is_a_final_answer() -> None:
     cluster = led_by_s1(3, PLAIN)
     cluster.submit("C1", "CAS x 1 2", through="S1")
-    cluster.run_until(lambda view: any(it.target == "C1" for it in view.messages.values()))
+    cluster.run_until(
+        lambda view: any(message.target == "C1" for message in view.messages.values())
+    )
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
 
 
 def test_a_held_request_is_named() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
-    request = next(it.id for it in cluster.view.messages.values() if it.source == "C1")
+    request = next(
+        message.id for message in cluster.view.messages.values() if message.source == "C1"
+    )
     cluster.hold_message(request)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         f"request … S1 … held … message {request} … §8"

@@ -280,7 +280,7 @@ def test_a_repeated_compare_and_set_is_found_in_a_cluster() -> None:
     settle(cluster)
     cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
-    assert [it.sentence for it in cluster.violations] == [
+    assert [violation.sentence for violation in cluster.violations] == [
         Mentions("C1 … command 2 … failure … 2 … index 4 … success … 2")
     ]
 
@@ -423,11 +423,16 @@ def test_a_stale_lease_read_is_no_violation_while_clocks_differ_too_much() -> No
         cluster.set_clock_rate(name, 1.1)
     cluster.run_for(1_000)
     cluster.isolate(old)
-    cluster.run_until(lambda view: any(it.id in others for it in view.leaders), limit_ms=400)
-    new = next(it.id for it in cluster.view.leaders if it.id in others)
+    cluster.run_until(
+        lambda view: any(leader.id in others for leader in view.leaders), limit_ms=400
+    )
+    new = next(leader.id for leader in cluster.view.leaders if leader.id in others)
     cluster.submit("C1", Set("x", "2"), through=new)
     cluster.run_for(1.5)
     cluster.submit("C2", Get("x"), through=old)
     cluster.run_for(2)
-    assert [(it.client, it.value) for it in cluster.view.completed] == [("C1", None), ("C2", None)]
+    assert [(outcome.client, outcome.value) for outcome in cluster.view.completed] == [
+        ("C1", None),
+        ("C2", None),
+    ]
     assert cluster.violations == ()

@@ -64,7 +64,9 @@ def test_a_time_that_changes_the_state_machine_is_named() -> None:
     """Followers store a later time with commands, so the session expires there."""
 
     def answer(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
-        entries = tuple(replace(it, at_ms=1e6) if it.session_id else it for it in request.entries)
+        entries = tuple(
+            replace(entry, at_ms=1e6) if entry.session_id else entry for entry in request.entries
+        )
         return replication.answer_append_entries(me, replace(request, entries=entries))
 
     cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer))

@@ -130,7 +130,9 @@ def test_a_candidate_has_voted_for_itself() -> None:
     trace.become_candidate("S1", 1)
     trace.send("S1", "S3", RequestVote(1, "S1", 0, 0))
     trace.send("S1", "S2", RequestVoteReply(1, "S1", vote_granted=True))
-    assert [it.sentence for it in trace.violations] == [Mentions("S1 voted … S1 … S2 … term 1")]
+    assert [violation.sentence for violation in trace.violations] == [
+        Mentions("S1 voted … S1 … S2 … term 1")
+    ]
 
 
 def test_a_server_may_vote_for_the_same_candidate_again() -> None:
@@ -217,7 +219,7 @@ def test_a_term_does_not_decrease_even_in_a_crash() -> None:
     assert trace.violations[0].sentence == Mentions("S1 … back … term 4 … term 3")
     trace.emit(ev.Crashed, "S1")
     trace.emit(ev.Restarted, "S1", 2, None, 0, ())
-    assert [it.property for it in trace.violations] == ["Monotonic Term"] * 2
+    assert [violation.property for violation in trace.violations] == ["Monotonic Term"] * 2
 
 
 def test_an_unsynced_term_may_be_lost_in_a_crash() -> None:

@@ -26,7 +26,7 @@ def test_a_leader_must_not_delete_or_overwrite_its_own_entries() -> None:
     trace.append("S1", no_op(1), no_op(1))
     trace.emit(ev.SnapshotInstalled, "S1", 1, 1, True, b"")
     trace.emit(ev.SnapshotInstalled, "S1", 2, 1, False, b"")
-    assert [it.sentence for it in trace.found("Leader Append-Only")][2:] == [
+    assert [violation.sentence for violation in trace.found("Leader Append-Only")][2:] == [
         Mentions("S1 … leader … term 1, deleted … 3 to 3")
     ]
 
@@ -198,7 +198,7 @@ def test_the_terms_of_a_restored_log_are_checked_too() -> None:
     trace.emit(ev.Crashed, "S1")
     trace.emit(ev.Restarted, "S1", 5, None, 0, (no_op(5), no_op(3)))
     trace.emit(ev.Started, "S2", 4, (no_op(5),))
-    assert [it.sentence for it in trace.found("Terms Ordered")] == [
+    assert [violation.sentence for violation in trace.found("Terms Ordered")] == [
         Mentions("S2 … term 5 back … term 4 … index 2"),
         Mentions("S3 restarted … term 1 … term 5 … index 1"),
         Mentions("S1 … term 5 back … term 3 … index 2"),

@@ -38,7 +38,7 @@ def test_every_command_becomes_an_operation_with_its_answer() -> None:
         client.run(command)
 
     operations = history(cluster)
-    assert [(it.command, it.ok, it.value) for it in operations] == [
+    assert [(other.command, other.ok, other.value) for other in operations] == [
         (Set("x", "1"), True, UNSET),
         (Cas("x", "1", "2"), True, UNSET),
         (Cas("x", "1", "3"), False, "2"),
@@ -73,7 +73,7 @@ def test_stale_reads_are_marked() -> None:
     asked.client("C1").run("GET x LEASE")
     configured.client("C1").run("GET x")
     configured.client("C1").run("GET x LOG")
-    assert [it.stale for it in (*history(asked), *history(configured))] == [
+    assert [operation.stale for operation in (*history(asked), *history(configured))] == [
         True,
         False,
         True,
@@ -84,7 +84,7 @@ def test_stale_reads_are_marked() -> None:
 def test_entries_of_the_initial_logs_are_operations_without_an_answer() -> None:
     cluster = Cluster(3, logs={"S1": "1 1", "S2": "1 2", "S3": "1"}, term=2)
     operations = history(cluster)
-    assert [(it.command, it.ok) for it in operations] == [
+    assert [(operation.command, operation.ok) for operation in operations] == [
         (Set("x1", "1"), None),
         (Set("x2", "1"), None),
         (Set("x2", "2"), None),
@@ -129,7 +129,15 @@ def test_only_a_stale_read_violates_linearizability_in_a_partition() -> None:
     operations = history(cluster)
     assert check(operations).verdict is Verdict.LINEARIZABLE
     believed = [
-        Operation(it.client, it.command, it.began, it.ended, it.ok, it.value) for it in operations
+        Operation(
+            operation.client,
+            operation.command,
+            operation.began,
+            operation.ended,
+            operation.ok,
+            operation.value,
+        )
+        for operation in operations
     ]
     assert check(believed).cannot_follow == believed[-1]
 
@@ -161,7 +169,7 @@ def checked_operations(cluster: Cluster) -> list[str]:
     operations = history(cluster)
     assert check(operations).verdict is Verdict.LINEARIZABLE
     assert not cluster.violations
-    return [str(it) for it in operations if it.command.key == "x"]
+    return [str(operation) for operation in operations if operation.command.key == "x"]
 
 
 def test_an_append_with_a_lost_answer_happens_once() -> None:
@@ -201,9 +209,9 @@ def test_without_a_session_a_retried_compare_and_set_has_an_unknown_outcome() ->
     restore_answers(cluster)
     cluster.run_for(1_500)
     assert any(
-        getattr(it.message, "reason", None) is Reason.MISMATCH
-        for it in cluster.trace
-        if isinstance(it, MessageSent)
+        getattr(event.message, "reason", None) is Reason.MISMATCH
+        for event in cluster.trace
+        if isinstance(event, MessageSent)
     )
     assert checked_operations(cluster) == ["C1 SET x a", "C1 CAS x a b → no answer", "C2 GET x → b"]
 
@@ -218,9 +226,9 @@ def test_an_expired_session_makes_the_outcome_unknown() -> None:
         cluster.run_for(100)
     cluster.run_for(2_500)
     assert any(
-        getattr(it.message, "reason", None) is Reason.SESSION_EXPIRED
-        for it in cluster.trace
-        if isinstance(it, MessageSent)
+        getattr(event.message, "reason", None) is Reason.SESSION_EXPIRED
+        for event in cluster.trace
+        if isinstance(event, MessageSent)
     )
     assert checked_operations(cluster) == [
         "C1 SET x a",
@@ -241,7 +249,7 @@ def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
     cluster.submit("C1", "GET x", through=slow)
     cluster.run_for(100)
     *others, read = history(cluster)
-    assert (str(read), read.stale, [it.stale for it in others]) == (
+    assert (str(read), read.stale, [operation.stale for operation in others]) == (
         "C1 GET x → old",
         True,
         [False, False],

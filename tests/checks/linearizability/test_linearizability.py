@@ -314,7 +314,7 @@ def test_a_stopped_search_frees_its_memory_for_the_other_keys(
         check([*hard, *many, read("never", 9_000, 9_001, "y")]),
     )
     assert (alone.verdict, alone.out_of_memory) == (Verdict.UNKNOWN, True)
-    assert sum(it.command.key == "y" for it in alone.longest_prefix) == 3_000
+    assert sum(operation.command.key == "y" for operation in alone.longest_prefix) == 3_000
     assert (refuted.verdict, refuted.cannot_follow) == (
         Verdict.NOT_LINEARIZABLE,
         read("never", 9_000, 9_001, "y"),
@@ -396,10 +396,18 @@ def has_an_order(history: Sequence[Operation], answered_by: float = inf) -> bool
 
     Operations without an answer by then may be missing in it.
     """
-    answered = [it for it in history if it.ok is not None and it.ended <= answered_by]
-    others = [it for it in history if it not in answered and it.began < answered_by]
+    answered = [
+        operation
+        for operation in history
+        if operation.ok is not None and operation.ended <= answered_by
+    ]
+    others = [
+        operation
+        for operation in history
+        if operation not in answered and operation.began < answered_by
+    ]
     subsets = [
-        [it for place, it in enumerate(others) if chosen >> place & 1]
+        [operation for place, operation in enumerate(others) if chosen >> place & 1]
         for chosen in range(1 << len(others))
     ]
     return any(
@@ -437,12 +445,18 @@ def test_the_verdict_equals_that_of_brute_force(history: list[Operation]) -> Non
     assert is_legal(result.longest_prefix)
     refuting = result.cannot_follow
     if refuting is None:
-        assert [it for it in history if it.ok is not None and it not in result.longest_prefix] == []
+        assert [
+            operation
+            for operation in history
+            if operation.ok is not None and operation not in result.longest_prefix
+        ] == []
         return
-    same_key = [it for it in history if it.command.key == refuting.command.key]
+    same_key = [operation for operation in history if operation.command.key == refuting.command.key]
     assert has_an_order(same_key, refuting.ended - 1)
     assert not has_an_order(same_key, refuting.ended)
-    assert {it for it in same_key if it.ended < refuting.ended} <= set(result.longest_prefix)
+    assert {operation for operation in same_key if operation.ended < refuting.ended} <= set(
+        result.longest_prefix
+    )
 
 
 @pytest.mark.slow

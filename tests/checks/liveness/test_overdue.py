@@ -51,7 +51,7 @@ def member(
 def view(*others: ServerView, entries: int = 1, **more: object) -> ClusterView:
     """S1 leads two others, which default to followers that have everything."""
     followers = {name: member(name, entries) for name in ("S2", "S3")} | {
-        it.id: it for it in others
+        operation.id: operation for operation in others
     }
     return cluster_view(
         followers.pop("S1", member("S1", entries)), *followers.values(), **{"at_ms": NOW_MS, **more}

@@ -325,7 +325,7 @@ BROKEN: list[tuple[str, State, Spoil, str]] = [
 
 
 def violations(me: NodeState) -> dict[str, str]:
-    return {it.invariant.name: it.sentence for it in check_server(me, NOW_MS)}
+    return {violation.invariant.name: violation.sentence for violation in check_server(me, NOW_MS)}
 
 
 @pytest.mark.parametrize("name, state, spoil, sentence", BROKEN)
@@ -395,7 +395,7 @@ def test_a_state_at_the_limit_is_correct(state: State, change: Spoil) -> None:
 
 @pytest.mark.parametrize(
     "name, state, spoil, sentence",
-    [case for case in BROKEN if case[0] in {it.name for it in ANY_ROLE}],
+    [case for case in BROKEN if case[0] in {invariant.name for invariant in ANY_ROLE}],
 )
 def test_every_wrong_state_differs_from_the_last_one_that_was_checked(
     name: str, state: State, spoil: Spoil, sentence: str

@@ -97,7 +97,10 @@ def test_the_summary_of_a_leader() -> None:
         3,
     )
     assert state.matches == {"S2": Match("S2", 3, 2)}
-    assert [it.invariant for it in check_step(state, state._replace(round=2, voted_for="S3"))] == [
+    assert [
+        violation.invariant
+        for violation in check_step(state, state._replace(round=2, voted_for="S3"))
+    ] == [
         OneLeaderPerTerm,
         MonotonicRounds,
     ]

@@ -55,7 +55,7 @@ class Servers:
 
     def found(self) -> list[tuple[str, tuple[str, ...]]]:
         """The new violations: the property and the servers involved."""
-        return [(it.property, it.servers) for it in self.monitor.check(NOW_MS)]
+        return [(violation.property, violation.servers) for violation in self.monitor.check(NOW_MS)]
 
 
 def heartbeat(number: int) -> AppendEntries:
@@ -70,23 +70,26 @@ def acts(*parts: Act) -> Act:
 
 
 def set_state(name: str, **values: object) -> Act:
-    return lambda it: [setattr(it.states[name], field, value) for field, value in values.items()]
+    return lambda servers: [
+        setattr(servers.states[name], field, value) for field, value in values.items()
+    ]
 
 
 def is_syncing(name: str) -> Act:
-    return lambda it: setattr(it.disks[name], "keeps_all", False)
+    return lambda servers: setattr(servers.disks[name], "keeps_all", False)
 
 
 def is_down(name: str) -> Act:
     return acts(
-        lambda it: setattr(it.servers[name], "alive", False), lambda it: it.emit(ev.Crashed, name)
+        lambda servers: setattr(servers.servers[name], "alive", False),
+        lambda servers: servers.emit(ev.Crashed, name),
     )
 
 
-def counts_round_of_s3(it: Servers) -> None:
+def counts_round_of_s3(servers: Servers) -> None:
     """S1 counts its round 2 as answered by S3."""
-    leader_state(it.states["S1"]).answered["S3"] = 2
-    it.step("S1")
+    leader_state(servers.states["S1"]).answered["S3"] = 2
+    servers.step("S1")
 
 
 def sends_in_unsaved_term(copy_of: int = 0) -> Act:
@@ -95,48 +98,49 @@ def sends_in_unsaved_term(copy_of: int = 0) -> Act:
     return acts(
         set_state("S2", current_term=3),
         is_syncing("S2"),
-        lambda it: it.emit(ev.MessageSent, 7, "S2", "S1", reply, NOW_MS, copy_of),
+        lambda servers: servers.emit(ev.MessageSent, 7, "S2", "S1", reply, NOW_MS, copy_of),
     )
 
 
 def loses_an_entry(name: str) -> Act:
-    return lambda it: (
+    return lambda servers: (
         set_state(
             name,
-            log=Log(it.states[name].log.entries[:2], 0, 0, it.states[name].configuration),
+            log=Log(servers.states[name].log.entries[:2], 0, 0, servers.states[name].configuration),
             synced_index=2,
-        )(it),
-        it.step(name),
+        )(servers),
+        servers.step(name),
     )
 
 
 def is_elected(name: str, term: int = 3) -> Act:
     return acts(
-        set_state(name, current_term=term), lambda it: it.emit(ev.RoleChanged, name, LEADER, term)
+        set_state(name, current_term=term),
+        lambda servers: servers.emit(ev.RoleChanged, name, LEADER, term),
     )
 
 
 def has_lease(until_ms: float) -> Act:
-    return lambda it: (
-        setattr(leader_state(it.states["S1"]), "lease_until_ms", until_ms),
-        it.step("S1"),
+    return lambda servers: (
+        setattr(leader_state(servers.states["S1"]), "lease_until_ms", until_ms),
+        servers.step("S1"),
     )
 
 
-def exists_since_now(it: Servers) -> None:
+def exists_since_now(servers: Servers) -> None:
     """S4 is new, and its disk has nothing yet."""
-    it.states["S4"] = NodeState("S4", NOBODY, Config(), lambda: 0.5, HardState(1))
-    it.states["S4"].deadline_ms = NOW_MS + 200
-    it.servers["S4"] = SimpleNamespace(
-        alive=True, paused=False, node=SimpleNamespace(state=it.states["S4"])
+    servers.states["S4"] = NodeState("S4", NOBODY, Config(), lambda: 0.5, HardState(1))
+    servers.states["S4"].deadline_ms = NOW_MS + 200
+    servers.servers["S4"] = SimpleNamespace(
+        alive=True, paused=False, node=SimpleNamespace(state=servers.states["S4"])
     )
-    it.disks["S4"] = SimpleNamespace(keeps_all=False)
-    it.emit(ev.Created, "S4")
+    servers.disks["S4"] = SimpleNamespace(keeps_all=False)
+    servers.emit(ev.Created, "S4")
 
 
-def check(it: Servers) -> None:
+def check(servers: Servers) -> None:
     """Check the steps so far, which are correct."""
-    assert it.found() == []
+    assert servers.found() == []
 
 
 SNAPSHOT_CHUNK = InstallSnapshot(2, "S1", 1, 1, NOBODY, 0, b"", done=True, round=2)
@@ -154,34 +158,37 @@ MATCH, LEASE, ROUNDS, ONE_LEADER = (
 
 CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
     "a round that was not delivered": ([(ROUND, ("S1",))], counts_round_of_s3),
-    "a delivered round": ([], acts(lambda it: it.deliver("S3", heartbeat(2)), counts_round_of_s3)),
+    "a delivered round": (
+        [],
+        acts(lambda servers: servers.deliver("S3", heartbeat(2)), counts_round_of_s3),
+    ),
     "a round before a late one": (
         [],
         acts(
-            lambda it: [it.deliver("S3", heartbeat(number)) for number in (2, 1)],
+            lambda servers: [servers.deliver("S3", heartbeat(number)) for number in (2, 1)],
             counts_round_of_s3,
         ),
     ),
     "a round of a snapshot": (
         [],
-        acts(lambda it: it.deliver("S3", SNAPSHOT_CHUNK), counts_round_of_s3),
+        acts(lambda servers: servers.deliver("S3", SNAPSHOT_CHUNK), counts_round_of_s3),
     ),
     "a round that arrived in a later term": (
         [(ROUND, ("S1",))],
         acts(
             set_state("S3", current_term=3),
-            lambda it: it.deliver("S3", heartbeat(2)),
+            lambda servers: servers.deliver("S3", heartbeat(2)),
             counts_round_of_s3,
         ),
     ),
-    "a message to a client": ([], lambda it: it.deliver("C1", heartbeat(2))),
+    "a message to a client": ([], lambda servers: servers.deliver("C1", heartbeat(2))),
     "a message in an unsaved term": ([(DURABLE_TERM, ("S2",))], sends_in_unsaved_term()),
     "a copy of a message": ([], sends_in_unsaved_term(copy_of=6)),
     "a message in a saved term": (
         [],
         acts(
             set_state("S2", current_term=3),
-            lambda it: it.emit(ev.Synced, "S2", 3, None, 3),
+            lambda servers: servers.emit(ev.Synced, "S2", 3, None, 3),
             sends_in_unsaved_term(),
         ),
     ),
@@ -190,41 +197,43 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
         acts(
             set_state("S2", current_term=3),
             is_syncing("S2"),
-            lambda it: it.emit(ev.Synced, "S2", 2, None, 3),
+            lambda servers: servers.emit(ev.Synced, "S2", 2, None, 3),
             sends_in_unsaved_term(),
         ),
     ),
     "a message after a bit has flipped": (
         [],
-        acts(lambda it: it.emit(ev.Acted, FlipBit(NOW_MS, "S2")), sends_in_unsaved_term()),
+        acts(
+            lambda servers: servers.emit(ev.Acted, FlipBit(NOW_MS, "S2")), sends_in_unsaved_term()
+        ),
     ),
     "a message while the disk lies": (
         [],
         acts(
-            lambda it: it.emit(ev.Acted, SetDisk(NOW_MS, "S2", loses_writes=True)),
+            lambda servers: servers.emit(ev.Acted, SetDisk(NOW_MS, "S2", loses_writes=True)),
             sends_in_unsaved_term(),
         ),
     ),
     "a message while the disk is slow": (
         [(DURABLE_TERM, ("S2",))],
         acts(
-            lambda it: it.emit(ev.Acted, SetDisk(NOW_MS, "S2", sync_ms=9.0)),
+            lambda servers: servers.emit(ev.Acted, SetDisk(NOW_MS, "S2", sync_ms=9.0)),
             sends_in_unsaved_term(),
         ),
     ),
     "entries that replace synced ones": (
         [(DURABLE_LOG, ("S2",)), (MATCH, ("S1", "S2"))],
-        acts(is_syncing("S2"), lambda it: it.emit(ev.LogTruncated, "S2", 1)),
+        acts(is_syncing("S2"), lambda servers: servers.emit(ev.LogTruncated, "S2", 1)),
     ),
     "entries that no sync covers": (
         [(DURABLE_LOG, ("S3",))],
-        acts(set_state("S3", synced_index=2), lambda it: it.step("S3")),
+        acts(set_state("S3", synced_index=2), lambda servers: servers.step("S3")),
     ),
     "entries that a paused server will sync": (
         [],
         acts(
             set_state("S3", synced_index=2),
-            lambda it: (setattr(it.servers["S3"], "paused", True), it.step("S3")),
+            lambda servers: (setattr(servers.servers["S3"], "paused", True), servers.step("S3")),
         ),
     ),
     "a follower that loses an entry": ([(MATCH, ("S1", "S2"))], loses_an_entry("S2")),
@@ -238,7 +247,10 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
         acts(
             loses_an_entry("S3"),
             check,
-            lambda it: (setattr(it.states["S1"].progress["S3"], "match_index", 3), it.step("S1")),
+            lambda servers: (
+                setattr(servers.states["S1"].progress["S3"], "match_index", 3),
+                servers.step("S1"),
+            ),
         ),
     ),
     "a follower of a leader that is down": ([], acts(is_down("S1"), check, loses_an_entry("S2"))),
@@ -253,7 +265,7 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
                 progress={},
                 deadline_ms=NOW_MS + 200,
             ),
-            lambda it: it.step("S1"),
+            lambda servers: servers.step("S1"),
             check,
             loses_an_entry("S2"),
         ),
@@ -270,42 +282,45 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
     ),
     "a lease while clocks differ": (
         [],
-        acts(lambda it: it.emit(ev.ClockRateChanged, "S2", 2.0), is_elected("S3")),
+        acts(lambda servers: servers.emit(ev.ClockRateChanged, "S2", 2.0), is_elected("S3")),
     ),
     "the lease of a leader that is down": ([], acts(is_down("S1"), is_elected("S3"))),
-    "another follower": ([], lambda it: it.emit(ev.RoleChanged, "S3", FOLLOWER, 3)),
+    "another follower": ([], lambda servers: servers.emit(ev.RoleChanged, "S3", FOLLOWER, 3)),
     "a lower round": (
         [(ROUNDS, ("S1",))],
-        lambda it: (leader_state(it.states["S1"]).answered.pop("S2"), it.step("S1")),
+        lambda servers: (leader_state(servers.states["S1"]).answered.pop("S2"), servers.step("S1")),
     ),
     "a round that was never sent": (
         [("Rounds In Order", ("S1",)), (ROUND, ("S1",))],
-        lambda it: (leader_state(it.states["S1"]).answered.update(S2=4), it.step("S1")),
+        lambda servers: (
+            leader_state(servers.states["S1"]).answered.update(S2=4),
+            servers.step("S1"),
+        ),
     ),
     "another vote after a restart": (
         [(ONE_LEADER, ("S2",))],
         acts(
             set_state("S2", voted_for="S1"),
-            lambda it: it.step("S2"),
+            lambda servers: servers.step("S2"),
             check,
-            lambda it: it.emit(ev.Restarted, "S2", 2, "S1", 3, ()),
+            lambda servers: servers.emit(ev.Restarted, "S2", 2, "S1", 3, ()),
             check,
             set_state("S2", voted_for="S3"),
-            lambda it: it.step("S2"),
+            lambda servers: servers.step("S2"),
         ),
     ),
     "a lower round after a restart": (
         [],
-        lambda it: (
-            leader_state(it.states["S1"]).answered.pop("S2"),
-            it.emit(ev.Restarted, "S1", 2, "S1", 3, ()),
+        lambda servers: (
+            leader_state(servers.states["S1"]).answered.pop("S2"),
+            servers.emit(ev.Restarted, "S1", 2, "S1", 3, ()),
         ),
     ),
     "a message of a new server": (
         [(DURABLE_TERM, ("S4",))],
         acts(
             exists_since_now,
-            lambda it: it.emit(
+            lambda servers: servers.emit(
                 ev.MessageSent, 7, "S4", "S1", RequestVoteReply(1, "S4", vote_granted=False), NOW_MS
             ),
         ),
@@ -315,30 +330,30 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
         acts(
             exists_since_now,
             set_state("S4", log=Log([Entry(1)], 0, 0, NOBODY), synced_index=1),
-            lambda it: it.step("S4"),
+            lambda servers: servers.step("S4"),
         ),
     ),
     "a match in the leader's snapshot": (
         [],
-        lambda it: (
+        lambda servers: (
             set_state(
                 "S1",
-                log=Log(it.states["S1"].log.entries[2:], 2, 1, THREE),
+                log=Log(servers.states["S1"].log.entries[2:], 2, 1, THREE),
                 snapshot=Snapshot(2, 1, THREE, b""),
-            )(it),
-            setattr(it.states["S1"].progress["S3"], "match_index", 1),
-            set_state("S3", log=Log([Entry(2), Entry(2)], 0, 0, THREE), synced_index=2)(it),
-            it.step("S1", "S3"),
+            )(servers),
+            setattr(servers.states["S1"].progress["S3"], "match_index", 1),
+            set_state("S3", log=Log([Entry(2), Entry(2)], 0, 0, THREE), synced_index=2)(servers),
+            servers.step("S1", "S3"),
         ),
     ),
     "a candidate that forgets its own vote": (
         [("Votes Match Role", ("S3",))],
         acts(
             set_state("S3", role=CANDIDATE, voted_for="S3", votes={"S3"}),
-            lambda it: it.step("S3"),
+            lambda servers: servers.step("S3"),
             check,
             set_state("S3", votes=set()),
-            lambda it: it.step("S3"),
+            lambda servers: servers.step("S3"),
         ),
     ),
     "a leader that follows another one in its term": (
@@ -352,14 +367,14 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
                 progress={},
                 deadline_ms=NOW_MS + 200,
             ),
-            lambda it: it.step("S1"),
+            lambda servers: servers.step("S1"),
         ),
     ),
     "a second leader in a term": (
         [(ONE_LEADER, ("S2",))],
         acts(
             *(
-                acts(check, set_state("S2", leader_id=name), lambda it: it.step("S2"))
+                acts(check, set_state("S2", leader_id=name), lambda servers: servers.step("S2"))
                 for name in ("S1", None, "S3")
             )
         ),
@@ -397,7 +412,9 @@ def test_follower_that_loses_entries_is_found_though_its_leader_did_not_change()
     cluster._world.servers[follower].node.state.log.replace_from(1, ())
     cluster.run_until(lambda _: bool(cluster.violations))
     assert (cluster.leader, follower) in [
-        it.servers for it in cluster.violations if it.property == "Match Index Is Replicated"
+        violation.servers
+        for violation in cluster.violations
+        if violation.property == "Match Index Is Replicated"
     ]
 
 

@@ -99,9 +99,9 @@ def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
     if name == "progress" and type(now) is dict:
         return next(
             (
-                f"wrote into me.progress[{safe_repr(key)}]: {it}"
+                f"wrote into me.progress[{safe_repr(key)}]: {problem}"
                 for key, value in now.items()
-                if (it := _flaw_of_follower(value, me.log.last_index))
+                if (problem := _flaw_of_follower(value, me.log.last_index))
             ),
             flaw,
         )

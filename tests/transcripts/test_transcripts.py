@@ -56,6 +56,16 @@ def test_planted_bug_changes_transcript(bug: str) -> None:
     assert run_transcript(text, bug) != text
 
 
+def test_wording_of_violations(golden: Golden) -> None:
+    lines = (
+        f"bug {bug}: {line.strip()}"
+        for bug, name in SHOWN_BY.items()
+        for line in run_transcript((FOLDER / f"{name}.txt").read_text("utf-8"), bug).splitlines()
+        if line.startswith("  VIOLATION")
+    )
+    golden("\n".join(dict.fromkeys(lines)))
+
+
 MISTAKES = [
     ("vote S1", "no such command"),
     ("cluster 3 prevote", "no option prevote"),

@@ -88,8 +88,8 @@ class CommittedIsDurable(Invariant):
         return [
             name
             for name in names
-            if (it := servers[name]).synced_index >= index
-            and (it.last is node or contains(it, node))
+            if (voter := servers[name]).synced_index >= index
+            and (voter.last is node or contains(voter, node))
         ]
 
     @on(AppendEntriesReply)

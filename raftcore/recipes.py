@@ -16,7 +16,7 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 
 from raftcore.cluster.cluster import DEFAULTS, Cluster
-from raftcore.staging import RECIPE_SEED, led_by_s1
+from raftcore.staging import RECIPE_SEED, led_by_s1, lose_answer
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import SetLink
 from raftcore.vocabulary.basic_types import Role
@@ -310,10 +310,7 @@ def lost_answer() -> Cluster:
     cluster = led_by_s1(3, Config(client_retry_ms=100))
     cluster.client("C1").append("x", "a")
     cluster.submit("C1", "APPEND x b")
-    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
-    cluster.drop_message(
-        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
-    )
+    lose_answer(cluster)
     return cluster
 
 

@@ -155,3 +155,11 @@ def elect(cluster: Cluster, name: ServerId) -> None:
 def settle(cluster: Cluster) -> None:
     """Run until all messages are delivered, and a heartbeat has spread the commit index."""
     cluster.run_for(250)
+
+
+def lose_answer(cluster: Cluster) -> None:
+    """Drop the next message to C1."""
+    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
+    cluster.drop_message(
+        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
+    )

@@ -30,16 +30,6 @@ Raft adds to it, and files hold numbers up to MAX_COUNT.
 """
 
 
-def type_error_of(thing: Any) -> str:
-    """What is wrong with the fields of a message, an event or another struct.
-
-    >>> from raftcore.vocabulary.messages import Entry
-    >>> type_error_of(Entry(term=True))
-    'its term is True, and must be an int'
-    """
-    return type_check(type(thing))(thing)
-
-
 @cache
 def _build_check(kind: Any) -> TypeCheck:
     if kind is Any:

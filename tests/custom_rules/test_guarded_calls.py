@@ -9,7 +9,7 @@ from raftcore.consensus.progress import Progress
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.guard import guarded
-from raftcore.custom_rules.type_checks import type_error_of
+from raftcore.custom_rules.type_checks import type_check
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, RequestVoteReply
 
@@ -67,5 +67,5 @@ def test_an_invalid_vote_is_reported_although_a_change_of_role_has_removed_it() 
 
 
 def test_only_a_sequence_number_may_be_negative() -> None:
-    assert type_error_of(Entry(1, sequence_num=-1)) == ""
-    assert type_error_of(Entry(1, session_id=-1)) == Mentions("session_id is -1 … negative")
+    assert type_check(Entry)(Entry(1, sequence_num=-1)) == ""
+    assert type_check(Entry)(Entry(1, session_id=-1)) == Mentions("session_id is -1 … negative")

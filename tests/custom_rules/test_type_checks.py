@@ -7,7 +7,7 @@ import pytest
 from helpers.mentions import Mentions
 from msgspec import Struct
 
-from raftcore.custom_rules.type_checks import MAX_INT, describe_type, type_check, type_error_of
+from raftcore.custom_rules.type_checks import MAX_INT, describe_type, type_check
 
 
 class _Leaf(Struct):
@@ -108,8 +108,8 @@ def test_invalid_value_is_described(kind: Any, value: object, flaw: str) -> None
 
 
 def test_struct_fields_are_checked() -> None:
-    assert type_error_of(_Leaf(1)) == ""
-    assert type_error_of(_Leaf(True)) == Mentions("term is True … an int")
+    assert type_check(_Leaf)(_Leaf(1)) == ""
+    assert type_check(_Leaf)(_Leaf(True)) == Mentions("term is True … an int")
 
 
 def test_only_first_and_last_items_of_a_list_are_checked() -> None:

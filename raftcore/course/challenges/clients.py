@@ -2,7 +2,7 @@
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
-from raftcore.staging import cluster_with_leader
+from raftcore.staging import cluster_with_leader, lose_answer
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
     DropMessage,
@@ -72,14 +72,6 @@ def judge_repeated(start: ClusterView) -> Judge:
                 f"Entry {event.index} repeats a command, and {event.server} has not "
                 "applied it again"
             )
-
-
-def lose_answer(cluster: Cluster) -> None:
-    """Drop the next message to C1."""
-    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
-    cluster.drop_message(
-        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
-    )
 
 
 def solve_repeated(cluster: Cluster) -> None:

@@ -117,14 +117,14 @@ def free_client(view: ClusterView) -> ClientId:
     )
 
 
-def commit_command(run: Cluster, limit_ms: float = SETTLED_MS) -> tuple[ServerId, Index] | None:
+def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
     """Let a client send a command.
 
-    Returns the leader that commits it, and its index; None if nobody does within the limit.
+    Returns the leader that commits it, and its index; None if nobody does within SETTLED_MS.
     """
     command = Set("asked", str(len(run.trace)))
     run.submit(free_client(run.view), command)
-    reader, until_ms = run.trace.subscribe(len(run.trace)), run.now_ms + limit_ms
+    reader, until_ms = run.trace.subscribe(len(run.trace)), run.now_ms + SETTLED_MS
     while run.now_ms < until_ms and run.step():
         for event in reader.take():
             if isinstance(event, Committed):

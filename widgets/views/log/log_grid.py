@@ -83,7 +83,6 @@ def log_state(
     view: ClusterView,
     start: Index | None,
     draw_entry: Callable[[Entry], Any] | None = None,
-    columns: int = COLUMNS,
 ) -> LogState:
     """The window from `start`; None: the window around the highest commit index.
 
@@ -94,10 +93,10 @@ def log_state(
     end = max(log.last_index for log in logs)
     begin = min((log.base_index for log in logs if len(log)), default=end) + 1
     room = end + 1  # a leader's nextIndex may be one past the end
-    latest_first = max(begin, room - columns + 1)
+    latest_first = max(begin, room - COLUMNS + 1)
     commit = max(server.known_committed for server in view.servers.values())
-    first = max(begin, min(commit - columns * 2 // 3 if start is None else start, latest_first))
-    last = min(first + columns - 1, room)
+    first = max(begin, min(commit - COLUMNS * 2 // 3 if start is None else start, latest_first))
+    last = min(first + COLUMNS - 1, room)
     numbers: dict[Entry, int] = {}
     return {
         "begin": begin,

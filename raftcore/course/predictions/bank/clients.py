@@ -15,7 +15,7 @@ from raftcore.course.predictions.situations import (
     latest_leader,
     leader_of,
 )
-from raftcore.staging import led_cluster
+from raftcore.staging import led_cluster, lose_answer
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, Config
@@ -94,10 +94,7 @@ def answer_lost(seed: int) -> Cluster:
     cluster = led_cluster(seed, sizes=(3, 5), config=config)
     cluster.client("C1").append("log", "a")
     cluster.submit("C1", "APPEND log b")
-    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
-    cluster.drop_message(
-        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
-    )
+    lose_answer(cluster)
     return cluster
 
 

@@ -44,7 +44,6 @@ from widgets.views.status.status_line import status_state
 from widgets.views.stores.kv_table import StoresTable
 
 ReplayData: TypeAlias = dict[str, Any]
-Column: TypeAlias = list[Any]
 T = TypeVar("T")
 
 MAX_VIEW_STATES = 7_000

@@ -231,7 +231,7 @@ def test_a_refused_swap_changes_nothing(
                 "raftcore.consensus.extensions.pre_vote:answer_pre_vote",
                 True,
             ),
-            "the rule start_election is given",
+            "start_election.*NodeState",
         ),
     ],
 )

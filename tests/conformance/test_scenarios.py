@@ -39,7 +39,7 @@ CAUGHT = [
     (mistakes.LateReplyLowersMatch, "unreliable-agreement", "had matchIndex .* and lowered it"),
     (mistakes.NeverGoesBack, "lagging-follower", "client.*no answer"),
     (mistakes.SendsWholeLog, "bytes-for-commands", "bytes for 20 commands .* from its nextIndex"),
-    (mistakes.CommitsEarlierTerms, "figure-8", "leader of term 4, committed .* is of term 2"),
+    (mistakes.CommitsEarlierTerms, "figure-8", "leader of term 4, committed .* from term 2"),
     (mistakes.DoesNotSaveVote, "first-election", "disk.*no such vote"),
     (mistakes.DoesNotLoadVote, "restarts", "forgot its vote"),
     (mistakes.DoesNotSaveTerm, "lagging-follower", "term 6.*saved term 3"),

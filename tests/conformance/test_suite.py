@@ -61,7 +61,7 @@ def test_a_failure_that_a_replay_may_not_show_is_called_nondeterministic():
 def test_a_node_that_does_not_start_with_a_log_fails_only_that_scenario():
     first, second = results_of(mistakes.WithoutRestarts, ["first-election", "figure-7"])
     assert first.passed
-    assert re.search("start with.*saved", second.sentence)
+    assert re.search("start from.*saved", second.sentence)
 
 
 def test_messages_without_end_stop_a_scenario(monkeypatch):

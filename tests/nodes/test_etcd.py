@@ -195,7 +195,7 @@ def test_a_program_of_another_source_is_not_used(monkeypatch, tmp_path):
     (etcd.SOURCE / "main.go").write_text("package main\nbroken", encoding="utf-8")
     changed = etcd.EtcdProgram()
     assert "make etcd" in changed.why_missing
-    with pytest.raises(RuleError, match=r"(?s)Go says: .*main\.go"):
+    with pytest.raises(RuleError, match=r"(?s)Go reported: .*main\.go"):
         changed.build()
 
 

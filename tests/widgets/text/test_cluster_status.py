@@ -235,7 +235,7 @@ def test_a_leader_is_possible_by_another_configuration_than_the_latest():
     cluster.remove_server(one)
     cluster.run_until(lambda view: not view.leader)
     assert cluster_status(cluster.view).tone == "notable"
-    assert "asks for pre-votes" in why_no_leader(cluster.view)
+    assert "for pre-votes" in why_no_leader(cluster.view)
     assert cluster.run_until_elected() in (one, two, three)
 
 

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from random import Random
 from typing import Any, ClassVar, assert_never, get_args
 
+from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import (
     Apply,
     Input,
@@ -26,10 +27,9 @@ from raftcore.nodes.protocol import (
 )
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.messages import (
-    Entry,
-)
+from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.source_lines import definition_place
 
 _MESSAGES = frozenset(get_args(Message))
 
@@ -66,7 +66,7 @@ class Node(ABC):
 
     @abstractmethod
     def on_message(self, source: ServerId, message: Message) -> None:
-        """Handle a message. It may be late, repeated or out of order."""
+        """Handle a message, which may be late, repeated or out of order. Reply with `send`."""
 
     @abstractmethod
     def on_timer(self, name: str) -> None:
@@ -87,7 +87,10 @@ class Node(ABC):
     def send(self, target: ServerId, message: Message) -> None:
         """Send a message to a peer, once everything that was saved is on disk."""
         if type(message) not in _MESSAGES:
-            raise TypeError(f"{short_repr(message)} is not a message from raftcore.nodes")
+            raise TypeError(
+                f"{short_repr(message)} is not a message from raftcore.nodes; "
+                "call send(target, message) with one"
+            )
         self._effects.send.append(Send(target, message))
 
     def save_term_and_vote(self, current_term: Term, voted_for: ServerId | None) -> None:
@@ -136,7 +139,13 @@ def step_node(node: Node, given: Input) -> Output:
     node.now_ms = given.now_ms
     match given:
         case OnMessage():
-            node.on_message(given.source, given.message)
+            returned: object = node.on_message(given.source, given.message)
+            if type(returned) in _MESSAGES and not effects.send:  # a habit from writing rules
+                raise node_error(
+                    f"{type(node).__name__} returned its {type(returned).__name__} instead of "
+                    "sending it; call self.send(source, reply) (defined in "
+                    f"{definition_place(type(node).on_message)})"
+                )
         case OnTimer():
             node.on_timer(given.name)
         case OnCommand():

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, Config, IncompleteStepError, Rulebook, RuleError
 from raftcore.fuzz import hunt
-from raftcore.nodes import Entry, InstallSnapshot, Node, RequestVote, Snapshot
+from raftcore.nodes import Entry, InstallSnapshot, Node, RequestVote, RequestVoteReply, Snapshot
 from raftcore.vocabulary.events import Printed
 from raftcore.vocabulary.extension_messages import TimeoutNow
 
@@ -118,6 +118,15 @@ def test_what_a_node_printed_before_its_error_is_kept():
     with pytest.raises(RuleError, match="ZeroDivisionError"):
         cluster.client("C1").set("x", "1")
     assert cluster.trace[-1] == Printed(cluster.now_ms, "S2", "about to fail")
+
+
+def test_a_reply_that_is_returned_as_in_a_rule_is_not_silently_lost():
+    class Mine(PlainRaft):
+        def on_message(self, source, message):
+            return RequestVoteReply(message.term, self.id, True)
+
+    with pytest.raises(RuleError, match=r"RequestVoteReply.*self\.send.*test_mistakes"):
+        Cluster(size=3, node=Mine).run_for(500)
 
 
 def test_a_class_without_the_methods_says_which_are_missing():

@@ -323,7 +323,7 @@ def _replace_predecessors(lab: Lab, run: Run) -> None:
     if cell is not None:
         cell_outputs.register_output(_LabInCell(lab, cell), ("lab", cell), execution)
     for other in cell_outputs.all_outputs():
-        if isinstance(other, Lab) and not other.is_closed and other.has(run):  # also as a fork
+        if isinstance(other, Lab) and not other.is_closed and other.has(run):  # even as a fork
             other.close()
     cell_outputs.register_output(lab, ("lab", id(run)), lab)
 

@@ -57,7 +57,7 @@ def reuse_round_number(me: NodeState, request: ClientRequest) -> ClientReply | N
 
 
 def keep_lease_during_transfer(me: NodeState, request: ClientRequest) -> ClientReply | None:
-    """Answer under the lease, also during a transfer."""
+    """Answer under the lease, even during a transfer."""
     if me.leader_state:
         # wrong: the target of a transfer can be elected despite the lease
         me.leader_state.transferred = False

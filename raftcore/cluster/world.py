@@ -228,7 +228,7 @@ class SimWorld:
         """A server made from what its disk, or another one, holds."""
         return self.rules.server(
             name,
-            # it is at index 0 of every log, also of servers created later
+            # it is at index 0 of every log, even on servers created later
             self._initial_configuration,
             self.config,
             self._draws[name],

@@ -1,7 +1,8 @@
 """One Raft server: the box "Rules for Servers" of Figure 2.
 
-Every input goes through `step`, which decides which rule to call. `rules.x` is the function `x` of
-`election` or `replication`, unless you have replaced it. The extensions join in through `hooks`.
+Every input goes through `step`, which decides which rule to call. `rules.x` is the function `x` in
+`election`, `replication`, `quorum` or an extension, unless you have replaced it. The extensions
+join in through `hooks`.
 
 `step` sends and saves nothing itself; it returns a Ready. Readys are carried out in order, and
 nothing is sent or applied until everything saved so far is synced. `Saved` reports that it is.
@@ -58,7 +59,10 @@ class RaftNode:
         self._output = ReadyBuilder(self.state)
 
     def start(self, now_ms: float) -> Ready:
-        """Start the election timer, as if a leader had just been heard: it may hold a lease."""
+        """Start the election timer, as if a leader had just been heard.
+
+        A leader may still hold a lease that relies on this server not voting (thesis 6.4.1).
+        """
         me = self.state
         me.now_ms = me.leader_heard_ms = now_ms
         me.reset_election_timer()

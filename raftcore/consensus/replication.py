@@ -67,8 +67,8 @@ def answer_client_request(me: NodeState, request: ClientRequest) -> ClientReply 
     """
     if me.role is not LEADER:
         return refuse(me, request, Reason.NOT_LEADER, me.leader_id)
-    if me.leader_state and me.leader_state.transfer:  # or the target may never catch up
-        return refuse(me, request, Reason.TRANSFERRING)  # thesis 3.10
+    if me.leader_state and me.leader_state.transfer:  # its successor must be able to catch up
+        return refuse(me, request, Reason.TRANSFERRING)  # leadership transfer, thesis 3.10
     client, number, session = request.client_id, request.sequence_num, request.session_id
     me.log.append(Entry(me.current_term, request.command, client, number, session, me.now_ms))
     return None

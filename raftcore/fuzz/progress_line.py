@@ -29,7 +29,7 @@ class ProgressLine:
     def __init__(self, stream: TextIO) -> None:
         self.last = "nothing is finished yet"
         self._stream = stream
-        # a notebook is no terminal, but it can replace a line too
+        # a notebook is not a terminal, but it can replace a line too
         self._interactive = stream.isatty() or hasattr(sys, "ps1")
         self._interval_s = INTERACTIVE_INTERVAL_S if self._interactive else LOG_INTERVAL_S
         self._watch = Stopwatch()

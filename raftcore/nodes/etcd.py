@@ -33,7 +33,7 @@ class EtcdProgram(Program):
         return "Etcd"
 
     def __reduce__(self) -> str:
-        return "Etcd"  # a copy, also in a worker process, is the one instance
+        return "Etcd"  # a copy, even in a worker process, is the one instance
 
     @cached_property
     def command(self) -> list[str]:  # type: ignore[override]

@@ -115,7 +115,7 @@ def _run_in_child(
 
 
 def _this_process() -> tuple[str, int]:
-    """What tells this process from all others, also on other machines."""
+    """An identifier for this process that is unique across machines."""
     return platform.node(), os.getpid()
 
 

@@ -154,7 +154,7 @@ class ResultTable:
         self.finish()
 
     def finish(self) -> None:
-        """Write the latest rows, and give all files the same types of columns, also those of a
+        """Write the latest rows, and give all files the same column types, including those of a
         campaign that was killed.
         """
         with Uninterrupted():

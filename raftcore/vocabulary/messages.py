@@ -2,8 +2,8 @@
 
 Fields are in the paper's order.
 
-As MessagePack, all of them are arrays, which take half the space and time of maps with the names of
-the fields.
+`frozen` makes them read-only. `gc`, `array_like` and `tag` only affect speed and encoding: in
+MessagePack, arrays take half the space and time of maps with field names.
 
 Each message names its sender and can be interpreted alone, so late, repeated and reordered messages
 do no harm.
@@ -87,10 +87,10 @@ class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=Tru
     """The reply to AppendEntries.
 
     match_index: on success, the follower's log equals the leader's up to this index.
-    prev_log_index: on refusal, that of the request.
+    prev_log_index: on refusal, copied from the request.
     conflict_term, conflict_index: the term at `prev_log_index` and its first index, or 0 and the
         first missing index; they let the leader skip a whole term (end of §5.3).
-    round: that of the request.
+    round: copied from the request.
 
     A refusal for a stale term carries only `term` and `reason`.
     """

@@ -119,7 +119,7 @@ class LivePlot(View):
     # ---- frames
 
     def player_of(self, run: Run) -> Player:
-        """That of a lab that shows this run, also as a fork.
+        """The player of a lab that shows this run, even as a fork.
 
         Without one, a recording is shown at its end.
         """

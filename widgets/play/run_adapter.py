@@ -83,7 +83,7 @@ class RunAdapter:
 
     has_state_invariants = False
     is_live = False
-    """Whether it is a live cluster, which goes on by itself, also while the lab is paused."""
+    """Whether it is a live cluster, which keeps running even while the lab is paused."""
 
     def __init__(self, run: Run, source: Cluster | None = None) -> None:
         self.run = run

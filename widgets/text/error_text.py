@@ -18,7 +18,7 @@ def log_unexpected(error: Exception) -> None:
 
 
 def error_text(error: Exception) -> str:
-    """An error in one line. For unexpected errors, also where it was raised."""
+    """An error in one line. An unexpected error includes where it was raised."""
     if isinstance(error, RaftLabError):
         return str(error)
     frames = traceback.extract_tb(error.__traceback__)

@@ -182,7 +182,7 @@ def score(path: str | Path = FILE_NAME, student: str | None = None) -> Score:
 
 
 def judge_answers(answers: Iterable[SavedAnswer]) -> tuple[JudgedAnswer, ...]:
-    """Judge all answers of a student, also from several files."""
+    """Judge all of a student's answers, which may be in several files."""
     watch = Stopwatch()
     return tuple(_judge(answer, is_late=watch.seconds > TOTAL_LIMIT_S) for answer in answers)
 

@@ -84,7 +84,7 @@ class Definition(Struct, frozen=True):
     modules: SubmittedModules
 
     def imported_files(self) -> list[Cell]:
-        """The submitted files that it imports, also through each other."""
+        """The submitted files that it imports, directly or indirectly."""
         found: dict[Path, Cell] = {}
         waiting = [it.node for it in self.needed]
         while waiting:

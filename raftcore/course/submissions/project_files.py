@@ -85,7 +85,7 @@ def _lines(text: bytes) -> set[bytes]:
 
 
 def _python_files(main: Path, beside: dict[Path, bytes]) -> dict[str, bytes]:
-    """The file, and the modules and packages that a line with `import` names, also in those."""
+    """The file, and the modules and packages that its `import` lines name, recursively."""
     needed = [main]
     for name in needed:  # it grows
         lines = (line for line in beside[name].splitlines() if b"import" in line)

@@ -1,4 +1,4 @@
-"""The claims of the guide's section "Submissions are programs of others". All loads are counted."""
+"""The claims of the guide's section "Running untrusted submissions". All loads are counted."""
 
 import os
 import socket

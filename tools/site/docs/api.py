@@ -12,7 +12,6 @@ from msgspec import Struct
 from sphinx.pycode import ModuleAnalyzer
 from sphinx.util.inspect import signature, stringify_signature
 
-import raftcore
 from tools.site.docs.docstrings import as_rst
 from tools.site.paths import ROOT
 from widgets.views.base import View
@@ -58,10 +57,16 @@ def _entry(module: str, name: str, value: object) -> tuple[str, str]:
         return "Values", f".. py:data:: {name}\n\n{indent(as_rst(_about(name, value)), '   ')}"
     if issubclass(value, BaseException):
         return "Errors", f".. autoexception:: {name}\n   :show-inheritance:"
-    if module != "raftcore" and vars(raftcore).get(name) is value:
-        return "Classes", f"``{name}`` is :py:class:`raftcore.{name}`."
+    first = next(other for other in public_modules() if _exports(other, name, value))
+    if first != module:
+        return "Classes", f"``{name}`` is :py:class:`{first}.{name}`."
     directive = f".. autoclass:: {name}{_signature(value) if issubclass(value, Widget) else ''}"
     return "Classes", "\n   ".join([directive, ":members:", *_options(value)])
+
+
+def _exports(module: str, name: str, value: object) -> bool:
+    imported = import_module(module)
+    return name in imported.__all__ and getattr(imported, name) is value
 
 
 def _signature(widget: type[Widget]) -> str:

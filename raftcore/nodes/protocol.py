@@ -8,6 +8,7 @@ in NODE_FIELDS.
 from typing import Annotated, Protocol, TypeAlias
 
 from msgspec import Meta, Struct
+from msgspec.structs import fields
 
 from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
 from raftcore.vocabulary.commands import Command
@@ -107,7 +108,13 @@ NODE_FIELDS: dict[type, list[str]] = {
     PreVote: ["next_term", "candidate_id", "last_log_index", "last_log_term"],
     PreVoteReply: ["term", "next_term", "voter_id", "vote_granted"],
 }
-"""The fields that a node reads and sets. For a node, all others keep their defaults."""
+"""The fields that a node reads and sets."""
+
+UNUSED_FIELDS: dict[type, dict[str, object]] = {
+    kind: {field.name: field.default for field in fields(kind) if field.name not in names}
+    for kind, names in NODE_FIELDS.items()
+}
+"""The other fields with their defaults, which they keep for a node."""
 
 
 # ---- inputs

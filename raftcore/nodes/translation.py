@@ -5,7 +5,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore.nodes.protocol import NODE_FIELDS, ClientCommand, Message
+from raftcore.nodes.protocol import NODE_FIELDS, UNUSED_FIELDS, ClientCommand, Message
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -62,10 +62,9 @@ def message_for_node(message: Rpc) -> Message | None:
         return None
     if type(message) is InstallSnapshot and (message.offset or not message.done):
         return None  # a live leader sends a very large one in chunks
-    values = {name: getattr(message, name) for name in NODE_FIELDS[type(message)]}
-    if type(message) is AppendEntries:
-        values["entries"] = tuple(entries_for_node(message.entries))
-    return type(message)(**values)
+    if type(message) is AppendEntries and message.entries:
+        message = replace(message, entries=tuple(entries_for_node(message.entries)))
+    return replace(message, **UNUSED_FIELDS[type(message)])
 
 
 def message_of_node(message: Message, request: Rpc | None, configuration: Configuration) -> Message:

@@ -14,7 +14,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import asdict, fields
 
-from raftcore.nodes.protocol import NODE_FIELDS, ClientCommand, Input, Number, Output
+from raftcore.nodes.protocol import NODE_FIELDS, UNUSED_FIELDS, ClientCommand, Input, Number, Output
 from raftcore.vocabulary.messages import Entry
 
 
@@ -57,8 +57,7 @@ def _layout(kind: Any) -> Any:
         forbid_unknown_fields=True,
         gc=False,
     )
-    unused = {name: field.default for name, field in declared.items() if name not in names}
-    _TO_LAYOUT[kind] = _Conversion(layout, nested, unused)
+    _TO_LAYOUT[kind] = _Conversion(layout, nested, UNUSED_FIELDS.get(kind, {}))
     _FROM_LAYOUT[layout] = _Conversion(kind, nested, {})
     return layout
 
@@ -74,9 +73,12 @@ def _layout_field(kind: type, field: msgspec.structs.FieldInfo) -> tuple[str, An
 
 
 def _converted(value: Any, conversions: dict[type, _Conversion]) -> Any:
-    if conversion := conversions.get(type(value)):
-        target, nested, unused = conversion
-        values = asdict(value)
+    conversion = conversions.get(type(value))
+    if conversion is None:
+        return value
+    target, nested, unused = conversion
+    values = asdict(value)
+    if unused:
         for name, default in unused.items():
             if values.pop(name) != default:
                 raise ValueError(
@@ -84,14 +86,16 @@ def _converted(value: Any, conversions: dict[type, _Conversion]) -> Any:
                     "pass the fields after it by name. A node uses only "
                     f"{', '.join(target.__struct_fields__)}"
                 )
-        for name in nested:
-            if values[name]:
-                values[name] = _converted(values[name], conversions)
-        return target(**values)
-    if isinstance(value, (list, tuple)):
-        items = [_converted(item, conversions) for item in value]
-        return items if isinstance(value, list) else tuple(items)
-    return value
+    for name in nested:
+        if not (part := values[name]):
+            continue
+        if isinstance(part, list):
+            values[name] = [_converted(item, conversions) for item in part]
+        elif isinstance(part, tuple):
+            values[name] = tuple([_converted(item, conversions) for item in part])
+        else:
+            values[name] = _converted(part, conversions)
+    return target(**values)
 
 
 _JSON_INPUT = msgspec.json.Decoder(_layout(Input))

@@ -188,7 +188,9 @@ def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
 
 def _globals_used(scope: SymbolTable) -> Iterator[str]:
     for symbol in scope.get_symbols():
-        if symbol.is_declared_global() or (symbol.is_global() and symbol.is_referenced()):
+        # a class reads a global until it has assigned the name itself, as in `limit = limit`
+        may_be_global = symbol.is_global() or scope.get_type() == "class"
+        if symbol.is_declared_global() or (may_be_global and symbol.is_referenced()):
             yield symbol.get_name()
     for inner in scope.get_children():
         yield from _globals_used(inner)

@@ -104,6 +104,10 @@ HELPER = "def total(*numbers):\n    return math.fsum(numbers)"
             "def answer_request_vote(me, ask): return answer_request_vote.most",
             "answer_request_vote.most = 7",
         ),
+        (
+            "most = 7\nclass Limit:\n    most = most",
+            "def answer_request_vote(me, ask): return Limit.most",
+        ),
         ("def answer_request_vote(me, ask):\n    display(me)\n    return 7",),
         (
             "LIMITS = []",
@@ -142,6 +146,7 @@ HELPER = "def total(*numbers):\n    return math.fsum(numbers)"
         "with all names of a module",
         "with a dataclass",
         "with an attribute of the function",
+        "with a class that copies a constant",
         "with the notebook's display",
         "with a list that is filled",
         "with a loop",

@@ -219,7 +219,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "up is text": (
         lambda c: c.set_link("S1", "S2", up="yes"),
         ConfigError,
-        "up='yes' must be True, .* or False",
+        "up='yes' must be True .* or False",
     ),
     # partitions
     "named twice": (

@@ -12,7 +12,7 @@ def choice(page: Page, name: str) -> Locator:
 
 
 def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebook: Page):
-    lab = opened(notebook, LAB)
+    lab = opened(notebook, LAB.replace("1 / 3", "1 / 20"))  # the split vote must last to be seen
     first = leader(lab)
     button(lab, "recipes").click()
     choice(lab, "Split vote").click()

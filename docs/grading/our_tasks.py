@@ -45,7 +45,7 @@ def copies(run: Cluster) -> Answer:
         right=right,
         unit="servers",
         why={number: why for number, why in wrong.items() if number != right},
-        reason="The leader sends the command to all others, and those that are running store it. §5.3",
+        reason="Every server that is running gets the command from the leader. §5.3",
     )
 
 

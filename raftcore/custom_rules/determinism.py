@@ -68,10 +68,10 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
                 )
                 was, now = (step.output[max(at - 80, 0) : at + 40] for step in (one, other))
                 return (
-                    f"{one.server} was sent {short_repr(one.given, MAX_QUOTED, str)}, and "
-                    f"{one.title} answered `…{now}…` in a replay, where `…{was}…` was expected; a "
-                    "node must be deterministic: it may use only the lab's time and random "
-                    "numbers, and must not use threads or unordered sets and maps"
+                    f"{one.server}: {one.title} answered `…{now}…` in a replay, where `…{was}…` "
+                    "was expected; a node must be deterministic: it may use only the lab's time "
+                    "and random numbers, and must not use threads or unordered sets and maps. "
+                    f"Its input was {short_repr(one.given, MAX_QUOTED, str)}"
                 )
     return ""
 

@@ -231,7 +231,7 @@ class NodeAdapter:
         except RuleError as error:
             node.close()
             sent = short_repr(node.describe(given), MAX_QUOTED, str)
-            error.args = (f"{me.id} was sent {sent}, and {error}",)
+            error.args = (f"{me.id}: {error}. Its input was {sent}",)
             raise
 
     def _emit_printed(self, printed: str) -> None:

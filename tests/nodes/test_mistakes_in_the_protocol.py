@@ -106,7 +106,7 @@ def applies_another(node):
 def test_the_error_names_the_server_its_input_and_what_was_expected(node, problem):
     cluster = Cluster(size=3, node=node)
     cluster.run_for(500)
-    with pytest.raises(RuleError, match=rf"^S2 was sent on_command\(.*\), and Mine .*{problem}"):
+    with pytest.raises(RuleError, match=rf"^S2: Mine .*{problem}.* on_command\("):
         cluster.client("C1").set("x", "1")
     with pytest.raises(IncompleteStepError):
         cluster.run_for(1)
@@ -167,7 +167,7 @@ class GlobalRandom(PlainRaft):
 def test_a_fork_names_the_step_that_a_node_answers_differently():
     cluster = Cluster(size=3, node=GlobalRandom)
     cluster.run_for(500)
-    sentence = r"S1 was sent on_start.* GlobalRandom answered `.*after_ms.*` in a replay, where `"
+    sentence = r"S1: GlobalRandom answered `.*after_ms.*` in a replay, where `.* on_start"
     with pytest.raises(RuleError, match=sentence):
         cluster.fork()
 

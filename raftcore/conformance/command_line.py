@@ -117,15 +117,23 @@ def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
         not_run = [result for result in own if not result.was_run]
         rest = f"; {len(not_run)} {not_run[0].sentence}" if not_run else ""
         yield f"{part}: {sum(result.passed for result in own)} of {len(own)} passed{rest}"
-        if part == RANDOM and (
-            failed := [result for result in own if result.was_run and not result.passed]
-        ):
-            yield f"  FAILED with seeds {', '.join(str(result.seed) for result in failed)}"
+        if part == RANDOM:
+            yield from _failed_seeds(own)
         for result in own:
             if result.was_run and part != RANDOM:
                 like = f" (like {result.like})" if result.like else ""
                 verdict = "ok" if result.passed else "FAILED"
                 yield f"  {verdict:7}{result.name:25}{SCENARIOS[result.name].description}{like}"
+
+
+def _failed_seeds(results: Sequence[ScenarioResult]) -> Iterator[str]:
+    """The seeds of the random runs that failed, grouped by the failure that they are like."""
+    seeds: dict[str, list[str]] = {}
+    for result in results:
+        if result.was_run and not result.passed:
+            seeds.setdefault(result.like and f" (like {result.like})", []).append(str(result.seed))
+    for like, numbers in seeds.items():
+        yield f"  FAILED with seed{'s' if numbers[1:] else ''} {', '.join(numbers)}{like}"
 
 
 def _details(result: ScenarioResult, folder: Path) -> Iterator[str]:

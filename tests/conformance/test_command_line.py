@@ -44,7 +44,7 @@ def test_a_failure_is_explained_once_and_saved_as_a_page_and_as_junit(command):
     assert code == 1
     assert output.count("no such vote") == 1
     assert "(like first-election)" in output
-    assert "FAILED with seeds 1, 2" in output
+    assert "FAILED with seeds 1, 2 (like first-election)" in output
     assert "repeat it: --only first-election --seed 1" in output
     assert [file.name for file in Path("raft-failures").iterdir()] == ["first-election.html"]
     junit = Path("out/j.xml").read_text(encoding="utf-8")

@@ -473,6 +473,7 @@ interface ServerState {
   role: "follower" | "candidate" | "leader";
   term: number;
   leader: string | null;
+  voted_for: string | null;
   place: "voter" | "learner" | "outsider";
   groups: string[];
   timer: number[] | null;

@@ -72,7 +72,7 @@ def message_text(message: Message) -> str:
             prev = message.prev_log_index
             after = (
                 f"after entry {prev} of term {message.prev_log_term}"
-                if prev
+                if prev or message.prev_log_term
                 else "from the first entry"
             )
             return (

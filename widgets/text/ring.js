@@ -113,6 +113,11 @@ export function conditionText(server) {
 }
 
 /** @param {ServerState} server */
+export function votedForText(server) {
+  return `votedFor: ${server.voted_for ?? "none"}`;
+}
+
+/** @param {ServerState} server */
 function conditions(server) {
   if (!server.alive) return [server.halted ? `halted: ${server.halted}` : "crashed"];
   return [

@@ -460,3 +460,9 @@ def test_a_leader_whose_majority_is_in_a_later_term_lacks_a_majority():
     servers = draw_ring(cluster.view)["servers"]
     assert [one["id"] for one in servers if one["lacks_majority"]] == [old]
     assert f"{old} (term 1) can't commit" in cluster_status(cluster.view).text
+
+
+def test_a_server_has_its_vote():
+    view = cluster_view(server("S1", voted_for="S2"), server("S2"))
+    servers = Ring().view_state(Frame(view=view))["servers"]
+    assert [one["voted_for"] for one in servers] == ["S2", None]

@@ -2,7 +2,7 @@
 
 import { button, explainRefusal, html, setAttributes, setHidden } from "../../js/nodes.js";
 import { aboutControl, CONTROL_TEXTS, MENU, SELECT_FIRST } from "../../text/controls.js";
-import { conditionText, progressText } from "../../text/ring.js";
+import { conditionText, progressText, votedForText } from "../../text/ring.js";
 import { isAvailable, isOffered, MAIN, SECTIONS } from "./server_controls.js";
 
 /** @import { Send } from "../../js/runtime.js" */
@@ -25,9 +25,11 @@ export class ServerMenu {
       "aria-description": `${MENU.aboutMore} (m)`,
       onclick: () => this.toggleMore(),
     });
+    this.vote = html("span", { class: "rl-soft" });
     const main = html(
       "div",
       { class: "rl-buttons rl-list" },
+      this.vote,
       ...MAIN.map((control) => this.makeButton(control)),
       this.more,
     );
@@ -92,6 +94,8 @@ export class ServerMenu {
         ? `${conditionText(server)}. ${progressText(server, state.now_ms)}`
         : MENU.several;
     setAttributes(this.condition, { text: condition });
+    const hasVote = selected.length === 1 && server.alive;
+    setAttributes(this.vote, { hidden: !hasVote, text: hasVote ? votedForText(server) : "" });
     for (const [control, node] of this.buttons) this.updateButton(control, node);
     for (const section of this.sections)
       setAttributes(section, { hidden: !section.querySelector("button:not([hidden])") });

@@ -42,6 +42,7 @@ def server_state(
         "role": server.role.value,
         "term": server.current_term,
         "leader": server.leader,
+        "voted_for": server.voted_for,
         "place": place(server.id, configuration),
         "groups": groups_of(server.id, configuration),
         "timer": [server.timer_ms[1] - view.config.election_timeout_ms[1], server.timer_ms[1]]

@@ -60,6 +60,7 @@ class ServerState(TypedDict):
     role: RoleName
     term: Term
     leader: ServerId | None
+    voted_for: ServerId | None
     place: ServerPlace
     groups: list[str]
     timer: list[float] | None

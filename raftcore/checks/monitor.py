@@ -40,6 +40,7 @@ class Monitor:
             ev.EntriesAppended: [state.insert_appended],
             ev.Restarted: [state.insert_restored],
             ev.Started: [state.insert_initial],
+            ev.UnsafeStep: [_violation_of_step],
         }
         for subject in (*(invariant(state) for invariant in INVARIANTS), state):
             for event_type, handler in handlers_of(subject):
@@ -83,6 +84,13 @@ class Monitor:
         found = self._counts[violation.property] = self._counts.get(violation.property, 0) + 1
         if found <= MAX_VIOLATIONS_PER_PROPERTY:
             self.violations.append(violation)
+
+
+def _violation_of_step(position: int, step: ev.UnsafeStep) -> Violation:
+    rule = step.rule
+    return Violation(
+        rule.value, step.at_ms, step.sentence, (step.server,), (position,), rule.section
+    )
 
 
 def check_trace(trace: Trace, config: Config = DEFAULTS) -> tuple[Violation, ...]:

@@ -23,6 +23,7 @@ from raftcore.nodes import protocol
 from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
+from raftcore.nodes.steps import StepCheck
 from raftcore.nodes.translation import (
     entries_for_node,
     entry_of_node,
@@ -94,6 +95,7 @@ class NodeAdapter:
         self.rules = rules
         self.state = Mirror(server_id, bootstrap, config, draw, saved, snapshot, entries)
         self.state.begin(attachment.title)
+        self._check = StepCheck(self.state)
         self._attachment, self._emit = attachment, emit
         self._node: RunningNode | None = None
         self._reported_commit = self._given_to_store = self.state.commit_index
@@ -227,7 +229,9 @@ class NodeAdapter:
                     self._emit_printed(printed)
             if steps is not None:
                 steps.append(NodeStep(me.id, me.title, node.describe(given), node.describe(output)))
+            self._check.begin(given, request)
             self._take_over(given, output, request)
+            self._check.finish(output)
         except RuleError as error:
             node.close()
             sent = short_repr(node.describe(given), MAX_QUOTED, str)

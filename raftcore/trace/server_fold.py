@@ -312,6 +312,11 @@ def _disk_damaged(server: ServerView, event: ev.DiskDamaged) -> ServerView:
     return replace(server, damage=event.what)
 
 
+def _departed(server: ServerView, event: ev.Departed) -> ServerView:
+    others = (it for it in server.departures if (it.rule, it.peer) != (event.rule, event.peer))
+    return replace(server, departures=(*others, event))
+
+
 def _paused(server: ServerView, event: ev.Paused) -> ServerView:
     return replace(server, paused=True)
 
@@ -353,6 +358,8 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.Applied: _applied,
     ev.NodeStarted: _node_started,
     ev.Printed: _unchanged,
+    ev.UnsafeStep: _unchanged,
+    ev.Departed: _departed,
     ev.Crashed: _crashed,
     ev.Halted: _halted,
     ev.Restarted: _restarted,

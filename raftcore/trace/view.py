@@ -25,6 +25,7 @@ from raftcore.vocabulary.events import (
     ConfigurationChanged,
     Crashed,
     Created,
+    Departed,
     Event,
     Halted,
     LeaderRecognized,
@@ -117,6 +118,8 @@ class ServerView(Struct, frozen=True, kw_only=True):
     clock_rate: milliseconds that its clock counts for each simulated one.
     disk: None if it was never changed.
     damage: what was damaged on its disk and not read since, or "".
+    departures: its node's latest departure from each rule, for each peer, since it started. The
+        oldest comes first.
     """
 
     id: ServerId
@@ -152,6 +155,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     clock_rate: float = 1.0
     disk: DiskState | None = None
     damage: str = ""
+    departures: tuple[Departed, ...] = ()
 
     @property
     def snapshot(self) -> SnapshotView | None:

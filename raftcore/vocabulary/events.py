@@ -26,6 +26,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry, Message
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 
 class Event(Struct, frozen=True, gc=False, tag=True):
@@ -299,6 +300,30 @@ class Printed(ServerEvent, frozen=True, gc=False, tag=True):
     text: str
 
 
+class UnsafeStep(ServerEvent, frozen=True, gc=False, tag=True):
+    """The server's node takes a step that no safe Raft takes. The events of that step follow.
+
+    sentence: what it did, with the fields of the message, and what the rule demands.
+    """
+
+    rule: SafetyRule
+    sentence: str
+
+
+class Departed(ServerEvent, frozen=True, gc=False, tag=True):
+    """The server's node takes a step that differs from Figure 2 or 13, as a correct Raft may.
+
+    sentence: as in UnsafeStep. term: the node's, after the step. peer: the server whose message
+    the departure concerns, or None. While a node stays in a term, it has at most one such event a
+    second for each rule and peer.
+    """
+
+    rule: ProgressRule
+    sentence: str
+    term: Term
+    peer: ServerId | None
+
+
 class Created(ServerEvent, frozen=True, gc=False, tag=True):
     """A new server exists. It has an empty disk and belongs to no configuration yet.
 
@@ -508,6 +533,8 @@ AnyEvent: TypeAlias = (
     | Started
     | NodeStarted
     | Printed
+    | UnsafeStep
+    | Departed
     | Created
     | Crashed
     | Halted

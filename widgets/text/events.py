@@ -144,6 +144,9 @@ def printed(event: events.Printed) -> str:
 PRINTED = "printed"
 """The kind of the lines that nodes print."""
 
+STEPS = "steps"
+"""The kind of the steps in which a node differs from Figure 2 or 13."""
+
 EventText = Callable[[Any], str]
 
 EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
@@ -259,6 +262,8 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
     events.NodeStarted: ("membership", lambda e: f"{e.server} runs {e.node}"),
     events.Printed: (PRINTED, printed),
+    events.UnsafeStep: (STEPS, lambda e: e.sentence),
+    events.Departed: (STEPS, lambda e: e.sentence),
     events.Paused: ("faults", lambda e: f"{e.server} is paused"),
     events.Resumed: ("faults", lambda e: f"{e.server} resumed"),
     events.MessageSent: (

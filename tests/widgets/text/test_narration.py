@@ -19,7 +19,16 @@ from widgets.text.narration import BEGINNING, SENTENCES, Narration, narrate
 MOMENTS = 250
 """Moments of each random run: to compute the views around them takes most of the time."""
 
-SILENT = (ev.Started, ev.Applied, ev.TimerSet, ev.QuorumHeard, ev.NodeStarted, ev.Printed)
+SILENT = (
+    ev.Started,
+    ev.Applied,
+    ev.TimerSet,
+    ev.QuorumHeard,
+    ev.NodeStarted,
+    ev.Printed,
+    ev.UnsafeStep,
+    ev.Departed,
+)
 """Events that only accompany others."""
 
 BY_ACTIONS = (

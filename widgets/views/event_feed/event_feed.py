@@ -18,7 +18,7 @@ from raftcore.vocabulary.events import (
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
-from widgets.text.events import PRINTED, event_participants, event_text
+from widgets.text.events import PRINTED, STEPS, event_participants, event_text
 from widgets.text.format import clip
 from widgets.views.base import View
 from widgets.views.event_feed.line_kinds import HEARTBEATS, KINDS, LineKinds
@@ -98,8 +98,8 @@ class EventFeed(View):
 
 
 def shown_kinds(view: ClusterView) -> list[str]:
-    """The kinds that can be filtered. Only nodes print; the others keep their places in KINDS."""
-    return [kind for kind in KINDS if kind != PRINTED or view.has_nodes]
+    """The kinds that can be filtered. Only nodes have the last two; the rest keep their places."""
+    return [kind for kind in KINDS if kind not in (STEPS, PRINTED) or view.has_nodes]
 
 
 def event_line(number: int, event: AnyEvent, kind: str) -> EventLine:

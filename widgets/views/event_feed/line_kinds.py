@@ -3,12 +3,22 @@
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import AnyEvent, MessageDropped, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
-from widgets.text.events import PRINTED, event_kind
+from widgets.text.events import PRINTED, STEPS, event_kind
 
 HEARTBEATS = "heartbeats"
 """The kind of idle heartbeats and their replies. The feed hides it until a person asks for it."""
 
-KINDS = ("messages", HEARTBEATS, "elections", "membership", "log", "clients", "faults", PRINTED)
+KINDS = (
+    "messages",
+    HEARTBEATS,
+    "elections",
+    "membership",
+    "log",
+    "clients",
+    "faults",
+    STEPS,
+    PRINTED,
+)
 
 
 class LineKinds:

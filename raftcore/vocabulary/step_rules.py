@@ -1,0 +1,58 @@
+"""The rules of Figures 2 and 13 against which each step of a node is checked (nodes/steps.py)."""
+
+from enum import StrEnum
+
+
+class SafetyRule(StrEnum):
+    """What every safe Raft does. The value is the `property` of the violation."""
+
+    ADOPT_TERM = "Adopt a Later Term"
+    REFUSE_EARLIER_TERM = "Refuse an Earlier Term"
+    ELECTION_RESTRICTION = "Election Restriction"
+    COUNT_VOTES = "Count Each Vote Once"
+    TRUE_REQUEST = "Truthful Requests"
+    CONSISTENCY_CHECK = "Consistency Check"
+    DELETE_ON_CONFLICT = "Delete Only on Conflict"
+    TRUE_REPLY = "Truthful Replies"
+    FOLLOWER_COMMIT = "Commit Only What Matches"
+    MATCH_INDEX = "Match Only What Is Acknowledged"
+    LEADER_COMMIT = "Commit Only on a Majority"
+    LOG_AFTER_SNAPSHOT = "Log After a Snapshot"
+
+    @property
+    def section(self) -> str:
+        """Where the paper has the rule."""
+        return "Figure 13" if self is SafetyRule.LOG_AFTER_SNAPSHOT else "Figure 2"
+
+
+class ProgressRule(StrEnum):
+    """What Figure 2 does in a step, and a correct Raft may do later or in another way."""
+
+    # all servers
+    ADOPT_TERM = "adopt a later term"
+    RESET_VOTE = "reset votedFor"
+    ANSWER_CANDIDATE = "answer a candidate"
+    ANSWER_LEADER = "answer a leader"
+    APPLY = "apply what is committed"
+    # elections
+    GRANT_VOTE = "grant the vote"
+    KEEP_ELECTION_TIMER = "keep an election timer"
+    RESET_ELECTION_TIMER = "reset the election timer"
+    LEAVE_ELECTION_TIMER = "let the election timer run"
+    RANDOM_TIMEOUT = "draw a random timeout"
+    START_ELECTION = "start an election"
+    LEAD = "lead with a majority"
+    FOLLOW = "follow the leader"
+    SEND_HEARTBEATS = "send heartbeats"
+    # replication
+    APPEND_COMMAND = "append the command"
+    ACCEPT_ENTRIES = "accept matching entries"
+    REPORT_MATCH = "reply with the matching index"
+    FOLLOWER_COMMIT = "follow leaderCommit"
+    LOWER_NEXT_INDEX = "lower nextIndex"
+    RAISE_NEXT_INDEX = "raise nextIndex"
+    RAISE_MATCH_INDEX = "raise matchIndex"
+    RESET_MATCH_INDEX = "reset matchIndex"
+    LEADER_COMMIT = "commit on a majority"
+    SEND_SNAPSHOT = "send the snapshot"
+    INSTALL_SNAPSHOT = "install the snapshot"

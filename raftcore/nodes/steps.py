@@ -11,6 +11,7 @@ such as a second vote or the commit of an earlier term's entry, are left to them
 """
 
 from collections import deque
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from raftcore.nodes import protocol
@@ -51,7 +52,7 @@ class Before(NamedTuple):
     last_term: Term
     matches: bool
     kept: tuple[Index, Term]
-    election_ms: float | None
+    leader_id: ServerId | None
     events: int
     sent: int
 
@@ -82,6 +83,7 @@ class StepCheck:
         self._found: list[ev.Event] = []
         self._vote_term = me.current_term  # in which it gave the vote that it reports
         self._led_term = 0
+        self._timer_names: set[str] = set()  # those of "election" and "heartbeat" that it uses
         self._timeout_ms: float | None = None  # of its last election
         self._conflict: Index | None = None  # the first entry that a leader has contradicted
         self._leader_commit = 0  # the highest that it has heard of
@@ -95,7 +97,9 @@ class StepCheck:
         self._votes = {self.me.id}
         self._void_vote = ""  # the last reply that a candidate must not count
         self._acknowledged = dict.fromkeys(self.me.peers, 0)
+        # if replies have no match_index, a leader may know by `round` what they acknowledge
         self._sent_up_to = dict.fromkeys(self.me.peers, 0)
+        self._answered_up_to = dict.fromkeys(self.me.peers, 0)
         self._next_index: dict[ServerId, Index] = {}
         self._match_index: dict[ServerId, Index] = {}
 
@@ -123,7 +127,7 @@ class StepCheck:
             log.last_term,
             matches,
             (kept, log.term_at(kept)),
-            me.timers.get(ELECTION),
+            me.leader_id,
             len(me.events),
             len(me.outbox),
         )
@@ -176,17 +180,18 @@ class StepCheck:
     def _check_message(self, message: Rpc) -> None:
         me = self.me
         if isinstance(message, AppendEntries | InstallSnapshot | RequestVote):
-            replies = [sent for target, sent in self.sent if target == self.source]
-            reply = next(
-                (it for it in reversed(replies) if type(it) is _REPLY[type(message)]), None
-            )
+            kind = _REPLY[type(message)]
+            replies = [it for to, it in self.sent if to == self.source and type(it) is kind]
+            # one of an earlier term may be a late reply to another request
+            is_current = replies and getattr(replies[-1], "term", 0) >= me.current_term
+            reply = replies[-1] if is_current else None
             if message.term != me.current_term:
                 self._check_other_term(message, reply)
             elif isinstance(message, RequestVote):
                 self._check_request_vote(message, reply)
             else:
                 self._check_follower(message, reply)
-            if reply is None:
+            if not replies:
                 is_vote = type(message) is RequestVote
                 rule = ProgressRule.ANSWER_CANDIDATE if is_vote else ProgressRule.ANSWER_LEADER
                 self._depart(rule, f"did not answer {self._input} when it arrived")
@@ -205,10 +210,12 @@ class StepCheck:
         if me.current_term != before.term and request.term >= before.term:
             return  # it may have answered, and then started an election
         match request, reply:
-            case RequestVote(), RequestVoteReply(term, vote_granted=True):
-                accepted = term != request.term or term > me.current_term
+            case RequestVote(), RequestVoteReply(vote_granted=True):
+                accepted = before.voted_for != self.source or request.term > me.current_term
             case AppendEntries(), AppendEntriesReply(success=True, match_index=index):
-                accepted = index == _end_of(request)[0] and not self._is_late(request, index)
+                # it may answer a request that the same server has sent in the current term
+                may_be_late = before.leader_id == self.source and index <= self._matched
+                accepted = index == _end_of(request)[0] and not may_be_late
             case InstallSnapshot(), InstallSnapshotReply(last_included_index=index):
                 accepted = index > 0 and me.log.base_index == index > before.commit_index
             case _:
@@ -227,11 +234,6 @@ class StepCheck:
                 "current leader or a granted vote resets it",
             )
 
-    def _is_late(self, request: AppendEntries, index: Index) -> bool:
-        """Whether a success may answer a request that the same server sent in the current term."""
-        me = self.me
-        return me.leader_id == request.leader_id and 0 < index <= self._matched
-
     def _check_vote_is_reset(self) -> None:
         me, before = self.me, self.before
         is_own = me.voted_for == me.id and getattr(self.message, "term", 0) < me.current_term
@@ -245,7 +247,7 @@ class StepCheck:
             )
 
     def _check_duties(self) -> None:
-        me, before = self.me, self.before
+        me = self.me
         if me.last_applied < me.commit_index:
             self._depart(
                 ProgressRule.APPLY,
@@ -253,11 +255,15 @@ class StepCheck:
                 f"{me.last_applied}",
                 about_source=False,
             )
-        if me.role is LEADER:
-            if not me.timers and me.peers:
-                text = f"leads term {me.current_term} without a timer for its next heartbeats"
-                self._depart(ProgressRule.SEND_HEARTBEATS, text, about_source=False)
-        elif not me.timers or (before.election_ms is not None and ELECTION not in me.timers):
+        timer = HEARTBEAT if me.role is LEADER else ELECTION
+        if timer in me.timers:
+            self._timer_names.add(timer)
+        elif not me.peers or (me.timers and timer not in self._timer_names):
+            return
+        elif me.role is LEADER:
+            text = f"leads term {me.current_term} without a timer for its next heartbeats"
+            self._depart(ProgressRule.SEND_HEARTBEATS, text, about_source=False)
+        else:
             self._depart(
                 ProgressRule.KEEP_ELECTION_TIMER,
                 f"is a {me.role.value} in term {me.current_term} without an election timer, so it "
@@ -310,10 +316,11 @@ class StepCheck:
             return
         if name == HEARTBEAT and me.role is LEADER and not self.sent:
             self._depart(ProgressRule.SEND_HEARTBEATS, "sent nothing when its heartbeat was due")
-        if name != ELECTION or before.role is LEADER:
-            return
         asked = {type(sent) for _, sent in self.sent}
-        if PreVote not in asked and (RequestVote not in asked or me.current_term == before.term):
+        is_timeout = name == ELECTION and name in self._timer_names and before.role is not LEADER
+        if not is_timeout or PreVote in asked:
+            return
+        if RequestVote not in asked or me.current_term == before.term:
             self._depart(
                 ProgressRule.START_ELECTION,
                 f"did not ask for votes in a new term when its election timer ran out in term "
@@ -398,6 +405,7 @@ class StepCheck:
             self._matched = max(self._matched, end[0])
         else:
             self._waiting.append(end)
+        self._may_commit = max(self._may_commit, min(self._leader_commit, self._matched))
         if me.role is not FOLLOWER or me.leader_id != self.source:
             self._depart(
                 ProgressRule.FOLLOW,
@@ -412,7 +420,7 @@ class StepCheck:
 
     def _check_append_entries(self, request: AppendEntries, reply: Message | None) -> None:
         me, log, (end, _) = self.me, self.me.log, _end_of(request)
-        index, is_reply = request.prev_log_index, type(reply) is AppendEntriesReply
+        index = request.prev_log_index
         acknowledged = reply.match_index if type(reply) is AppendEntriesReply else 0
         success = getattr(reply, "success", False)
         if not self.before.matches:  # 2
@@ -430,18 +438,22 @@ class StepCheck:
         self._matched = max(self._matched, index)
         if not index and not request.entries:  # etcd's leader limits this to what the follower has
             self._may_commit = max(self._may_commit, request.leader_commit)
-        if is_reply and not success:
+        if getattr(reply, "prev_log_index", None) != index:  # no reply, or one to another request
+            return
+        if not success:
             self._depart(
                 ProgressRule.ACCEPT_ENTRIES,
                 f"refused {self._input}, although {self._log_at(index)}",
             )
-        elif success and acknowledged < end:
+        elif index < acknowledged == self.before.commit_index:
+            return  # etcd answers entries that it has committed with its commitIndex
+        elif acknowledged < end:
             self._depart(
                 ProgressRule.REPORT_MATCH,
                 f"answered {self._input} with match_index={acknowledged}. Reply with "
                 f"prev_log_index plus the number of entries, which is {end}",
             )
-        elif success and me.commit_index < min(request.leader_commit, end):  # 5
+        elif me.commit_index < min(request.leader_commit, end):  # 5
             self._depart(
                 ProgressRule.FOLLOWER_COMMIT,
                 f"has commitIndex {me.commit_index} after it accepted {self._input}. Raise it to "
@@ -538,9 +550,8 @@ class StepCheck:
         has_committed = me.commit_index > self.before.commit_index
         if not has_committed and (reply is None or me.commit_index >= me.log.last_index):
             return
-        reached = sorted([me.log.last_index, *self._acknowledged.values()])
-        index = min(reached[(len(reached) - 1) // 2], me.log.last_index)
-        if has_committed and me.commit_index > index and me.peers:
+        index = self._on_majority(self._acknowledged.values())
+        if has_committed and me.commit_index > self._on_majority(map(self._may_match, me.peers)):
             self._violate(
                 SafetyRule.LEADER_COMMIT,
                 f"raised its commitIndex to {me.commit_index} after {self._input}, but "
@@ -554,6 +565,14 @@ class StepCheck:
                 "entry of the current term once a majority has it, counting the leader",
                 about_source=False,
             )
+
+    def _on_majority(self, followers: Iterable[Index]) -> Index:
+        last_index = self.me.log.last_index
+        reached = sorted([last_index, *followers])
+        return min(reached[(len(reached) - 1) // 2], last_index)
+
+    def _may_match(self, peer: ServerId) -> Index:
+        return self._acknowledged[peer] or self._answered_up_to[peer]
 
     def _check_reply(
         self, reply: AppendEntriesReply | InstallSnapshotReply, state: protocol.State
@@ -580,12 +599,10 @@ class StepCheck:
                 )
             return
         if isinstance(reply, AppendEntriesReply):
-            index = reply.match_index
-            # without match_index, a leader may know by `round` which request this answers
-            known = index or self._sent_up_to[peer] * bool(reply.round or reply.prev_log_index)
+            index, self._answered_up_to[peer] = reply.match_index, self._sent_up_to[peer]
         else:
-            known = index = reply.last_included_index
-        self._acknowledged[peer] = max(self._acknowledged[peer], known)
+            index = reply.last_included_index
+        self._acknowledged[peer] = max(self._acknowledged[peer], index)
         if match_index is not None and match_index < index:
             text = f"has matchIndex {match_index} for {peer} after {self._input}"
             self._depart(ProgressRule.RAISE_MATCH_INDEX, f"{text}. Raise it to {index}")
@@ -597,7 +614,7 @@ class StepCheck:
         me = self.me
         for peer, acknowledged in self._acknowledged.items():
             index = match_index.get(peer, 0)
-            if index <= max(acknowledged, self._match_index.get(peer, 0)):
+            if index <= max(self._may_match(peer), self._match_index.get(peer, 0)):
                 continue
             if self.before.role is LEADER:
                 is_stale = getattr(self.message, "term", me.current_term) < me.current_term

@@ -11,6 +11,7 @@ from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.step_rules import SafetyRule
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.run_checker import LINEARIZABLE, CheckReport, UncheckedLeaseReads, ViolationReport
@@ -54,7 +55,7 @@ class ChecksPanel(View):
                 with_later_violation(invariant_row(one, broken, checked), ahead.get(one.name))
                 for one in checked_properties(checked)
             ]
-            + ([PRIVATE_STATE] if checked.has_nodes else []),
+            + ([steps_row(broken, checked), PRIVATE_STATE] if checked.has_nodes else []),
             "history": with_later_violation(linearizability_row(checked), ahead.get(LINEARIZABLE)),
             "broken": [
                 violation_state(visible) for visible in checked.visible_violations[:MAX_SHOWN]
@@ -89,6 +90,16 @@ def invariant_row(
     return with_premise(
         {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked
     )
+
+
+def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
+    """The rules for the steps of nodes, as one row."""
+    about = f"Each step of a node obeys these rules: {', '.join(SafetyRule)}."
+    state: VerdictName = "holds" if broken.isdisjoint(SafetyRule) else "broken"
+    later = [at_ms for name, at_ms in checked.later_violations.items() if name in set(SafetyRule)]
+    row: InvariantState = {"name": "Figures 2 and 13", "about": about, "state": state}
+    is_ahead = len(later) == len(broken.intersection(SafetyRule))
+    return with_later_violation(row, min(later, default=None) if is_ahead else None)
 
 
 def with_premise(row: InvariantState, premise: Situation, checked: CheckReport) -> InvariantState:

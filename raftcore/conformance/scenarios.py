@@ -10,8 +10,10 @@ from typing import NamedTuple
 
 from raftcore.conformance.script import Script
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import ClientId, ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
+from raftcore.vocabulary.messages import AppendEntries
 
 ELECTIONS, REPLICATION = "elections", "replication"
 PERSISTENCE, SNAPSHOTS = "persistence", "snapshots"
@@ -223,29 +225,83 @@ def divergent_logs(script: Script) -> None:
 @scenario(REPLICATION, 5)
 def late_replies(script: Script) -> None:
     """A leader is elected again, and gets replies about entries that it has lost meanwhile."""
-    cluster, clients = script.cluster, [f"C{number}" for number in range(1, 9)]
-    script.commit(clients=len(clients))
+    _, _, replies = _elect_again(script)
+    script.repeat(replies)
+    script.recover()
+
+
+@scenario(REPLICATION, 5)
+def reused_indexes(script: Script) -> None:
+    """Such replies arrive when the leader has new entries at their indexes."""
+    leader, follower, replies = _elect_again(script)
+    minority = [leader, script.others(leader, follower)[0]]
+    script.cluster.partition(minority, [follower])
+    script.submit(8, leader)
+    script.run(80)
+    script.cluster.set_link(follower, leader, up=True)
+    script.repeat(replies)
+    script.recover()
+
+
+def _elect_again(script: Script) -> tuple[ServerId, ServerId, list[int]]:
+    """A leader loses entries that one follower has confirmed, and probably leads again.
+
+    Returns both, and held copies of the replies. That follower can reach only the leader.
+    """
+    cluster = script.cluster
+    script.commit(clients=8)
     old = script.leader()
-    follower = script.others(old)[0]
-    cluster.partition([old, follower, *clients])
-    script.submit(len(clients), old)
-    for _ in range(20):
-        script.run(5)
-        view = cluster.view
-        for number, sent in sorted(view.messages.items()):
-            if (sent.source, sent.target) == (follower, old) and number not in view.held_ms:
-                cluster.hold_message(number)
-    new = script.leader(script.others(old, follower))
-    cluster.submit("C9", "SET x 1", new)
-    cluster.partition(clients)  # their retries would make the new log as long as the old one
-    script.run(1_000)
-    cluster.partition([*clients, new])
-    cluster.set_clock_rate(old, 3)  # it is likely to win, and nothing depends on that
-    script.run(2_000, lambda view: view.leader == old)
-    cluster.set_clock_rate(old, 1)
-    for number in sorted(cluster.view.held_ms):
-        cluster.release_message(number)
-    script.run(100)
+    follower, *majority = script.others(old)
+    with script.copying(lambda sent: (sent.source, sent.target) == (follower, old)) as replies:
+        clients = _append_in_minority(script, [old, follower], 8)
+    script.commit(1, majority)
+    cluster.partition([follower], clients)
+    script.commit(1, [old, *majority])
+    cluster.partition([follower], [script.leader(majority)], clients)
+    script.favour(old, majority)
+    cluster.set_link(follower, old, up=True)
+    return old, follower, replies
+
+
+def _append_in_minority(script: Script, minority: list[ServerId], count: int) -> list[ClientId]:
+    """Cut off the leader's minority, and give it this many entries from new clients.
+
+    Returns these clients. They are cut off too, since their retries would lengthen other logs.
+    """
+    script.cluster.partition(minority)
+    clients = script.add_clients(count)
+    script.run(130)
+    script.cluster.partition(minority, clients)
+    return clients
+
+
+@scenario(REPLICATION, 5)
+def inherited_entries(script: Script) -> None:
+    """A majority gets entries of an earlier term from a new leader. That does not commit them."""
+    script.commit()
+    for has_command in (False, True):
+        old = script.leader()
+        heir, *voters = script.others(old)
+        clients = _append_in_minority(script, [old, heir], 12)
+        script.cluster.partition([old], clients)
+        script.favour(heir, voters)
+        script.cluster.partition([old], clients)
+        script.submit(int(has_command), heir)
+        script.run(800)
+        script.recover()
+
+
+@scenario(REPLICATION, 3)
+def overtaken_messages(script: Script) -> None:
+    """Messages between the leader and a follower are reordered, and arrive again much later."""
+    script.commit(clients=2)
+    leader = script.leader()
+    follower = script.others(leader)[0]
+    script.cluster.set_link(follower, leader, delay_ms=(120, 120))
+    script.cluster.set_link(leader, follower, reordering=0.5)
+    with script.copying(lambda sent: {sent.source, sent.target} == {leader, follower}) as copies:
+        script.commit(10, clients=2)
+    script.repeat(reversed(copies))
     script.recover()
 
 
@@ -413,6 +469,104 @@ def install_snapshot(script: Script) -> None:
         script.commit(6, script.others(lagging), clients=4)
         script.expect_compacted(script.others(lagging))
         script.recover()
+
+
+@scenario(SNAPSHOTS, 3)
+def vote_after_snapshot(script: Script) -> None:
+    """A server whose whole log is in its snapshot refuses a candidate that is behind, and wins."""
+    script.commit(4, clients=4)
+    script.expect_compacted()
+    leader = script.leader()
+    lagging, voter = script.others(leader)
+    script.cluster.crash(lagging)
+    script.commit(2, [leader, voter])
+    script.compact(voter)
+    script.cluster.crash(leader)
+    script.run(50)  # its last messages arrive
+    script.reboot(voter)  # with a new timeout, so that the candidate asks first
+    script.cluster.restart(lagging)
+    script.favour(lagging, [voter])
+    script.commit(1, [lagging, voter])
+    script.recover()
+
+
+@scenario(SNAPSHOTS, 3)
+def snapshot_over_conflict(script: Script) -> None:
+    """A former leader gets a snapshot that ends among its own, conflicting entries."""
+    script.commit(clients=4)
+    old = script.leader()
+    clients = _append_in_minority(script, [old], 25)
+    script.commit(10, script.others(old))
+    script.cluster.partition(clients)
+    script.expect_applied()
+    script.recover()
+    script.expect_compacted()
+
+
+@scenario(SNAPSHOTS, 3)
+def snapshot_within_log(script: Script) -> None:
+    """A follower gets a snapshot of entries that it has, and needs those that follow them."""
+    script.commit(clients=12)
+    for _ in range(3):
+        leader = script.leader()
+        # the leader compacts its log before it learns what this follower has
+        for follower, delay_ms in zip(script.others(leader), (140, 70), strict=True):
+            script.cluster.set_link(follower, leader, delay_ms=(delay_ms, delay_ms))
+        script.submit(12, leader)
+        script.run(40)
+        script.add_clients(3)
+        script.run(300)
+        script.recover()
+    script.expect_compacted()
+
+
+@scenario(SNAPSHOTS, 3)
+def late_snapshot_replies(script: Script) -> None:
+    """A snapshot and its reply arrive again when the leader has a newer one."""
+    script.commit(clients=4)
+    lagging = script.others(script.leader())[0]
+    kinds = InstallSnapshot, InstallSnapshotReply
+    script.cluster.crash(lagging)
+    script.commit(3, script.others(lagging), clients=4)
+    with script.copying(lambda sent: isinstance(sent.message, kinds)) as copies:
+        script.cluster.restart(lagging)
+        script.expect_applied()
+        script.run(50)
+    script.cluster.crash(lagging)
+    script.commit(3, script.others(lagging), clients=4)
+    script.repeat(copies)  # while the follower lacks the newer snapshot
+    script.recover()
+    script.repeat(copies)
+    script.expect_compacted()
+
+
+@scenario(SNAPSHOTS, 3)
+def compacted_requests(script: Script) -> None:
+    """The first AppendEntries arrive again when their entries are in a snapshot."""
+    with script.copying(
+        lambda sent: isinstance(sent.message, AppendEntries) and sent.message.entries
+    ) as copies:
+        script.commit(4)
+    script.commit(3, clients=4)
+    script.expect_compacted()
+    script.repeat(copies)
+    script.compact(*script.servers)
+    script.repeat(copies)
+    script.commit(2)
+
+
+@scenario(SNAPSHOTS, 3)
+def snapshot_for_crashed(script: Script) -> None:
+    """A crashed follower needs a snapshot, and the other one still gets its heartbeats."""
+    script.commit(clients=4)
+    for place in range(2):
+        crashed = script.others(script.leader())[place]
+        script.cluster.crash(crashed)
+        for _ in range(4):
+            script.submit(4)
+        script.expect_leader_stays(1_200, script.others(crashed))
+        script.recover()
+    script.expect_compacted()
 
 
 @scenario(SNAPSHOTS, 3)

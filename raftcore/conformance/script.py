@@ -4,9 +4,10 @@ An expectation is only what every correct Raft does, within a limit that even ba
 exceed. So none says who wins an election, or at which index a command is.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from functools import partial
-from itertools import permutations
+from itertools import combinations, count, permutations
 from random import Random
 
 from msgspec import msgpack
@@ -18,8 +19,9 @@ from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes.errors import node_error
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
 from raftcore.vocabulary.commands import Append, Get
+from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageSent
 
 NO_LEADER, DEPOSED = "No leader", "Leader does not stay"
@@ -46,6 +48,9 @@ MAX_BEFORE_COMMIT = 100
 adds an entry, and sending them all again and again would take minutes of real time.
 """
 
+MAX_COPIES = 40
+"""The most messages that `Script.copying` keeps, since each is an action of the run."""
+
 Group = Sequence[ServerId]
 
 
@@ -56,6 +61,8 @@ class Script:
         self.cluster, self.servers, self._rules = cluster, cluster.server_ids, rules
         self.random = Random(f"named scenario {cluster.scenario.seed}")
         self._submitted: list[SubmittedCommand] = []
+        self._client_numbers = count(31)  # beyond those of `submit`
+        self._after_slice: Callable[[], None] | None = None
 
     def others(self, *servers: ServerId) -> list[ServerId]:
         """All servers but these."""
@@ -74,6 +81,8 @@ class Script:
             for violation in cluster.violations:
                 raise node_error(violation.sentence, violation.property)
             self.expect_messages(MAX_MESSAGES, 0, "in this scenario")
+            if self._after_slice:
+                self._after_slice()
         return True
 
     def _wait(self, name: str, why_not: Callable[[ClusterView], str]) -> None:
@@ -98,12 +107,49 @@ class Script:
                 *link, delay_ms=delay_ms, loss=0.1, duplication=0.1, reordering=0.2
             )
 
+    @contextmanager
+    def copying(self, is_wanted: Callable[[MessageSent], object]) -> Iterator[list[int]]:
+        """Hold a copy of each such message while the original travels on. Yields their ids."""
+        cluster = self.cluster
+        copies: list[int] = []
+        seen: set[int] = set()
+
+        def copy_new_messages() -> None:
+            for number, sent in sorted(cluster.view.messages.items()):
+                is_new = number not in seen and not sent.copy_of
+                if is_new and len(copies) < MAX_COPIES and is_wanted(sent):
+                    seen.add(number)
+                    copies.append(self._duplicate(number))
+                    cluster.hold_message(copies[-1])
+
+        copy_new_messages()
+        self._after_slice = copy_new_messages
+        yield copies
+        self._after_slice = None
+
+    def repeat(self, copies: Iterable[int]) -> None:
+        """Deliver these held messages now, and leave time for the answers. They stay held."""
+        for number in copies:
+            self.cluster.release_message(self._duplicate(number))
+        self.run(100)
+
+    def _duplicate(self, number: int) -> int:
+        self.cluster.duplicate_message(number)
+        return max(self.cluster.view.messages)
+
     def reboot(self, *servers: ServerId) -> None:
         """Crash these servers together, and restart them."""
         for server in servers:
             self.cluster.crash(server)
         for server in servers:
             self.cluster.restart(server)
+
+    def compact(self, *servers: ServerId) -> None:
+        """Offer these servers a snapshot of all that they have applied, and leave time for it."""
+        for server in servers:
+            with suppress(ControlError):  # it has that snapshot already
+                self.cluster.take_snapshot(server)
+        self.run(50)
 
     def recover(self) -> None:
         """End all faults, and expect all servers to apply a new command."""
@@ -121,14 +167,25 @@ class Script:
         self._wait(NO_LEADER, partial(_why_no_leader, group))
         return _latest_leader(group, self.cluster.view)
 
+    def favour(self, server: ServerId, voters: Group) -> None:
+        """Let these servers reach only this one, and give it time to win their votes.
+
+        Nothing may depend on its winning. The next partition or heal ends the cuts.
+        """
+        for pair in combinations(voters, 2):
+            self.cluster.cut(*pair)
+        self.cluster.set_clock_rate(server, 3)
+        self.run(2_000, lambda view: view.servers[server].role is Role.LEADER)
+        self.cluster.set_clock_rate(server, 1)
+
     def expect_any_leader(self, among: Group) -> None:
         """Expect one of these servers to win an election, even if it does not stay."""
         sentence = f"none of {', '.join(among)} has become leader, although they form a majority"
         self._wait(NO_LEADER, lambda view: "" if _latest_leader(among, view) else sentence)
 
-    def expect_leader_stays(self, duration_ms: float) -> None:
-        """Expect a leader of all servers, and then no other term."""
-        leader = self.leader()
+    def expect_leader_stays(self, duration_ms: float, among: Group = ()) -> None:
+        """Expect a leader of these servers, or of all, and then no other term."""
+        leader = self.leader(among)
         term = self.cluster.view.servers[leader].current_term
         if self.run(duration_ms, lambda view: self.cluster.totals.term > term or not view.leader):
             raise node_error(
@@ -147,6 +204,13 @@ class Script:
             is_read = number % 5 == 0 and not padding
             command = Get(key) if is_read else Append(key, f"{number};{'.' * padding}")
             self._submitted.append(self.cluster.submit(f"C{client}", command, through))
+
+    def add_clients(self, clients: int) -> list[ClientId]:
+        """Give new clients one command each, for which nothing waits. Returns their names."""
+        names = [f"C{next(self._client_numbers)}" for _ in range(clients)]
+        for name in names:
+            self.cluster.submit(name, "SET x 1")
+        return names
 
     def commit(self, rounds: int = 1, among: Group = (), clients: int = 1) -> None:
         """Submit commands, and expect these servers, or all, to apply them."""

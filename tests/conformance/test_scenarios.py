@@ -4,7 +4,8 @@ import re
 
 import pytest
 from helpers import node_mistakes as mistakes
-from helpers.node_variants import CORRECT_NODES
+from helpers import rare_mistakes as rare
+from helpers.node_variants import CORRECT_NODES, NoOpRaft, PipeliningRaft
 
 from raftcore.conformance import check_node
 from raftcore.conformance.suite import PARTS
@@ -59,6 +60,35 @@ def results_of(node, only, **options):
 def test_a_mistake_is_caught_with_a_sentence_about_its_effect(node, name, effect):
     [result] = results_of(node, name)
     assert re.search(effect, result.sentence), result
+
+
+def mixed(mistake, *designs):
+    """The mistake in a Raft of another design."""
+    return type(mistake.__name__ + designs[0].__name__, (mistake, *designs), {})
+
+
+DIRECTED = [
+    (mistakes.TrustsStaleReplies, "late-replies"),
+    (rare.CountsOldReplies, "reused-indexes"),
+    (mixed(rare.CountsOldReplies, NoOpRaft), "reused-indexes"),
+    (rare.KeepsMatchIndex, "reused-indexes"),
+    (mistakes.CommitsEarlierTerms, "inherited-entries"),
+    (mixed(rare.ChecksTermOfLastEntry, NoOpRaft, PipeliningRaft), "inherited-entries"),
+    (mistakes.LowersCommitIndex, "overtaken-messages"),
+    (rare.VotesWithoutSnapshot, "vote-after-snapshot"),
+    (mixed(rare.KeepsConflictingLog, NoOpRaft), "snapshot-over-conflict"),
+    (rare.DropsMatchingLog, "snapshot-within-log"),
+    (rare.ReplyMeansLatestSnapshot, "late-snapshot-replies"),
+    (mistakes.InstallsOldSnapshot, "late-snapshot-replies"),
+    (rare.AppendsFirstEntriesAgain, "compacted-requests"),
+    (rare.SnapshotEndsBroadcast, "snapshot-for-crashed"),
+]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("node, name", DIRECTED, ids=[case[0].__name__ for case in DIRECTED])
+def test_a_directed_scenario_needs_no_luck(node, name):
+    assert [seed for seed in range(1, 6) if results_of(node, name, seed=seed)[0].passed] == []
 
 
 @pytest.mark.slow

@@ -76,6 +76,7 @@ def lost_leader(script: Script) -> None:
         script.leader(script.others(old))
         script.cluster.heal()
     script.expect_leader_stays(1_000)
+    script.expect_saved_terms()
 
 
 @scenario(ELECTIONS, 4)
@@ -101,6 +102,18 @@ def unheard_leader(script: Script) -> None:
     for server in script.others(old, new):
         script.cluster.set_link(old, server, up=True)
     script.expect_any_leader(script.others(old, new))
+
+
+@scenario(ELECTIONS, 5)
+def deposed_leader(script: Script) -> None:
+    """A leader learns of a later term from a reply, steps down, and later asks for votes."""
+    old = script.leader()
+    script.cluster.isolate(old)
+    new = script.leader(script.others(old))
+    script.cluster.mend(old, script.others(old, new)[0])
+    script.expect_deposed_by_reply(old)
+    script.cluster.heal()
+    script.leader()
 
 
 @scenario(ELECTIONS, 7)
@@ -522,7 +535,7 @@ def snapshot_within_log(script: Script) -> None:
 
 @scenario(SNAPSHOTS, 3)
 def late_snapshot_replies(script: Script) -> None:
-    """A snapshot and its reply arrive again when the leader has a newer one."""
+    """Replies to snapshots get lost. An old snapshot and its reply arrive again much later."""
     script.commit(clients=4)
     lagging = script.others(script.leader())[0]
     kinds = InstallSnapshot, InstallSnapshotReply
@@ -535,6 +548,10 @@ def late_snapshot_replies(script: Script) -> None:
     script.cluster.crash(lagging)
     script.commit(3, script.others(lagging), clients=4)
     script.repeat(copies)  # while the follower lacks the newer snapshot
+    script.cluster.restart(lagging)
+    for server in script.others(lagging):
+        script.cluster.set_link(lagging, server, up=False)
+    script.run(120)
     script.recover()
     script.repeat(copies)
     script.expect_compacted()

@@ -22,15 +22,18 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
 from raftcore.vocabulary.commands import Append, Get
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.events import MessageSent, Synced
+from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.messages import AppendEntriesReply, RequestVote
 
 NO_LEADER, DEPOSED = "No leader", "Leader does not stay"
 NO_ANSWER, NOT_APPLIED, NOT_COMPACTED = "No answer", "Not applied", "Log is not compacted"
 TOO_MANY_MESSAGES, TOO_MANY_BYTES = "Too many messages", "Too many bytes"
+NOT_DEPOSED, NOT_SAVED = "Leader does not step down", "Term is not saved"
 
 EXPECTATIONS = frozenset(
     {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED}
-    | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NONDETERMINISTIC}
+    | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_SAVED, NONDETERMINISTIC}
 )
 """The names of failures that only their scenario can recognise, so that they can't be shrunk."""
 
@@ -193,6 +196,46 @@ class Script:
                 "message was lost; its heartbeats must keep them from starting elections (§5.2)",
                 DEPOSED,
             )
+
+    def expect_deposed_by_reply(self, leader: ServerId) -> None:
+        """If this leader is told of a later term, expect it to step down and then to time out.
+
+        That ends with the server cut off. A follower need not answer a leader of an earlier term.
+        """
+        term = self.cluster.view.servers[leader].current_term
+
+        def is_told(view: ClusterView) -> bool:
+            return any(
+                type(sent.message) is AppendEntriesReply
+                and sent.target == leader
+                and sent.message.term > term
+                for sent in view.messages.values()
+            )
+
+        def asks(view: ClusterView) -> bool:
+            return any(
+                sent.source == leader and isinstance(sent.message, RequestVote | PreVote)
+                for sent in view.messages.values()
+            )
+
+        if not self.run(300, is_told):
+            return
+        leads = f"{leader} still leads in term {term}, although it got a reply with a later term"
+        self._wait(NOT_DEPOSED, lambda view: leads if view.servers[leader] in view.leaders else "")
+        self.cluster.isolate(leader)
+        waits = f"{leader} has not asked for votes, although it has stepped down and is cut off"
+        self._wait(NO_LEADER, lambda view: "" if asks(view) else waits)
+
+    def expect_saved_terms(self) -> None:
+        """Expect each server to have its term on its disk. Call it only after an idle time."""
+        saved = {it.server: it.current_term for it in self.cluster.trace if type(it) is Synced}
+        for server in self.cluster.view.servers.values():
+            if (term := saved.get(server.id, 0)) < server.current_term:
+                raise node_error(
+                    f"{server.id} is in term {server.current_term}, but has saved term {term}; "
+                    "save each new term, even without a vote (Figure 2)",
+                    NOT_SAVED,
+                )
 
     # ---- commands
 

@@ -7,7 +7,7 @@ from helpers import node_mistakes as mistakes
 from helpers import rare_mistakes as rare
 from helpers.node_variants import CORRECT_NODES, NoOpRaft, PipeliningRaft
 
-from raftcore.conformance import check_node
+from raftcore.conformance import check_node, script
 from raftcore.conformance.suite import PARTS
 from raftcore.fuzz import silent
 
@@ -68,6 +68,9 @@ def mixed(mistake, *designs):
 
 
 DIRECTED = [
+    (rare.IgnoresTermOfReply, "deposed-leader"),
+    (mistakes.DeposedLeaderWithoutTimer, "deposed-leader"),
+    (mistakes.DoesNotSaveTerm, "lost-leader"),
     (mistakes.TrustsStaleReplies, "late-replies"),
     (rare.CountsOldReplies, "reused-indexes"),
     (mixed(rare.CountsOldReplies, NoOpRaft), "reused-indexes"),
@@ -80,6 +83,7 @@ DIRECTED = [
     (rare.DropsMatchingLog, "snapshot-within-log"),
     (rare.ReplyMeansLatestSnapshot, "late-snapshot-replies"),
     (mistakes.InstallsOldSnapshot, "late-snapshot-replies"),
+    (rare.NoReplyToKnownSnapshot, "late-snapshot-replies"),
     (rare.AppendsFirstEntriesAgain, "compacted-requests"),
     (rare.SnapshotEndsBroadcast, "snapshot-for-crashed"),
 ]
@@ -87,7 +91,8 @@ DIRECTED = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node, name", DIRECTED, ids=[case[0].__name__ for case in DIRECTED])
-def test_a_directed_scenario_needs_no_luck(node, name):
+def test_a_directed_scenario_needs_no_luck(node, name, monkeypatch):
+    monkeypatch.setattr(script, "LIMIT_MS", 4_000)  # a cluster that is stuck takes less time
     assert [seed for seed in range(1, 6) if results_of(node, name, seed=seed)[0].passed] == []
 
 

@@ -6,7 +6,13 @@ Each class can be put in front of any variant of PlainRaft.
 from msgspec.structs import replace
 
 from helpers.plain_raft import PlainRaft
-from raftcore.nodes import AppendEntriesReply, InstallSnapshotReply, Role
+from raftcore.nodes import AppendEntriesReply, InstallSnapshot, InstallSnapshotReply, Role
+
+
+class IgnoresTermOfReply(PlainRaft):
+    def on_message(self, source, message):
+        if not isinstance(message, AppendEntriesReply) or message.term <= self.current_term:
+            super().on_message(source, message)
 
 
 class CountsOldReplies(PlainRaft):
@@ -55,6 +61,15 @@ class ReplyMeansLatestSnapshot(PlainRaft):
         if isinstance(message, InstallSnapshotReply):
             message = replace(message, last_included_index=self.base)
         super().on_message(source, message)
+
+
+class NoReplyToKnownSnapshot(PlainRaft):
+    def on_message(self, source, message):
+        is_current = isinstance(message, InstallSnapshot) and message.term == self.current_term
+        if is_current and message.last_included_index <= self.commit_index:
+            self.follow(source)
+        else:
+            super().on_message(source, message)
 
 
 class AppendsFirstEntriesAgain(PlainRaft):

@@ -42,7 +42,8 @@ CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is i
 class Lab(Unsendable, VBox, PlayerTraits):
     """The interactive lab of a cluster.
 
-    It plays at once, unless `playing=False` or the run already has a violation, until `close`.
+    It plays at once, unless `playing=False` or the run already has a violation, until `close`. The
+    run of a failed test or hunt opens paused, at the likely cause or else at the failure.
 
     A new cluster skips ahead to 20 ms before its first election timeout, so that a
     leader appears within a few seconds.

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Self, TypeAlias
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore.checks.causes import Diagnosis
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.client_api import Client
@@ -113,6 +114,7 @@ class Cluster(ActionMethods):
         # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
         self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
+        self._failure: Diagnosis | None = None
 
     @classmethod
     def from_scenario(

@@ -5,6 +5,7 @@
 from collections.abc import Container, Sequence
 from typing import Protocol
 
+from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.link import Link
 from raftcore.cluster.simulation import GivenAction
@@ -45,3 +46,13 @@ def link_to(cluster: Cluster, at_ms: float) -> Link:
 def ending_error(cluster: Cluster) -> str:
     """The error that interrupted a step and ended the run; "" if there was none."""
     return cluster._simulation.step_guard.cause
+
+
+def note_failure(cluster: Cluster, failure: Diagnosis) -> None:
+    """Say which failure of a test or a hunt this run repeats, since it may not show by itself."""
+    cluster._failure = failure
+
+
+def failure_of(cluster: Cluster) -> Diagnosis | None:
+    """What `note_failure` was told; None for any other run."""
+    return cluster._failure

@@ -12,6 +12,14 @@ from random import Random
 
 from msgspec import msgpack
 
+from raftcore.checks.causes import (
+    DEPOSED,
+    NO_ANSWER,
+    NO_LEADER,
+    NOT_APPLIED,
+    TOO_MANY_BYTES,
+    TOO_MANY_MESSAGES,
+)
 from raftcore.checks.liveness.convergence import uncommitted_on_majority
 from raftcore.cluster.cluster import Cluster, repeat_run
 from raftcore.cluster.sim_client import SubmittedCommand
@@ -26,10 +34,8 @@ from raftcore.vocabulary.events import MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import AppendEntriesReply, RequestVote
 
-NO_LEADER, DEPOSED = "No leader", "Leader does not stay"
-NO_ANSWER, NOT_APPLIED, NOT_COMPACTED = "No answer", "Not applied", "Log is not compacted"
-TOO_MANY_MESSAGES, TOO_MANY_BYTES = "Too many messages", "Too many bytes"
 NOT_DEPOSED, NOT_SAVED = "Leader does not step down", "Term is not saved"
+NOT_COMPACTED = "Log is not compacted"
 
 EXPECTATIONS = frozenset(
     {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED}

@@ -241,13 +241,14 @@ def _with_failure(result: ScenarioResult, found: Counterexample) -> ScenarioResu
     """The failure gets the node of this process, since a worker knows only a copy of it."""
     scenario = replace(found.scenario, rules=result.rules.names())
     found = replace(found, scenario=scenario, rules=result.rules)
-    return replace(result, sentence=str(found.violation), found=found)
+    return replace(result, sentence=str(found.diagnosis), found=found)
 
 
 def _cut(seed: int, failure: Failure, rules: Rulebook) -> Counterexample:
     """The run up to the moment of its failure."""
     scenario = failure.full_scenario.until(failure.violation.at_ms)
-    return Counterexample(seed, scenario, failure.violation, len(scenario.actions), rules)
+    actions = len(scenario.actions)
+    return Counterexample(seed, scenario, failure.violation, actions, rules, cause=failure.cause)
 
 
 def _shrunk(
@@ -266,5 +267,6 @@ def _shrunk(
         # otherwise a replay might not show what the sentence says
         repeat = partial(repeat_run, found.scenario, at_ms)
         if sentence := not failure.is_timeout and nondeterministic_node(rules, repeat):
-            found = replace(found, violation=RuleFailure(NONDETERMINISTIC, at_ms, sentence, (), ()))
+            violation = RuleFailure(NONDETERMINISTIC, at_ms, sentence, (), ())
+            found = replace(found, violation=violation, cause=None)
     return replace(found, rules=Rulebook())

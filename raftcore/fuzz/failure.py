@@ -8,6 +8,7 @@ from typing import TypeGuard
 
 from msgspec import Struct
 
+from raftcore.checks.causes import Cause
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.custom_rules.supervisor import RUNAWAY
@@ -26,7 +27,7 @@ class Failure(Struct, frozen=True):
     followed by the actions of the liveness checks if one of those failed; for other properties,
     they count as faults. evidence_kinds: the types of the events that show the violation, or the
     kind of NotConverged. expired_timers: the election timers that ran out by themselves, as
-    actions; shrinking makes them explicit.
+    actions; shrinking makes them explicit. cause: what probably led to a node's failure.
     """
 
     scenario: Scenario
@@ -35,6 +36,7 @@ class Failure(Struct, frozen=True):
     violation: Violation
     evidence_kinds: tuple[str, ...]
     expired_timers: tuple[TimeOut, ...]
+    cause: Cause | None = None
 
     @property
     def signature(self) -> tuple[str, tuple[str, ...]]:
@@ -80,7 +82,7 @@ def violation_of_exception(cluster: Cluster, error: Exception) -> Violation:
     innermost function.
     """
     if isinstance(error, RuleError):
-        return RuleFailure(error.finding, cluster.now_ms, str(error), (), ())
+        return RuleFailure(error.finding, cluster.now_ms, str(error), error.servers, ())
     frame = traceback.extract_tb(error.__traceback__)[-1]
     name = f"{type(error).__name__} in {frame.name}"
     return Violation(

@@ -12,12 +12,14 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.stopwatch import Stopwatch
+from raftcore.checks.causes import Cause, Diagnosis
 from raftcore.checks.format import counted
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster, repeat_run
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
+from raftcore.cluster.internals import note_failure
 from raftcore.custom_rules.determinism import (
     NONDETERMINISTIC,
     Suspects,
@@ -61,6 +63,8 @@ class Counterexample(Struct, frozen=True):
 
     before_probes: for a violation of Answered, the scenario without the actions of the liveness
     checks, and the time when those began.
+
+    cause: for a node that made no progress or sent too much, what probably led to that.
     """
 
     seed: int
@@ -69,13 +73,22 @@ class Counterexample(Struct, frozen=True):
     actions: int
     rules: Rulebook
     before_probes: tuple[Scenario, float] | None = None
+    cause: Cause | None = None
+
+    @property
+    def diagnosis(self) -> Diagnosis:
+        """The likely cause, if there is one, and the violation; `str` gives both in words."""
+        return Diagnosis(self.violation, self.cause)
 
     def __repr__(self) -> str:
         actions = counted(len(self.scenario.actions), "action")
-        return f"<Counterexample of seed {self.seed}, {actions}: {self.violation}>"
+        return f"<Counterexample of seed {self.seed}, {actions}: {self.diagnosis}>"
 
     def cluster(self) -> Cluster:
-        """A cluster at the moment of the violation; Lab(found.cluster()) shows it."""
+        """A cluster at the moment of the violation.
+
+        Lab(found.cluster()) opens paused at the likely cause, or else at the violation.
+        """
         cluster = Cluster.from_scenario(
             replace(self.scenario, actions=()),
             self.rules,
@@ -87,6 +100,7 @@ class Counterexample(Struct, frozen=True):
                 cluster.run_to(action.at_ms)
                 cluster.act(action)
             cluster.run_to(self.violation.at_ms)
+        note_failure(cluster, self.diagnosis)
         return cluster
 
     @property
@@ -120,7 +134,7 @@ class Counterexample(Struct, frozen=True):
 
     def __str__(self) -> str:
         return (
-            f"seed {self.seed}: {self.violation}\n{counted(len(self.scenario.actions), 'action')}, "
+            f"seed {self.seed}: {self.diagnosis}\n{counted(len(self.scenario.actions), 'action')}, "
             f"shrunk from {self.actions}"
         )
 
@@ -348,6 +362,7 @@ def minimize(
         actions,
         rules,
         before_probes,
+        short.cause,
     )
 
 

@@ -8,6 +8,7 @@ number of messages.
 
 from collections.abc import Collection
 
+from raftcore.checks.explain.exchanges import repeated_exchange
 from raftcore.cluster.cluster import Cluster
 from raftcore.custom_rules.supervisor import runaway_sentence
 from raftcore.vocabulary.errors import RuleError
@@ -34,11 +35,11 @@ def check_message_storm(cluster: Cluster, custom_rules: Collection[str]) -> None
     if not custom_rules or before <= USUAL_MESSAGES:
         return
     idle_ms = IDLE_HEARTBEATS * cluster.config.heartbeat_ms
+    begin = len(cluster.trace)
     cluster.run_for(idle_ms)
     sent = cluster.totals.messages - before
     if sent > STORM_FACTOR * IDLE_HEARTBEATS * 2 * len(cluster.server_ids):
-        raise RuleError(
-            runaway_sentence(
-                custom_rules, f"an idle cluster sent {sent:,} messages in {idle_ms:,g} ms"
-            )
-        )
+        storm = f"an idle cluster sent {sent:,} messages in {idle_ms:,g} ms"
+        if cluster.view.has_nodes:
+            storm += f" ({repeated_exchange(cluster.trace[begin:], cluster.server_ids)})"
+        raise RuleError(runaway_sentence(custom_rules, storm))

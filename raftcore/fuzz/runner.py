@@ -9,6 +9,7 @@ from functools import partial
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.checks.causes import likely_cause
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.clients import ClientIntegrity
@@ -247,6 +248,7 @@ def run_and_check(
         found,
         kinds,
         tuple(expired_timers(cluster.trace)),
+        likely_cause(cluster.trace, found),
     )
     return _result(cluster, wanted, final, failure)
 

@@ -236,6 +236,7 @@ class NodeAdapter:
             node.close()
             sent = short_repr(node.describe(given), MAX_QUOTED, str)
             error.args = (f"{me.id}: {error}. Its input was {sent}",)
+            error.servers = (me.id,)
             raise
 
     def _emit_printed(self, printed: str) -> None:

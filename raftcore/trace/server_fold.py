@@ -312,6 +312,10 @@ def _disk_damaged(server: ServerView, event: ev.DiskDamaged) -> ServerView:
     return replace(server, damage=event.what)
 
 
+def _append_refused(server: ServerView, event: ev.AppendRefused) -> ServerView:
+    return replace(server, refusal=event)
+
+
 def _departed(server: ServerView, event: ev.Departed) -> ServerView:
     others = (it for it in server.departures if (it.rule, it.peer) != (event.rule, event.peer))
     return replace(server, departures=(*others, event))
@@ -340,7 +344,7 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.PreVoteWithdrawn: _pre_vote_changed,
     ev.EntriesAppended: _entries_appended,
     ev.LogTruncated: _log_truncated,
-    ev.AppendRefused: _unchanged,
+    ev.AppendRefused: _append_refused,
     ev.ProgressChanged: _progress_changed,
     ev.Committed: _committed,
     ev.TimerSet: _timer_set,

@@ -21,6 +21,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import (
+    AppendRefused,
     Completed,
     ConfigurationChanged,
     Crashed,
@@ -106,6 +107,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     votes, pre_votes: the voters that granted this candidate a vote or a pre-vote, in the order of
         arrival.
     denied: the voters that refused, and why.
+    refusal: the last time that it refused an AppendEntries, or None.
     progress: what this leader knows of each follower.
     quorum_heard_ms, lease_until_ms: since when a majority is known to follow this leader, and when
         its read lease ends.
@@ -145,6 +147,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     votes: tuple[ServerId, ...] = ()
     pre_votes: tuple[ServerId, ...] = ()
     denied: Map[ServerId, Reason] = Map()
+    refusal: AppendRefused | None = None
     progress: Map[ServerId, ProgressView] = Map()
     quorum_heard_ms: float | None = None
     lease_until_ms: float | None = None

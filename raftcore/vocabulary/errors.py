@@ -93,7 +93,9 @@ class RuleError(RaftLabError, TypeError):
     finding: how a hunt labels the error, if it may occur only in some runs, such as
     "ZeroDivisionError in mine"; "" for an error that must be fixed before any run can be checked.
     place: the line that a rule raised an exception in or was stopped in; "" if none is known.
+    servers: the one whose node made the mistake, if a node did.
     """
 
     finding = ""
     place = ""
+    servers: tuple[str, ...] = ()

@@ -36,6 +36,14 @@ class ClearsVoteForLeader(PlainRaft):
         super().follow(leader)
 
 
+class KeepsVote(PlainRaft):
+    def enter_term(self, term):
+        vote = self.voted_for
+        super().enter_term(term)
+        self.voted_for = vote
+        self.save_term_and_vote(term, vote)
+
+
 class VotesTwice(PlainRaft):
     def answer_request_vote(self, request):
         if request.term == self.current_term and self.role is Role.FOLLOWER:

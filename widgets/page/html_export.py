@@ -68,7 +68,7 @@ def to_html(run: Run, path: str | Path) -> None:
     """Write one HTML page in which the run plays, without a kernel, a server or a network.
 
     The page opens at the beginning of the run, or shortly before its first violation or the error
-    that has ended it.
+    that has ended it. For the run of a failed test or hunt, it opens at the likely cause.
     An existing file is replaced atomically. Raises ConfigError for an invalid run or
     path, and OSError.
     """
@@ -99,9 +99,15 @@ def page_html(run: Run) -> str:
     failures = [(violation.at_ms, violation.headline(), violation.sentence) for violation in broken]
     if error := adapt_run(run).ending_error:
         failures.append((run.now_ms, "An error ends the run", error))
+    elif checked.failure and not broken:
+        effect = checked.failure.violation
+        failures.append((effect.at_ms, effect.headline(), effect.sentence))
     start_ms = max(
         min((failure[0] for failure in failures), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0
     )
+    if checked.failure and (cause := checked.failure.cause):
+        failures.insert(0, (cause.at_ms, "Likely cause", cause.sentence))
+        start_ms = cause.at_ms
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
     replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments}
     return PAGE.format(

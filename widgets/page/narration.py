@@ -21,7 +21,10 @@ def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> lis
     """
     times = sorted({event.at_ms for event in notable.all()})
     count = min(len(times), MAX_SENTENCES)
-    frames = (frame_at(run, times[place * len(times) // count], checked) for place in range(count))
+    chosen = {times[place * len(times) // count] for place in range(count)}
+    if checked.failure and checked.failure.cause:
+        chosen.add(checked.failure.cause.at_ms)
+    frames = (frame_at(run, at_ms, checked) for at_ms in sorted(chosen))
     narrated = [(frame.view.at_ms, narration_of(frame)) for frame in frames]
     return [
         {"at_ms": at_ms, "text": one.text, "servers": list(one.servers), "entry": one.entry}

@@ -101,7 +101,8 @@ def show_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) ->
 def open_run(player: Player, run: Run, *, playing: bool) -> None:
     """Begin a lab on this run.
 
-    A violation should be looked at first; without one, let time pass if `playing`.
+    A violation, or the cause of a failure that the run ends with, should be looked at first.
+    Without either, let time pass if `playing`.
     """
     head = player.playhead
     with head.lock:
@@ -110,9 +111,16 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
             head.show(run, run.now_ms)
         shown = head.moments[0]
         violations = shown.branch.checker.report_at(shown.position, paused=True).violations
-    if violations:
+        failure = shown.branch.adapter.failure
+        if failure and run.now_ms > failure.violation.at_ms:  # somebody has continued the run
+            failure = None
+        if failure and failure.cause:
+            head.go_to(failure.cause.at_ms)
+    if violations and not (failure and failure.cause):
         player.notice = violation_text(violations[0].violation)
-    (player.play if playing and not violations else player.pause)()
+    elif failure:
+        player.notice = player.notice or str(failure)  # an error that has ended the run stays
+    (player.play if playing and not (violations or failure) else player.pause)()
 
 
 PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {

@@ -4,9 +4,11 @@ from collections.abc import Callable
 from typing import TypeAlias, assert_never
 
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.checks.explain.node_reasons import why_node_refused
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ClientNotFound, RaftLabError
+from raftcore.vocabulary.reasons import Reason
 from widgets.play.branch import event_at
 from widgets.play.commands import (
     AskAboutClient,
@@ -39,7 +41,11 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
             return "Why does no server lead with a majority?", why_no_leader
         case AskAboutEvent(position):
             event = event_at(run, position)
-            return f"Why? {clip(event_text(event), 100)}", lambda _: why_refused(event)
+            text = f"Why? {clip(event_text(event), 100)}"
+            if getattr(event, "reason", None) is Reason.UNKNOWN:
+                answer = why_node_refused(run.trace, position)
+                return text, lambda _: answer
+            return text, lambda _: why_refused(event)
         case AskAboutClient(client):
             if client not in view.pending:
                 raise ClientNotFound(

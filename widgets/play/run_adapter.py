@@ -11,6 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore import Cluster, Rules
+from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.codegen import as_code, as_test
@@ -19,6 +20,7 @@ from raftcore.cluster.internals import (
     act_now,
     begin_fork,
     ending_error,
+    failure_of,
     given_actions,
     link_to,
 )
@@ -108,6 +110,11 @@ class RunAdapter:
     def ending_error(self) -> str:
         """The error that has ended the run; "" if none has. A file does not keep it."""
         return ending_error(self._source) if self._source else ""
+
+    @property
+    def failure(self) -> Diagnosis | None:
+        """The failure of a test or a hunt that the run repeats. A file does not keep it."""
+        return failure_of(self._source) if self._source else None
 
     def read_new_events(self) -> None:
         """Show what has happened in a live cluster up to now."""

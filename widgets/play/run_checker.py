@@ -9,6 +9,7 @@ from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
@@ -75,7 +76,7 @@ class CheckReport(Struct, frozen=True):
     operation_count, result: the length of the clients' history, and whether it is linearizable; 0
     and None while the run plays, and None for a history that is too long. A linearizable result may
     be that of a later position. unchecked_lease_reads: those that are exempt. has_nodes: whether
-    some servers run another Raft.
+    some servers run another Raft. failure: that of the test or hunt that the run repeats.
     """
 
     has_invariants: bool = True
@@ -89,6 +90,7 @@ class CheckReport(Struct, frozen=True):
     situations: frozenset[str] = frozenset()
     overdue: NotConverged | None = None
     has_nodes: bool = False
+    failure: Diagnosis | None = None
 
     @property
     def not_checked(self) -> list[str]:
@@ -119,6 +121,11 @@ class CheckReport(Struct, frozen=True):
         return frozenset(
             name for broken in self.visible_violations for name in broken.violation.servers
         )
+
+    def blamed_at(self, at_ms: float) -> frozenset[ServerId]:
+        """The servers whose mistake has led to the failure, from the moment of that mistake on."""
+        begin = self.failure.begin if self.failure else None
+        return frozenset(begin.servers if begin and begin.at_ms <= at_ms else ())
 
 
 class HistoryChecker:
@@ -202,6 +209,7 @@ class RunChecker:
             ),
             overdue=self._liveness.overdue_at(view) if view else None,
             has_nodes=self._has_nodes,
+            failure=self._adapter.failure,
         )
 
     def _catch_up(self) -> bool:

@@ -26,7 +26,7 @@ export const SHAPES = {
   timer: "election timer",
   lease: "leader's lease",
   lacksMajority: "leader that can't commit",
-  violated: "part of a violation",
+  violated: "part of a violation or failure",
   highlighted: "named in the narration",
   held: "received",
   flying: "granted, on its way",

@@ -11,11 +11,12 @@ from raftcore.checks.explain.connectivity import (
     why_unreachable,
 )
 from raftcore.checks.explain.election import why_no_leader
+from raftcore.checks.explain.node_reasons import ABOUT_COMMITS, recent_departure
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
-from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.events import AppendRefused, MessageSent
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.quorum import groups_without_majority, has_majority
@@ -166,7 +167,8 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
     counted, paused = _counted(leader, index), paused_prefix(leader)
     if leader.node:
-        return f"{paused}{_not_reported_by_node(view, leader, index)}"
+        departure = recent_departure(view, ABOUT_COMMITS)
+        return f"{paused}{_not_reported_by_node(view, leader, index)}{departure}"
     if leader.log.term_at(index) < leader.current_term:
         return f"{paused}{_of_an_earlier_term(view, leader, index)}"
     if not groups_without_majority(leader.configuration, counted):
@@ -264,6 +266,11 @@ def _why_not_counted(view: ClusterView, leader: ServerView, name: ServerId, inde
     if why_unreachable(view, leader, name):
         return why_unreachable(view, leader, name)
     if not _holds_same(leader, server, index):
+        if (leader.node or server.node) and (refusal := _recent_refusal(view, leader, server)):
+            return (
+                f"has refused an AppendEntries with prevLogIndex {refusal.prev_log_index} at "
+                f"{refusal.at_ms:,.0f} ms"
+            )
         carrier = _carrier(view, leader.id, name, index)
         if carrier is None:
             return "has not received it"
@@ -281,6 +288,16 @@ def _why_not_counted(view: ClusterView, leader: ServerView, name: ServerId, inde
         "has stored it (reply "
         f"{f'held as message {reply.id}' if reply.id in view.held_ms else 'in flight'})"
     )
+
+
+def _recent_refusal(
+    view: ClusterView, leader: ServerView, follower: ServerView
+) -> AppendRefused | None:
+    """The follower's last refusal, if it was of this leader and within an election timeout."""
+    refusal = follower.refusal
+    if refusal is None or (refusal.leader, refusal.term) != (leader.id, leader.current_term):
+        return None
+    return refusal if view.at_ms - refusal.at_ms <= view.config.election_timeout_ms[0] else None
 
 
 def _carrier(

@@ -15,12 +15,14 @@ from raftcore.checks.explain.connectivity import (
     why_stopped,
     why_unreachable,
 )
+from raftcore.checks.explain.node_reasons import ABOUT_ELECTIONS, recent_departure
 from raftcore.checks.explain.refusal import vote_refused
 from raftcore.checks.explain.timing import timing_problem
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import groups_without_majority
+from raftcore.vocabulary.reasons import Reason
 
 SLOW_TIMER_MS = 60_000.0
 """A timer with more time left than this is ignored: such a run is meant to be timed out by hand."""
@@ -44,7 +46,7 @@ def why_no_leader(view: ClusterView) -> str:
     )
     # a node may ignore check_quorum
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
-    return f"{timing_problem(config)} {now}".lstrip()
+    return f"{timing_problem(config)} {now}{recent_departure(view, ABOUT_ELECTIONS)}".lstrip()
 
 
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
@@ -258,7 +260,7 @@ def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
     if why_unreachable(view, candidate, name):
         return why_unreachable(view, candidate, name)
     if name in candidate.denied:
-        return vote_refused(voter, candidate.denied[name])
+        return _why_denied(voter, candidate)
     if voter.log.end > candidate.log.end:
         return "has a more up-to-date log (§5.4.1)"
     wants_vote = not candidate.pre_votes
@@ -299,3 +301,16 @@ def _waiting(view: ClusterView) -> str:
         "No candidate can reach a majority" if _candidates(view) else "No server is a candidate yet"
     )
     return f"{paused_prefix(leader) if leader else ''}{nobody}{timeout}. §5.2"
+
+
+def _why_denied(voter: ServerView, candidate: ServerView) -> str:
+    """The reason that the voter gave; for a node, what its state shows."""
+    reason = candidate.denied[voter.id]
+    if reason is Reason.UNKNOWN:
+        if voter.current_term > candidate.current_term:
+            return f"refused, reporting term {voter.current_term}"
+        if voter.voted_for not in (None, candidate.id) and not candidate.pre_votes:
+            return f"refused, reporting votedFor {voter.voted_for}"
+        if voter.log.end > candidate.log.end:
+            return "refused, with a more up-to-date log (§5.4.1)"
+    return vote_refused(voter, reason)

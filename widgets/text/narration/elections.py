@@ -1,5 +1,6 @@
 """Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships."""
 
+from raftcore.checks.explain.node_reasons import why_node_refused
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
@@ -209,7 +210,11 @@ def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narra
 def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
     """A server has refused a vote or a pre-vote, with the reason."""
     what = "a pre-vote" if event.pre_vote else "its vote"
-    text = f"{event.server} refuses {event.candidate} {what}: {_why_refused(event, context)}"
+    text = (
+        why_node_refused(context.moment.trace, context.position)
+        if event.reason is Reason.UNKNOWN
+        else f"{event.server} refuses {event.candidate} {what}: {_why_refused(event, context)}"
+    )
     cause = context.delivery(event.server)
     return Narration(text, (event.server, event.candidate), cause.id if cause else 0)
 
@@ -217,8 +222,6 @@ def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
 def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
     voter = context.server(event.server)
     match event.reason:
-        case Reason.UNKNOWN:
-            return "it does not report why."
         case Reason.LOG_BEHIND:
             return _compare_logs(event, voter, context)
         case Reason.ALREADY_VOTED if voter.voted_for:

@@ -72,10 +72,15 @@ class EventContext:
     def __init__(self, moment: Moment, place: int) -> None:
         self.moment, self.place = moment, place
 
+    @property
+    def position(self) -> int:
+        """That of the event in the trace."""
+        return self.moment.first + self.place
+
     @cached_property
     def before(self) -> ClusterView:
         """The cluster just before the event."""
-        return self.moment.trace.view_after(self.moment.first + self.place)
+        return self.moment.trace.view_after(self.position)
 
     @property
     def after(self) -> ClusterView:

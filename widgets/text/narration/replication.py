@@ -1,5 +1,6 @@
 """The log in sentences: entries, commits, refusals, truncations and snapshots."""
 
+from raftcore.checks.explain.node_reasons import why_node_refused
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
@@ -129,7 +130,6 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
     """A server has refused an AppendEntries, with the reason."""
     name, prev = event.server, event.prev_log_index
     reasons = {
-        Reason.UNKNOWN: "it does not report why.",
         Reason.STALE_TERM: (
             f"{event.leader} sent it in term {event.term}, and {name} is in term "
             f"{context.server(name).current_term}. §5.1"
@@ -140,12 +140,13 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
         ),
     }
     why = reasons.get(event.reason, f"{event.reason.value}.")
-    cause = context.delivery(name)
-    return Narration(
-        f"{name} refuses {event.leader}'s AppendEntries: {why}",
-        (name, event.leader),
-        cause.id if cause else 0,
+    text = (
+        why_node_refused(context.moment.trace, context.position)
+        if event.reason is Reason.UNKNOWN
+        else f"{name} refuses {event.leader}'s AppendEntries: {why}"
     )
+    cause = context.delivery(name)
+    return Narration(text, (name, event.leader), cause.id if cause else 0)
 
 
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration:

@@ -60,12 +60,15 @@ def narrated_position(frame: Frame) -> int:
 def narration_of(frame: Frame) -> Narration:
     """What to tell in this frame.
 
-    A violation is more important than anything else that happened at its time.
+    A violation, or the cause of a failure, is more important than anything else at its time.
     """
     position = narrated_position(frame)
     if not position:
         return BEGINNING
-    begin = frame.trace.position_before(frame.trace[position - 1].at_ms)
+    at_ms, failure = frame.trace[position - 1].at_ms, frame.check_report.failure
+    if failure and (cause := failure.cause) and cause.servers and cause.at_ms == at_ms:
+        return Narration(clip(f"{cause.sentence}.", LONGEST), cause.servers)
+    begin = frame.trace.position_before(at_ms)
     violated = next(
         (
             broken

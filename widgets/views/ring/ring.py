@@ -97,7 +97,9 @@ class Ring(View):
         self._in_flight = view.messages
         return {
             **ring_state(view, frame.syncing),
-            "violated": sorted(frame.check_report.servers),
+            "violated": sorted(
+                frame.check_report.servers | frame.check_report.blamed_at(view.at_ms)
+            ),
             "can_add_server": len(view.servers) < MAX_SERVERS,
             "available_commands": self._available_commands,
             "now_ms": view.at_ms,

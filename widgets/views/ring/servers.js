@@ -2,7 +2,7 @@
 
 import { reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { serverText } from "../../text/ring.js";
+import { serverText, SHAPES } from "../../text/ring.js";
 import { CROSS_MARK, pathBetween, positionOf, round, translateTo } from "./geometry.js";
 
 /** @import { Layout } from "./layout.js" */
@@ -85,7 +85,7 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   setAttributes(node, {
     transform: translateTo(positionOf(ring, server.id)),
     class: classes.filter(Boolean).join(" "),
-    "aria-label": `${serverText(server)}${violated ? ", part of a violation" : ""}`,
+    "aria-label": `${serverText(server)}${violated ? `, ${SHAPES.violated}` : ""}`,
     "aria-pressed": String(selected),
   });
   for (const [name, larger] of Object.entries(CIRCLES))

@@ -1,0 +1,272 @@
+"""The likely cause of a node's failure to make progress, or of its sending too much.
+
+Correct Rafts depart from Figure 2 too, so a departure is blamed only if it fits the kind of the
+failure, concerns the servers that were stuck, and was never made up for.
+"""
+
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from typing import Any
+
+from msgspec import Struct
+
+from raftcore.checks.explain.connectivity import is_running, reachable_voters
+from raftcore.checks.explain.exchanges import repeated_entry, repeated_exchange, who_stalls
+from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
+from raftcore.checks.violation import Violation
+from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import Submit
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, PreVote
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.step_rules import ProgressRule as Rule
+
+NO_LEADER, DEPOSED = "No leader", "Leader does not stay"
+NO_ANSWER, NOT_APPLIED = "No answer", "Not applied"
+TOO_MANY_MESSAGES, TOO_MANY_BYTES = "Too many messages", "Too many bytes"
+
+STUCK = NO_LEADER, NO_ANSWER, NOT_APPLIED, CONVERGENCE, ANSWERED
+
+RECENT_MS = 3_000.0
+"""What keeps a run stuck happens again and again, so also this shortly before its failure."""
+
+
+class Cause(Struct, frozen=True):
+    """What probably led to a failure.
+
+    servers: the one whose step at `at_ms` it was. Without such a step there is none, and `at_ms` is
+    the time of the failure.
+    """
+
+    at_ms: float
+    sentence: str
+    servers: tuple[ServerId, ...] = ()
+
+    def __str__(self) -> str:
+        when = f", at {self.at_ms:,.1f} ms" if self.servers else ""
+        return f"Likely cause{when}: {self.sentence}."
+
+
+class Diagnosis(Struct, frozen=True):
+    """Why a run has failed. cause: None if the violation says all that is known."""
+
+    violation: Violation
+    cause: Cause | None
+
+    @property
+    def begin(self) -> Cause | Violation:
+        """What to look at first."""
+        return self.cause or self.violation
+
+    def __str__(self) -> str:
+        return f"{self.cause} Effect: {self.violation}" if self.cause else str(self.violation)
+
+
+# ---- what makes up for a departure
+
+Remedy = Callable[[ev.Departed, Any], bool]
+"""Whether this later event shows that the server follows the rule after all."""
+
+
+def _does(kind: type[ev.ServerEvent], holds: Callable[[Any], object] = bool) -> Remedy:
+    return lambda step, it: type(it) is kind and it.server == step.server and bool(holds(it))
+
+
+def _sends(*kinds: type, flag: str = "") -> Remedy:
+    return lambda step, it: (
+        type(it) is ev.MessageSent
+        and it.source == step.server
+        and isinstance(it.message, kinds)
+        and (not flag or getattr(it.message, flag))
+    )
+
+
+def _changes_progress(step: ev.Departed, it: ev.Event) -> bool:
+    return (
+        type(it) is ev.ProgressChanged
+        and (it.server, it.follower) == (step.server, step.peer)
+        and it.next_index > it.match_index
+    )
+
+
+_asks, _grants = _sends(RequestVote, PreVote), _sends(RequestVoteReply, flag="vote_granted")
+
+FOLLOWING: Mapping[Rule, Remedy] = {
+    Rule.ADOPT_TERM: _does(ev.RoleChanged),
+    Rule.FOLLOW: _does(ev.LeaderRecognized),
+    Rule.SEND_HEARTBEATS: _sends(AppendEntries),
+}
+ELECTING: Mapping[Rule, Remedy] = {
+    Rule.GRANT_VOTE: _grants,
+    Rule.RANDOM_TIMEOUT: _grants,
+    Rule.KEEP_ELECTION_TIMER: lambda step, it: _asks(step, it) or _does(ev.TimerSet)(step, it),
+    Rule.LEAVE_ELECTION_TIMER: _asks,
+    Rule.START_ELECTION: _asks,
+    Rule.LEAD: _does(ev.RoleChanged, lambda it: it.role is LEADER),
+}
+REPLICATING: Mapping[Rule, Remedy] = {
+    Rule.ANSWER_LEADER: _sends(AppendEntriesReply, InstallSnapshotReply),
+    Rule.ACCEPT_ENTRIES: _sends(AppendEntriesReply, flag="success"),
+    Rule.REPORT_MATCH: lambda step, it: type(it) is ev.Committed and it.server == step.peer,
+    Rule.LOWER_NEXT_INDEX: _changes_progress,
+    Rule.RAISE_NEXT_INDEX: _changes_progress,
+    Rule.RAISE_MATCH_INDEX: _changes_progress,
+    Rule.RESET_MATCH_INDEX: _does(ev.Committed),
+    Rule.SEND_SNAPSHOT: _sends(InstallSnapshot),
+    Rule.INSTALL_SNAPSHOT: _does(ev.SnapshotInstalled),
+}
+COMMITTING: Mapping[Rule, Remedy] = {
+    Rule.APPEND_COMMAND: _does(ev.EntriesAppended),
+    Rule.LEADER_COMMIT: _does(ev.Committed),
+    Rule.FOLLOWER_COMMIT: _does(ev.Committed),
+    Rule.APPLY: _does(ev.Applied),
+}
+STAYING: Mapping[Rule, Remedy] = {
+    Rule.SEND_HEARTBEATS: FOLLOWING[Rule.SEND_HEARTBEATS],
+    Rule.RESET_ELECTION_TIMER: _does(ev.TimerSet),
+}
+
+LASTING = (
+    Rule.KEEP_ELECTION_TIMER,
+    Rule.START_ELECTION,
+    Rule.SEND_HEARTBEATS,
+    Rule.RESET_MATCH_INDEX,
+)
+"""One such departure does harm until it is made up for. The others must keep happening."""
+
+
+def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
+    """The cause of a failure at the end of this trace; None without nodes, or if none is found."""
+    kind, at_ms = failure.property, failure.at_ms
+    if kind not in (*STUCK, DEPOSED, TOO_MANY_MESSAGES, TOO_MANY_BYTES):
+        return None
+    view = trace.view_at(at_ms)
+    if not view.has_nodes:
+        return None
+    events, group = trace[: trace.position_at(at_ms)], _largest_group(view)
+    if kind == DEPOSED:
+        step, seen = _why_deposed(trace, events), ""
+    elif kind in STUCK:
+        step, seen = _why_stuck(events, view, group), _recent_stall(trace, events, view, group)
+    else:
+        step = _first_departure(events, view, REPLICATING, group)
+        entry = repeated_entry(events, view.servers) if kind == TOO_MANY_BYTES else ""
+        seen = entry or repeated_exchange(events, view.servers)
+    if step:
+        sentence = f"{step.sentence}. {seen}" if seen and kind not in STUCK else step.sentence
+        return Cause(step.at_ms, sentence, (step.server,))
+    return Cause(at_ms, seen) if seen else None
+
+
+def _largest_group(view: ClusterView) -> list[ServerId]:
+    """The servers from which progress is expected: the most that one of them can reach."""
+    running = filter(is_running, view.servers.values())
+    groups = (reachable_voters(view, server, view.configuration) for server in running)
+    return max(groups, key=len, default=[])
+
+
+def _leader_of(view: ClusterView, group: Collection[ServerId]) -> ServerView | None:
+    leaders = (server for server in view.leaders if server.id in group)
+    return max(leaders, key=lambda server: server.current_term, default=None)
+
+
+def _why_stuck(
+    events: Sequence[ev.Event], view: ClusterView, group: list[ServerId]
+) -> ev.Departed | None:
+    if not (leader := _leader_of(view, group)):
+        return _first_departure(events, view, {**FOLLOWING, **ELECTING}, group)
+    behind = [
+        server.id
+        for server in map(view.servers.__getitem__, group)
+        if server.leader != leader.id or server.last_applied < leader.log.last_index
+    ]
+    rules = {**FOLLOWING, **REPLICATING, **COMMITTING}
+    return _first_departure(events, view, rules, {leader.id, *behind})
+
+
+def _why_deposed(trace: Trace, events: Sequence[ev.Event]) -> ev.Departed | None:
+    """A departure of the leader, or of the server that started the last election, before that."""
+    for event in reversed(events):
+        if type(event) is ev.RoleChanged and event.role is CANDIDATE:
+            end = trace.position_before(event.at_ms)
+            view = trace.view_after(end)
+            servers = [event.server, *(leader.id for leader in view.leaders)]
+            return _first_departure(events[:end], view, STAYING, servers, grace_ms=0)
+        if type(event) is ev.RoleChanged and event.role is LEADER:
+            break
+    return None
+
+
+def _first_departure(
+    events: Sequence[ev.Event],
+    view: ClusterView,
+    remedies: Mapping[Rule, Remedy],
+    servers: Collection[ServerId],
+    grace_ms: float = 300,
+) -> ev.Departed | None:
+    """The first departure of these servers from these rules that is still in effect.
+
+    grace_ms: how long a correct Raft may take to make up for one.
+    """
+    calm_ms = _calm_since(events)
+    latest = (
+        step
+        for name in servers
+        for step in view.servers[name].departures
+        if step.rule in remedies
+        and (step.rule in LASTING or step.at_ms >= max(calm_ms, view.at_ms - RECENT_MS))
+        and (step.rule in ELECTING or step.term == view.servers[name].current_term)
+        # a deposed leader's heartbeats come from outside the group
+        and (step.peer in (None, *servers) or step.rule is Rule.LEAVE_ELECTION_TIMER)
+    )
+    open_steps = (
+        step
+        for last in latest
+        for step in _not_made_up_for(events, last, remedies[last.rule], view.config.sync_ms)
+        if (step.rule in LASTING or step.at_ms >= calm_ms) and step.at_ms <= view.at_ms - grace_ms
+    )
+    return min(open_steps, key=lambda step: (step.at_ms, step.server), default=None)
+
+
+def _not_made_up_for(
+    events: Sequence[ev.Event], last: ev.Departed, remedy: Remedy, sync_ms: float
+) -> Iterator[ev.Departed]:
+    """The departures like this one since the last remedy.
+
+    A step's own events are not a remedy, and neither are its messages, which wait for the disk.
+    """
+    remedy_ms = None
+    for event in reversed(events):
+        if remedy_ms is not None and event.at_ms < remedy_ms:
+            return
+        if type(event) is ev.Departed:
+            is_same = (event.server, event.rule, event.peer) == (last.server, last.rule, last.peer)
+            if is_same and (event.rule in ELECTING or event.term == last.term):
+                yield event
+        elif type(event) is ev.Restarted and event.server == last.server:
+            return
+        elif remedy_ms is None and remedy(last, event):
+            remedy_ms = event.at_ms - (2 * sync_ms if type(event) is ev.MessageSent else 0)
+
+
+def _calm_since(events: Sequence[ev.Event]) -> float:
+    """The time of the last fault or repair."""
+    actions = (it for it in reversed(events) if type(it) is ev.Acted)
+    return next((it.at_ms for it in actions if type(it.action) is not Submit), 0.0)
+
+
+def _recent_stall(
+    trace: Trace, events: Sequence[ev.Event], view: ClusterView, group: list[ServerId]
+) -> str:
+    since_ms = max(_calm_since(events), view.at_ms - RECENT_MS)
+    if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
+        return ""
+    recent = events[trace.position_at(since_ms) :]
+    stall = who_stalls(recent, view, group, _leader_of(view, group))
+    return stall and f"in the last {view.at_ms - since_ms:,.0f} ms, {stall}"

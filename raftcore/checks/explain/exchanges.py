@@ -1,0 +1,101 @@
+"""What the messages between servers show about a run that is stuck, or that sends too much."""
+
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterable, Iterator, Sequence
+
+from raftcore.checks.explain.connectivity import clause
+from raftcore.checks.format import counted, join_with_and
+from raftcore.nodes.steps import quoted
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.events import Event, MessageDelivered, MessageSent
+from raftcore.vocabulary.extension_messages import InstallSnapshot, PreVote
+from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
+
+REQUESTS = RequestVote, PreVote, AppendEntries, InstallSnapshot
+
+MIN_REQUESTS = 3
+"""Fewer requests without an answer, or refused in a row, may be a coincidence."""
+
+
+def _sent(events: Iterable[Event], servers: Collection[ServerId]) -> Iterator[MessageSent]:
+    """What these servers sent each other, without the copies that the network made."""
+    sent = (event for event in events if type(event) is MessageSent)
+    return (it for it in sent if not it.copy_of and it.source in servers and it.target in servers)
+
+
+def repeated_exchange(events: Iterable[Event], servers: Collection[ServerId]) -> str:
+    """The most frequent message, and the most frequent one in the other direction."""
+    counts = Counter(
+        (sent.source, sent.target, quoted(sent.message)) for sent in _sent(events, servers)
+    ).most_common()
+    back = [one for one in counts if one[0][:2] == counts[0][0][1::-1]]
+    return ", and ".join(
+        f"{source} sent {target} {message} {counted(count, 'time')}"
+        for (source, target, message), count in counts[:1] + back[:1]
+    )
+
+
+def repeated_entry(events: Iterable[Event], servers: Collection[ServerId]) -> str:
+    """The entry that one server sent most often to another; "" if none was sent."""
+    carriers: dict[tuple[Address, Address, int], list[AppendEntries]] = defaultdict(list)
+    for sent in _sent(events, servers):
+        if type(message := sent.message) is AppendEntries:
+            for place in range(1, len(message.entries) + 1):
+                carriers[sent.source, sent.target, message.prev_log_index + place].append(message)
+    if not carriers:
+        return ""
+    (source, target, index), messages = max(carriers.items(), key=lambda item: len(item[1]))
+    return (
+        f"{source} sent {target} entry {index} in {counted(len(messages), 'message')}, most "
+        f"recently in {quoted(messages[-1])}"
+    )
+
+
+def who_stalls(
+    events: Sequence[Event], view: ClusterView, group: Sequence[ServerId], leader: ServerView | None
+) -> str:
+    """Which of these servers is silent in these events, or refuses everything; "" if none is.
+
+    view: the cluster after the events. leader: that of the group.
+    """
+    requests: dict[tuple[Address, Address], list[Message]] = defaultdict(list)
+    for event in events:
+        if type(event) is MessageDelivered and isinstance(event.message, REQUESTS):
+            requests[event.source, event.target].append(event.message)
+    replies: dict[tuple[Address, Address], list[Message]] = defaultdict(list)
+    asked: dict[Address, set[Address]] = defaultdict(set)
+    for sent in _sent(events, group):
+        if isinstance(sent.message, REQUESTS):
+            asked[sent.source].add(sent.target)
+        else:
+            replies[sent.target, sent.source].append(sent.message)
+    if leader:
+        left_out = [name for name in group if name not in (leader.id, *asked[leader.id])]
+        idle = f"{leader.id} has sent no request to {join_with_and(left_out)}" if left_out else ""
+    else:
+        passive = [name for name in group if not asked[name]]
+        idle = clause(passive, "has not asked for votes") if passive else ""
+    stalls = (
+        _stall(asker, view.servers[name], requests[asker, name], replies[asker, name])
+        for asker in ([leader.id] if leader else group)
+        for name in group
+    )
+    return ", and ".join(filter(None, (idle, next(filter(None, stalls), ""))))
+
+
+def _stall(
+    asker: ServerId, server: ServerView, requests: list[Message], replies: list[Message]
+) -> str:
+    accepting = "vote_granted", "success", "installed"
+    if len(requests) < MIN_REQUESTS or any(
+        getattr(reply, field, False) for reply in replies for field in accepting
+    ):
+        return ""
+    last_term, last_index = server.log.end
+    return (
+        f"{server.id} has {'accepted' if replies else 'answered'} none of {len(requests):,} "
+        f"requests from {asker}. The latest was {quoted(requests[-1])}; {server.id} reports term "
+        f"{server.current_term} and votedFor {server.voted_for or 'none'}, and its log ends at "
+        f"index {last_index} with term {last_term}"
+    )

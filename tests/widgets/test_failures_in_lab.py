@@ -1,0 +1,110 @@
+"""The replay of a node's failure opens at its cause, and the lab's texts use the same findings."""
+
+from functools import cache
+
+import pytest
+from helpers import node_mistakes as mistakes
+from helpers.mentions import Mentions
+from helpers.plain_raft import PlainRaft
+from msgspec.structs import replace
+
+from raftcore import Cluster
+from raftcore.checks.explain import why_no_leader, why_not_committed
+from raftcore.conformance import check_node
+from raftcore.fuzz import silent
+from raftcore.nodes import AppendEntries
+from raftcore.vocabulary.events import AppendRefused, VoteDenied
+from widgets import Lab
+from widgets.page.html_export import page_html
+from widgets.page.narration import frame_at
+from widgets.play.commands import AskAboutEvent
+from widgets.play.questions import resolve
+from widgets.play.run_checker import RunChecker
+from widgets.text.narration import narrate
+from widgets.views.narration.narration import narration_of
+from widgets.views.ring.ring import Ring
+
+
+class WrongPrevLogTerm(PlainRaft):
+    def send(self, target, message):
+        if isinstance(message, AppendEntries):
+            message = replace(message, prev_log_term=message.term)
+        super().send(target, message)
+
+
+@cache
+def failure(node, name):
+    [result] = check_node(node, name, shrink=False, cores=1, on_progress=silent)
+    return result.found
+
+
+def frame_of(run, at_ms):
+    checked = RunChecker(run).report_at(run.trace.position_at(at_ms), paused=False)
+    return frame_at(run, at_ms, checked)
+
+
+def marked(run, at_ms):
+    return Ring().view_state(frame_of(run, at_ms))["violated"]
+
+
+def told_about(run, kind):
+    """The answer to Why?, and the narration, for the first event of this kind; and its moment."""
+    position = next(place for place, event in enumerate(run.trace) if isinstance(event, kind))
+    view = run.trace.view_at(run.trace[position].at_ms)
+    _, answer = resolve(AskAboutEvent(position), run, view)
+    return answer(view), narrate(run.trace, position + 1).text, view
+
+
+def test_a_replay_opens_paused_at_the_cause_and_marks_its_server():
+    found = failure(mistakes.KeepsVote, "lost-leader")
+    run, cause = found.cluster(), found.cause
+    with Lab(run) as lab:
+        assert (lab.playing, lab.shown_ms) == (False, cause.at_ms)
+        assert lab.notice == str(found.diagnosis)
+    assert (marked(run, cause.at_ms - 1), marked(run, cause.at_ms)) == ([], ["S1"])
+    assert narration_of(frame_of(run, cause.at_ms)).text == Mentions("S1 … votedFor S2 … term 1")
+
+
+def test_a_page_has_the_cause_and_the_failure():
+    found = failure(mistakes.NoHeartbeats, "first-election")
+    page = page_html(found.cluster())
+    assert page.index(found.cause.sentence) < page.index(found.violation.sentence)
+
+
+@pytest.mark.parametrize(
+    "node, name, blames",
+    [(mistakes.AnswersEachReply, "idle-messages", 0), (mistakes.AppliesFromZero, "agreement", 1)],
+)
+def test_without_an_earlier_cause_a_replay_waits_at_the_failure(node, name, blames):
+    found = failure(node, name)
+    run = found.cluster()
+    with Lab(run) as lab:
+        assert (lab.playing, lab.shown_ms) == (False, found.violation.at_ms)
+        assert found.violation.sentence in lab.notice
+    assert len(marked(run, run.now_ms)) == blames
+
+
+def test_a_run_that_was_continued_plays_like_any_other():
+    run = failure(mistakes.NoHeartbeats, "first-election").cluster()
+    run.run_for(1)
+    with Lab(run) as lab:
+        assert lab.playing
+
+
+def test_a_vote_that_was_not_reset_is_given_as_the_reason():
+    run = failure(mistakes.KeepsVote, "lost-leader").cluster()
+    why, narration, view = told_about(run, VoteDenied)
+    assert why == narration == Mentions("S1 … votedFor S2 … term 1")
+    assert why_no_leader(view) == Mentions("votedFor S2 … term 1")
+    assert "not report why" not in why_no_leader(view)
+
+
+def test_a_follower_that_refuses_an_entry_is_not_said_to_lack_the_message():
+    run = Cluster(size=2, node=WrongPrevLogTerm)
+    run.time_out("S1")
+    run.run_for(100)
+    run.submit("C1", "set x 1", "S1")
+    run.run_for(300)
+    why, narration, _ = told_about(run, AppendRefused)
+    assert why == narration == Mentions("S2 … prevLogTerm … 1 … term 0 … prevLogIndex 0")
+    assert why_not_committed(run.view, 1) == Mentions("S2 … refused … prevLogIndex 0")

@@ -133,7 +133,8 @@ def test_a_repeated_vote_makes_two_leaders_in_one_term(node):
     cluster.time_out("S1")
     cluster.time_out("S3")
     cluster.run_for(100)
-    assert violated(cluster) == ({"Election Safety", "Elected by Majority"} if node else set())
+    expected = {"Count Each Vote Once", "Elected by Majority", "Election Safety"}
+    assert violated(cluster) == (expected if node else set())
 
 
 @BOTH

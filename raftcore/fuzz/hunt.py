@@ -51,6 +51,7 @@ from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.step_rules import SafetyRule
 from raftcore.vocabulary.validation import check_seeds
 from raftcore.workers import count_cores
 
@@ -408,10 +409,9 @@ def _repeat(failure: Failure) -> Callable[[Rulebook], None]:
 
 def _check_property(wanted: str | None) -> None:
     given: object = wanted
-    if given is not None and not (isinstance(given, str) and given in ALL_PROPERTIES):
-        raise ConfigError(
-            f"unknown property {short_repr(wanted)}; choose from {', '.join(ALL_PROPERTIES)}"
-        )
+    known = *ALL_PROPERTIES, *SafetyRule
+    if given is not None and not (isinstance(given, str) and given in known):
+        raise ConfigError(f"unknown property {short_repr(wanted)}; choose from {', '.join(known)}")
 
 
 def _check_seconds(seconds: float | None) -> float:

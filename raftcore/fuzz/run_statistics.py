@@ -76,10 +76,9 @@ class RunStatistics:
                 "needs"
             )
         if wanted:
-            return (
-                f"{runs}{unknown}: no violation of {wanted}; exercised in "
-                f"{self.properties[wanted]:,}"
-            )
+            count = self.properties.get(wanted)  # not known for the rules of a node's steps
+            how_often = "" if count is None else f"; exercised in {count:,}"
+            return f"{runs}{unknown}: no violation of {wanted}{how_often}"
         idle = [
             name for name, count in self.properties.items() if not count and name not in skipped
         ]

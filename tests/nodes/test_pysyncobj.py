@@ -151,6 +151,9 @@ def test_a_heartbeat_that_was_overtaken_deletes_a_committed_write(node):
     cluster.heal()
     elect(cluster, "S2")
     assert cluster.client("C2").get("x").value == (None if node else "1")
+    assert [it.property for it in cluster.violations[:1]] == ["Delete Only on Conflict"] * bool(
+        node
+    )
 
 
 @BOTH
@@ -172,7 +175,8 @@ def test_a_reply_of_an_earlier_term_commits_an_entry_without_a_majority(node):
     cluster.run_for(120)
     cluster.partition(["S1", "S4"])
     elect(cluster, "S3")
-    assert "Leader Completeness" in violated(cluster) if node else not violated(cluster)
+    expected = {"Match Only What Is Acknowledged", "Leader Completeness"}
+    assert expected <= violated(cluster) if node else not violated(cluster)
 
 
 @pytest.mark.slow

@@ -286,7 +286,12 @@ DEPARTURES = [
     (mistakes.FixedTimeout, [TIMEOUT, TIMEOUT], ProgressRule.RANDOM_TIMEOUT, "150 ms"),
     (mistakes.CandidateWithoutTimer, [TIMEOUT], ProgressRule.KEEP_ELECTION_TIMER, "term 3"),
     (mistakes.HeartbeatKeepsTimer, [append(2, 3, 2)], ProgressRule.RESET_ELECTION_TIMER, "S2"),
-    (mistakes.StaleHeartbeatResetsTimer, [append(1, 0, 0)], ProgressRule.LEAVE_ELECTION_TIMER, "S2"),
+    (
+        mistakes.StaleHeartbeatResetsTimer,
+        [append(1, 0, 0)],
+        ProgressRule.LEAVE_ELECTION_TIMER,
+        "S2",
+    ),
 ]
 
 

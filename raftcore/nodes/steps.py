@@ -315,7 +315,7 @@ class StepCheck:
         if not me.peers:
             return
         if name == HEARTBEAT and me.role is LEADER and not self.sent:
-            self._depart(ProgressRule.SEND_HEARTBEATS, "sent nothing when its heartbeat was due")
+            self._depart(ProgressRule.SEND_HEARTBEATS, f"sent nothing after {self._input}")
         asked = {type(sent) for _, sent in self.sent}
         is_timeout = name == ELECTION and name in self._timer_names and before.role is not LEADER
         if not is_timeout or PreVote in asked:

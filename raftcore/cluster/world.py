@@ -18,6 +18,7 @@ from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import RuleComparison
 from raftcore.custom_rules.rulebook import CORRECT, Rulebook
+from raftcore.nodes.adapter import NodeAdapter
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.trace.trace import Trace
@@ -132,7 +133,8 @@ class SimWorld:
     def close(self) -> None:
         """End the nodes of all servers."""
         for server in self.servers.values():
-            server.node.stop()
+            if isinstance(server.node, NodeAdapter):
+                server.node.finish()
 
     def require_built_in(self, what: str) -> None:
         """Raise ControlError if a server runs another Raft, for which this is not defined."""

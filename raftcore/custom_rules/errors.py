@@ -15,6 +15,7 @@ from typing import Any
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import (
+    PACKAGE_DIR,
     definition_place,
     frames_of,
     is_user_code,
@@ -95,13 +96,19 @@ RECURSIVE_CALLS = 10
 A decorator's wrapper may be there a few times without one.
 """
 
+MAX_CALLS = 8
+"""The lines that the error of a node names."""
+
 
 class ForwardedError(RuleError):
     """An error from a rule that ran in another process, which has already worded the message."""
 
 
-def raised_error(name: str, error: BaseException) -> RuleError:
-    """The RuleError that replaces an exception raised by a rule."""
+def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> RuleError:
+    """The RuleError that replaces an exception raised by a rule, or by a node.
+
+    A node has many methods, so its sentence also names the calls that led to the line.
+    """
     if isinstance(error, ForwardedError):
         return error
     trace = error.__traceback__
@@ -113,12 +120,32 @@ def raised_error(name: str, error: BaseException) -> RuleError:
     raised = f"raised {kind}{f': {text}' if text else ''}"
     if isinstance(error, AttributeError) and text.startswith(FROZEN):
         raised = f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which is read-only"
-    failure = error_at(f"{name} {raised}", line_of(code.co_filename, frame.tb_lineno))
+    place = _calls(inner, frame) if is_node else line_of(code.co_filename, frame.tb_lineno)
+    failure = error_at(f"{name} {raised}", place)
     failure.finding = f"{kind} in {code.co_name}"
     # such as a timeout
     if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):
         clear_frames(trace)  # their variables may hold what filled the memory
     return failure.with_traceback(shortened_traceback(inner))
+
+
+def _calls(trace: TracebackType, last: TracebackType) -> str:
+    """The line of `last` and the user's lines that led to it, innermost first.
+
+    "" if it is a line of the lab, as when a method has the wrong parameters.
+    """
+    file = last.tb_frame.f_code.co_filename
+    if file.startswith(PACKAGE_DIR):
+        return ""
+    places = [line_of(file, last.tb_lineno)]
+    for frame in reversed([*takewhile(lambda frame: frame is not last, frames_of(trace))]):
+        code, line = frame.tb_frame.f_code, frame.tb_lineno
+        if is_user_code(code.co_filename):
+            place = f"line {line}" if code.co_filename == file else line_of(code.co_filename, line)
+            places.append(f"{code.co_name} in {place}")
+            file = code.co_filename
+    shown = places if len(places) <= MAX_CALLS else [*places[: MAX_CALLS - 2], "…", places[-1]]
+    return ", called from ".join(shown)
 
 
 def _recursive_call(trace: TracebackType) -> TracebackType:

@@ -9,7 +9,7 @@ from raftcore.custom_rules.errors import raised_error, rule_wrapper, safe_repr
 from raftcore.custom_rules.timeout import limited
 from raftcore.nodes import protocol
 from raftcore.nodes.errors import MAX_PRINTED, checked_output
-from raftcore.nodes.node import Node, step_node
+from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import Input, Output
 from raftcore.vocabulary.errors import RuleError
@@ -69,7 +69,7 @@ class PythonNode:
     @rule_wrapper
     def _unlimited(self, given: Input) -> Output:
         if self._node is None:
-            self._node = self._kind()
+            self._node = new_node(self._kind)
         return step_node(self._node, given)
 
     def step(self, given: Input) -> Output:
@@ -83,7 +83,7 @@ class PythonNode:
             except RuleError:
                 raise
             except Exception as error:  # noqa: BLE001  it becomes a RuleError
-                raise raised_error(self.title, error) from None
+                raise raised_error(self.title, error, is_node=True) from None
             finally:
                 sys.stdout, sys.stderr, self.thread = out.stream, errors.stream, 0
         return checked_output(self._kind, output)
@@ -112,3 +112,5 @@ class PythonNode:
     def close(self) -> None:
         """Forget the object."""
         self._node = None
+
+    finish = close

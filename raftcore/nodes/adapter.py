@@ -133,9 +133,14 @@ class NodeAdapter:
         return self._ready()
 
     def stop(self) -> None:
-        """End the node."""
+        """End the node at once, as in a crash."""
         if self._node:
             self._node.close()
+
+    def finish(self) -> None:
+        """End the node at the end of the run, when it may clean up first."""
+        if self._node:
+            self._node.finish()
 
     @property
     def hard_state(self) -> HardState:

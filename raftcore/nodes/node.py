@@ -133,6 +133,16 @@ class _Effects:
         self.timers: list[SetTimer] = []
 
 
+def new_node(kind: type[Node]) -> Node:
+    """An object of this class. Raises RuleError if the class lacks a method that it needs."""
+    if missing := sorted(kind.__abstractmethods__):
+        raise node_error(
+            f"{kind.__name__} does not define {', '.join(missing)}; a node needs on_start, "
+            "on_message, on_timer and report"
+        )
+    return kind()
+
+
 def step_node(node: Node, given: Input) -> Output:
     """Pass one input to a node, and collect its output, which is not validated."""
     node._effects = effects = _Effects()  # noqa: SLF001  no method, which a subclass might replace

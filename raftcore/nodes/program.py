@@ -4,11 +4,13 @@ The lab waits for each answer, and no simulated time passes meanwhile. So a run 
 repeats like any other.
 """
 
+import errno
 import gc
 import os
 import re
 import select
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -34,6 +36,13 @@ MAX_LINE_BYTES = 1 << 28
 COLLECT_EVERY = 64
 """Once this many processes are running, those of unreferenced clusters are ended."""
 
+GRACE_S = 1.0
+"""How long a process may take to exit after the end of its input."""
+
+_IGNORE_END_OF_INPUT: set[str] = set()
+"""The titles of programs that took longer. A test must not wait for them in each of its runs."""
+
+_LAST_BYTES = 4_000
 _NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')  # as Go writes it
 _CHUNK_BYTES = 1 << 16
 
@@ -46,8 +55,8 @@ class Program:
     timeout_s: the real time that one answer may take, in seconds.
     has_pre_vote: whether it supports PreVote. Otherwise the cluster has `pre_vote` off.
 
-    Each server has its own process. A crash ends it, and so does `Cluster.close`. It needs Linux or
-    macOS. Raises ConfigError.
+    Each server has its own process. A crash kills it. `Cluster.close` ends its input first, and
+    gives it a second to exit. It needs Linux or macOS. Raises ConfigError.
     """
 
     def __init__(
@@ -109,17 +118,15 @@ class ProgramProcess:
             )
         except (OSError, ValueError) as error:
             os.close(held)
-            raise RuleError(
-                f"{title} can't be started in {folder} ({error}); build it first, and give its "
-                'path, such as "./raft"'
-            ) from None
+            cause = _why_not_started(command[0], folder, error)
+            raise RuleError(f"{title} can't be started in {folder}: {cause}") from None
         else:
             _kill_when_pipe_closes(process.pid, watched)
         finally:
             os.close(watched)
         assert process.stdin and process.stdout and process.stderr  # noqa: PT018
         self._process = process
-        self._end = weakref.finalize(self, _end_process, process, held)
+        self._end = weakref.finalize(self, _end_process, process, held, title)
         self._running.add(self)
         pipes = process.stdin.fileno(), process.stdout.fileno(), process.stderr.fileno()
         self._input, self._output, self._errors = pipes
@@ -185,7 +192,9 @@ class ProgramProcess:
         if not chunk:  # it is closed
             with suppress(KeyError):
                 self._poll.unregister(self._errors)
-        self._printed = (self._printed + chunk)[: 4 * MAX_PRINTED]
+        # the beginning becomes events, and the end says why it has died
+        printed, first = self._printed + chunk, 4 * MAX_PRINTED
+        self._printed = printed[:first] + printed[first:][-_LAST_BYTES:]
 
     def _exit_error(self) -> RuleError:
         with suppress(subprocess.TimeoutExpired):
@@ -199,7 +208,7 @@ class ProgramProcess:
             if code >= 0
             else f"was killed by signal {-code}"
         )
-        said = f" and printed {_quoted(self._printed)}" if self._printed.strip() else ""
+        said = f" and printed {_last_words(self._printed)}" if self._printed.strip() else ""
         return node_error(
             f"{self.title} {ended}{said}, where one line was expected; it must run until its "
             "standard input ends",
@@ -217,9 +226,46 @@ class ProgramProcess:
         return to_json(value).decode()
 
     def close(self) -> None:
-        """End the process, and those that it has started."""
+        """Kill the process, and those that it has started."""
+        if self._end.alive:
+            _kill_group(self._process)
         self._running.discard(self)
         self._end()
+
+    def finish(self) -> None:
+        """End its input, and let it clean up for GRACE_S. Then kill what is left."""
+        self._running.discard(self)
+        self._end()
+
+
+def _why_not_started(name: str, folder: Path, error: OSError | ValueError) -> str:
+    """The system says "No such file" for a missing folder, program or interpreter alike."""
+    file, number = folder / name, getattr(error, "errno", None)
+    if number == errno.ENOEXEC:
+        return (
+            "it is not a program for this system; build it here, or start a script with its "
+            f'interpreter, as in "python3 {name}"'
+        )
+    if number == errno.EACCES and os.path.isdir(file):  # noqa: PTH112  Path.is_dir may raise
+        return f"{name} is a folder; give the path of the program in it"
+    if number == errno.EACCES:
+        return f"it is not executable; run `chmod +x {name}`, or start it with its interpreter"
+    if number != errno.ENOENT:
+        return str(error)
+    if not folder.is_dir():
+        return "that folder no longer exists"
+    found = file if os.sep in name else Path(shutil.which(name) or "")
+    if found.is_file():
+        with suppress(OSError), found.open("rb") as script:
+            if (line := script.readline(200)).startswith(b"#!"):
+                first = line.removesuffix(b"\n").decode(errors="replace")
+                return f"the interpreter in its first line, {first!r}, does not exist"
+        return "the loader that it needs does not exist; build it on this system"
+    if os.sep in name:
+        return "there is no such file; build it first"
+    if file.is_file():
+        return f'{name} is not on the PATH; write "./{name}" for the file in this folder'
+    return f"{name} is not on the PATH; install it, or give its path"
 
 
 def _kill_when_pipe_closes(group: int, watched: int) -> None:
@@ -235,12 +281,32 @@ def _kill_when_pipe_closes(group: int, watched: int) -> None:
         fcntl.fcntl(watched, fcntl.F_SETFL, os.O_ASYNC)
 
 
-def _end_process(process: "subprocess.Popen[bytes]", held: int) -> None:
+def _kill_group(process: "subprocess.Popen[bytes]") -> None:
     with suppress(ProcessLookupError, PermissionError):  # macOS refuses for an ended process
         os.killpg(process.pid, signal.SIGKILL)
-    os.close(held)
-    with process:  # closes the pipes, and waits
-        pass
+    process.wait()
+
+
+def _end_process(process: "subprocess.Popen[bytes]", held: int, title: str) -> None:
+    assert process.stdin
+    with process:  # closes the pipes
+        try:
+            process.stdin.close()
+            process.wait(0 if title in _IGNORE_END_OF_INPUT else GRACE_S)
+        except subprocess.TimeoutExpired:
+            _IGNORE_END_OF_INPUT.add(title)
+        finally:
+            _kill_group(process)
+            os.close(held)
+
+
+def _last_words(printed: bytes) -> str:
+    """What a program printed before it died, on one line.
+
+    Python ends with the exception, while Go and Java begin with it. So the middle is left out.
+    """
+    line = " ".join(printed.decode(errors="replace").split())
+    return f"`{line[:400]} … {line[-800:]}`" if len(line) > 1_200 else f"`{line}`"
 
 
 def _quoted(text: bytes | bytearray) -> str:

@@ -270,4 +270,7 @@ class RunningNode(Protocol):
         """The value as the node's author knows it."""
 
     def close(self) -> None:
-        """End it. It may have ended already."""
+        """End it at once, as in a crash. It may have ended already."""
+
+    def finish(self) -> None:
+        """End it after it has had a moment to clean up. It may have ended already."""

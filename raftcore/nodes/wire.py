@@ -98,6 +98,12 @@ def _converted(value: Any, conversions: dict[type, _Conversion]) -> Any:
     return target(**values)
 
 
+def _int_if_whole(text: str) -> int | msgspec.Raw:
+    number = float(text)
+    return int(number) if number.is_integer() else msgspec.Raw(text)
+
+
+_ANY_JSON = msgspec.json.Decoder(float_hook=_int_if_whole)
 _JSON_INPUT = msgspec.json.Decoder(_layout(Input))
 _JSON_OUTPUT = msgspec.json.Decoder(_layout(Output))
 _PACKED_OUTPUT = msgspec.msgpack.Decoder(_layout(Output))
@@ -116,7 +122,11 @@ def input_from_json(line: bytes | str) -> Input:
 
 def output_from_json(line: bytes | str) -> Output:
     """Raises msgspec's errors."""
-    output: Output = _converted(_JSON_OUTPUT.decode(line), _FROM_LAYOUT)
+    try:
+        decoded = _JSON_OUTPUT.decode(line)
+    except msgspec.ValidationError:  # for JSON Schema 1.0 is an integer, but not for msgspec
+        decoded = _JSON_OUTPUT.decode(msgspec.json.encode(_ANY_JSON.decode(line)))
+    output: Output = _converted(decoded, _FROM_LAYOUT)
     return output
 
 

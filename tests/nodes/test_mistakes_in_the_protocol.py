@@ -133,7 +133,7 @@ def test_a_class_without_the_methods_says_which_are_missing():
     class Empty(Node):
         pass
 
-    with pytest.raises(RuleError, match=r"Empty raised TypeError: .*on_message.*report"):
+    with pytest.raises(RuleError, match="Empty does not define on_message, on_start, on_timer"):
         Cluster(node=Empty)
 
 
@@ -170,6 +170,37 @@ def test_a_fork_names_the_step_that_a_node_answers_differently():
     sentence = r"S1: GlobalRandom answered `.*after_ms.*` in a replay, where `.* on_start"
     with pytest.raises(RuleError, match=sentence):
         cluster.fork()
+
+
+def test_an_exception_names_each_of_the_users_lines_that_led_to_it():
+    class Mine(PlainRaft):
+        def on_timer(self, name):
+            self.campaign()
+
+        def campaign(self):
+            self.term_of_last_entry()
+
+        def term_of_last_entry(self):
+            return self.log[-1].term
+
+    first = Mine.on_timer.__code__.co_firstlineno
+    lines = f"line {first + 7} of .*campaign.*line {first + 4}.*on_timer.*line {first + 1}"
+    with pytest.raises(RuleError, match=f"IndexError.*{lines}"):
+        Cluster(size=1, node=Mine).run_for(1_000)
+
+
+@pytest.mark.parametrize(
+    "node, problem",
+    [
+        (type("Mine", (Node,), {"on_start": print, "on_message": print}), "on_timer, report"),
+        (type("Mine", (PlainRaft,), {"on_timer": lambda _: None}), "takes 1 positional"),
+        (type("Mine", (PlainRaft,), {"__init__": lambda _, _size: None}), "_size"),
+    ],
+)
+def test_a_method_that_the_lab_cannot_call_is_not_blamed_on_a_line_of_the_lab(node, problem):
+    with pytest.raises(RuleError, match=problem) as raised:
+        Cluster(size=1, node=node).run_for(1_000)
+    assert "raftcore" not in str(raised.value)
 
 
 def quiet_hunt(node):

@@ -78,6 +78,10 @@ def test_a_program_gives_the_trace_of_the_same_node_in_python():
             script("echo panic >&2; exit 3"),
             "code 3 and printed `panic`",
         ),
+        (
+            script("(echo panic; yes frame | head -30000; echo IndexError) >&2; exit 1"),
+            "code 1 and printed `panic frame .* … .* frame IndexError`",
+        ),
         (script("kill -9 $$"), "signal 9"),
         (script("echo debug; cat"), "wrote `debug`"),
         (script("printf '\\377\\n'; cat"), "one line of JSON"),
@@ -106,6 +110,29 @@ def test_a_program_that_does_not_start_ends_those_that_did(tmp_path):
     assert running([int((tmp_path / "id").read_text())]) == []
 
 
+@pytest.mark.parametrize(
+    "command, text, mode, cause",
+    [
+        ("./raft", "#!/bin/sh\n", 0o644, r"chmod \+x ./raft"),
+        ("./raft", "#!/missing/python\n", 0o755, "interpreter.*/missing/python"),
+        ("./raft", "#!/bin/sh\r\n", 0o755, r"interpreter.*/bin/sh\\r"),
+        ("./raft", "print(1)\n", 0o755, "not a program for this system"),
+        ("raft", "#!/bin/sh\n", 0o755, 'PATH.*"./raft"'),
+        ("no-such-interpreter raft", "", 0o644, "no-such-interpreter is not on the PATH"),
+        ("./", "", 0o644, "folder"),
+    ],
+)
+def test_a_program_that_does_not_start_gets_the_real_cause(
+    tmp_path, monkeypatch, command, text, mode, cause
+):
+    (tmp_path / "raft").write_text(text)
+    (tmp_path / "raft").chmod(mode)
+    monkeypatch.chdir(tmp_path)
+    with pytest.raises(RuleError, match=f"can't be started in .*: .*{cause}") as raised:
+        Cluster(size=1, node=Program(command))
+    assert "build it first" not in str(raised.value)
+
+
 @pytest.mark.parametrize("command", [[], "", "./bob's-raft", None, [1], 5])
 def test_what_is_no_command_is_refused(command):
     with pytest.raises(ConfigError, match="is not a command"):
@@ -123,6 +150,28 @@ def test_a_crash_ends_one_process_and_the_end_of_the_cluster_all():
     del cluster
     gc.collect()
     assert running(ids) == []
+
+
+@pytest.mark.parametrize("is_closed", [True, False])
+def test_a_program_cleans_up_at_the_end_but_not_in_a_crash(tmp_path, monkeypatch, is_closed):
+    monkeypatch.setattr("raftcore.nodes.program.GRACE_S", 60)
+    cluster = Cluster(size=3, node=script(f"touch {tmp_path}/$$"))
+    ids = process_ids(cluster)
+    cluster.crash("S2")
+    if is_closed:
+        cluster.close()
+    else:
+        del cluster
+        gc.collect()
+    assert {int(file.name) for file in tmp_path.iterdir()} == {ids[0], ids[2]}
+
+
+def test_a_program_that_ignores_the_end_of_its_input_is_awaited_only_once(tmp_path, monkeypatch):
+    program = script(f"sleep 20; touch {tmp_path}/awaited")
+    for grace_s in (0.01, 60):
+        monkeypatch.setattr("raftcore.nodes.program.GRACE_S", grace_s)
+        Cluster(size=1, node=program).close()
+    assert not (tmp_path / "awaited").exists()
 
 
 def test_closing_ends_what_a_program_has_started():
@@ -182,6 +231,37 @@ def test_the_exchange_in_the_guide_is_that_of_a_correct_node_and_fits_the_schema
             jsonschema.validate(json.loads(line), json_schema())
         output = validated_copy(step_node(node, input_from_json(given)))
         assert comparable(output) == comparable(output_from_json(answer))
+
+
+def escaped(string: re.Match[str]) -> str:
+    return '"' + "".join(f"\\u{ord(char):04x}" for char in string[1]) + '"'
+
+
+@pytest.mark.parametrize(
+    "spell",
+    [
+        lambda line: json.dumps(json.loads(line, parse_int=float)),
+        lambda line: re.sub(r"(?<= )([1-9]\d*)(?=[,}])", r"\g<1>0E-1", line),
+        lambda line: json.dumps(json.loads(line), sort_keys=True),
+        lambda line: re.sub(r'"([^"]*)"', escaped, line),
+        lambda line: f" \t{line}\r",
+    ],
+    ids=["floats", "exponents", "type last", "escapes", "white space"],
+)
+def test_each_spelling_that_the_schema_accepts_gives_the_same_output(spell):
+    schema = jsonschema.Draft202012Validator(json_schema())
+    for answer in re.findall(r"\n< (.*?)```", GUIDE, re.DOTALL):
+        line = spell(json.dumps(json.loads(answer)))
+        schema.validate(json.loads(line))
+        assert repr(output_from_json(line)) == repr(output_from_json(answer))
+
+
+@pytest.mark.parametrize("term", ["1.5", '"1"', "true", "-1.0", "1e30", "1e999"])
+def test_a_term_that_the_schema_refuses_is_refused(term):
+    line = STARTED.replace('"send":null,', "").replace('term":0', f'term":{term}')
+    assert not jsonschema.Draft202012Validator(json_schema()).is_valid(json.loads(line))
+    with pytest.raises(msgspec.ValidationError, match="current_term"):
+        output_from_json(line)
 
 
 def test_the_python_node_in_the_guide_runs():

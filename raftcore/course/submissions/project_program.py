@@ -94,3 +94,5 @@ class SubmittedProcess(SandboxProcess):
         with suppress(subprocess.TimeoutExpired):
             self._process.wait(1)
         super().close()
+
+    finish = close

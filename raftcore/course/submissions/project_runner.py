@@ -17,7 +17,7 @@ import msgspec
 
 from raftcore.custom_rules.errors import error_at, raised_error, rule_wrapper, running_place
 from raftcore.nodes.errors import checked_output
-from raftcore.nodes.node import Node, step_node
+from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.wire import input_from_json, to_json
 from raftcore.vocabulary.errors import RuleError
 
@@ -64,7 +64,7 @@ class Runner:
         node = None
         for line in self._inputs:
             signal.setitimer(signal.ITIMER_PROF, STEP_S)
-            node = kind() if node is None else node
+            node = new_node(kind) if node is None else node
             self._answer(checked_output(kind, step_node(node, input_from_json(line))))
 
     def _answer(self, value: object) -> None:
@@ -114,7 +114,7 @@ def main() -> NoReturn:
     except RuleError as error:
         runner.fail(error)
     except BaseException as error:  # noqa: BLE001  also sys.exit
-        runner.fail(raised_error(runner.title, error))
+        runner.fail(raised_error(runner.title, error, is_node=True))
     os._exit(0)  # without the time that Python takes to clean up
 
 

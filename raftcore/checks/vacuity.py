@@ -4,17 +4,36 @@ neither holds nor fails.
 
 from collections.abc import Container, Iterable
 
-from raftcore.checks.coverage.clients import read_completed
-from raftcore.checks.coverage.log import entry_committed
+from raftcore.checks.coverage import clients, elections, log
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.indexes import MonotonicMatch
 from raftcore.checks.state_invariants.base import StateInvariant
 
-LINEARIZABILITY_PREMISE = read_completed
+LINEARIZABILITY_PREMISE = clients.read_completed
 """Linearizability is checked on whole histories (checks/linearizability).
 
 Only reads and compare-and-sets reveal the store's contents.
 """
+
+HIDDEN_IN_NODES = frozenset(
+    situation.name
+    for situation in (
+        # a node gives no reasons
+        elections.second_vote_refused,
+        elections.vote_refused_for_a_log_behind,
+        elections.leader_stickiness,
+        log.log_mismatch,
+        # it does not say when it has heard a majority, and takes reads like other commands
+        clients.quorum_heard,
+        clients.read_by_log,
+        # it need not report matchIndex, or use the timers that the lab knows
+        log.follower_matched,
+        log.figure_8,
+        log.figure_8_overwritten,
+        elections.timer_set,
+    )
+)
+"""The names of the situations that can occur in a node without the lab seeing them."""
 
 
 def exercised(
@@ -31,5 +50,7 @@ def lacking_reports(situations: Container[str]) -> list[str]:
     """The names of the invariants that get no input from a cluster with nodes: its leaders have
     committed entries, but none has reported a matchIndex.
     """
-    is_silent = entry_committed.name in situations and MonotonicMatch.premise.name not in situations
+    is_silent = (
+        log.entry_committed.name in situations and MonotonicMatch.premise.name not in situations
+    )
     return [MonotonicMatch.name] if is_silent else []

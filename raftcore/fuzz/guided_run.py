@@ -1,4 +1,4 @@
-"""The runs of a hunt: short, focused on a part of Raft, and with faults at chosen moments.
+"""The runs of a hunt. Most are short, focus on a part of Raft, and have faults at chosen moments.
 
 Each is determined by its seed alone, so that a hunt gives the same result on any number of cores.
 docs/decisions/0016-guided-search.md says what each technique gains, and which ones gained nothing.
@@ -8,11 +8,13 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from random import Random
 
+from msgspec.structs import replace
+
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.aimed_faults import AimedFaults
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.focus import ENDINGS, draw_focused
+from raftcore.fuzz.focus import ENDINGS, SWITCHES, draw_focused
 from raftcore.fuzz.liveness_after_heal import reconnect_all
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.config import Config
@@ -20,6 +22,29 @@ from raftcore.vocabulary.errors import ConditionNotReached
 
 ROUNDS, ROUNDS_BEFORE_ENDING = (4, 8, 16, 32), (1, 2, 4, 16)
 """The numbers of random actions in a run. Most bugs need few, and a short run shrinks fast."""
+
+FIRST_UNGUIDED, UNGUIDED_EVERY = 24, 5
+"""The seeds of a hunt's unguided runs. Most mistakes show before the first one."""
+
+
+def run_type_of(seed: int) -> type[RandomRun]:
+    """The kind of run that a hunt makes with this seed."""
+    is_unguided = seed >= FIRST_UNGUIDED and (seed - FIRST_UNGUIDED) % UNGUIDED_EVERY == 0
+    return UnguidedRun if is_unguided else GuidedRun
+
+
+class UnguidedRun(RandomRun):
+    """A plain random run, in which each combination of SWITCHES is equally likely.
+
+    It reaches the sizes, settings and faults that the focus of a replaced rule leaves out.
+    """
+
+    @staticmethod
+    def _draw(
+        seed: int, random: Random, rules: Rulebook, excluded: Collection[str], /
+    ) -> tuple[int, Config, FaultMix]:
+        size, config, mix = RandomRun._draw(seed, random, rules, excluded)  # noqa: SLF001  its base
+        return size, replace(config, **{name: random.random() < 0.5 for name in SWITCHES}), mix
 
 
 class GuidedRun(RandomRun):

@@ -7,6 +7,7 @@ from contextlib import closing, suppress
 from functools import partial
 from itertools import count, islice
 from math import inf
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -31,7 +32,7 @@ from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.guided_run import run_type_of
 from raftcore.fuzz.hunt_progress import hunt_progress
 from raftcore.fuzz.progress_line import silent
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES, RunStatistics
@@ -210,9 +211,10 @@ def hunt(
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
-    Returns None if no check fails. Each run focuses on a part of Raft, usually one with a custom
-    rule. If the shrunk failure is still long, a few more failures are shrunk, and the shortest
-    is returned. The result does not depend on the number of cores.
+    Returns None if no check fails. Most runs focus on a part of Raft, usually one with a custom
+    rule; from seed 24 on, every fifth has no focus. If the shrunk failure is still long, a few more
+    failures are shrunk, and the shortest is returned. The result does not depend on the number of
+    cores.
 
     - rules: the rules to test; None for correct Raft
     - faults: a FaultMix, or the names of its kinds; None lets each seed draw its own
@@ -245,13 +247,12 @@ def hunt(
     numbers, workers = check_seeds(seeds), count_cores(cores)
     _check_property(wanted)
     work = partial(
-        run_seed,
+        _run,
         rules=with_long_timeout(book),
         faults=mix,
         wanted=wanted,
         size=size,
         config=config,
-        run_type=GuidedRun,
     )
     note, counts = single_core_note(work, workers), RunStatistics(bool(book.nodes))
     with (
@@ -272,6 +273,10 @@ def hunt(
         totals = [counts.summary(wanted) + note] if keep_going or not found else []
         show("\n".join([*totals, _outcome(found)] if found else totals))
         return found
+
+
+def _run(seed: int, **chosen: Any) -> RunResult:
+    return run_seed(seed, run_type=run_type_of(seed), **chosen)
 
 
 def _failures(

@@ -4,7 +4,7 @@ from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.checks.vacuity import lacking_reports
+from raftcore.checks.vacuity import HIDDEN_IN_NODES, lacking_reports
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
@@ -82,14 +82,20 @@ class RunStatistics:
         idle = [
             name for name, count in self.properties.items() if not count and name not in skipped
         ]
-        never = [name for name, count in self.situations.items() if not count]
+        unseen = [name for name, count in self.situations.items() if not count]
+        hidden = [name for name in unseen if self.has_nodes and name in HIDDEN_IN_NODES]
         exercised = (
             f"exercised: {len(self.properties) - len({*idle, *skipped})} of "
-            f"{len(self.properties)} properties, in {len(self.situations) - len(never)} of "
+            f"{len(self.properties)} properties, in {len(self.situations) - len(unseen)} of "
             f"{len(self.situations)} situations and {len(self.states):,} abstract states"
         )
         lines = [f"{runs}{unknown}: no violation", exercised]
-        missing = {"not exercised": idle, "not checked": skipped, "never occurred": never}
+        missing = {
+            "not exercised": idle,
+            "not checked": skipped,
+            "never occurred": [name for name in unseen if name not in hidden],
+            "unknown, since a node may not show them": hidden,
+        }
         return "\n".join(
             [*lines, *(f"{what}: {', '.join(names)}" for what, names in missing.items() if names)]
         )

@@ -110,7 +110,7 @@ def run_seed(
     """Run a random cluster with faults, heal it, and check it.
 
     wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted`
-    needs. run_type: GuidedRun for the runs of a hunt.
+    needs. run_type: for the runs of a hunt, see guided_run.py.
 
     Raises RuleError, with the seed, if a custom rule has a mistake that makes every verdict
     meaningless, causes a message storm, or fails in a run in which another property is wanted.

@@ -9,10 +9,10 @@ from helpers.plain_raft import PlainRaft
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.checks.liveness.eligible_leaders import guarantees_leader, has_reliable_network
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.fuzz import FaultMix
+from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.abstract_states import abstract_states
-from raftcore.fuzz.focus import ENDINGS, FOCUSES, draw_focused
-from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.focus import ENDINGS, FOCUSES, SWITCHES, draw_focused
+from raftcore.fuzz.guided_run import GuidedRun, run_type_of
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
 
@@ -39,6 +39,31 @@ def test_raft_promises_a_leader_with_each_configuration_that_is_drawn():
         assert guarantees_leader(config) or not (mix.partial_partitions or mix.promotions)
 
 
+@pytest.mark.parametrize("rule", ["start_pre_vote", "answer_timeout_now", "take_snapshot"])
+def test_no_focus_starves_a_combination_of_switches_or_a_size(rule: str):
+    rules = Rulebook.of(Rules(**{rule: lambda *_: None}))
+    drawn = [run_type_of(seed)._draw(seed, Random(seed), rules, ()) for seed in range(1_000)]
+    switches = Counter(tuple(getattr(config, name) for name in SWITCHES) for _, config, _ in drawn)
+    sizes = Counter(size for size, _, _ in drawn)
+    assert (len(switches), set(sizes)) == (8, {1, 2, 3, 4, 5, 7})
+    assert min(*switches.values(), *sizes.values()) >= 15
+
+
+def test_a_hunt_finds_a_mistake_that_needs_a_configuration_outside_the_focus():
+    def start_pre_vote(me):
+        assert me.config.check_quorum or me.config.leader_guard
+        Rules().start_pre_vote(me)
+
+    def has_pre_vote_alone(seed: int) -> bool:
+        config = run_type_of(seed)(seed, rules, checks=False).cluster.config
+        return config.pre_vote and not (config.check_quorum or config.leader_guard)
+
+    rules = Rules(start_pre_vote=start_pre_vote)
+    found = hunt(rules, seeds=filter(has_pre_vote_alone, range(100)), cores=1)
+    assert found
+    assert "AssertionError" in found.violation.sentence
+
+
 def actions_of(seeds: int, **chosen: object) -> Counter[str]:
     kinds: Counter[str] = Counter()
     for seed in range(seeds):
@@ -62,7 +87,7 @@ def test_no_run_asks_for_an_extension_that_the_cluster_lacks(chosen: dict[str, o
 @pytest.mark.parametrize("rules", [None, Rulebook(node=PlainRaft)])
 def test_correct_raft_raises_no_alarm(rules: Rulebook | None):
     for seed in range(40):
-        assert run_seed(seed, rules, run_type=GuidedRun).failure is None
+        assert run_seed(seed, rules, run_type=run_type_of(seed)).failure is None
 
 
 def test_abstract_states_tell_relations_apart_and_neither_names_nor_lengths():

@@ -10,6 +10,7 @@ from threading import Lock
 
 import pytest
 from helpers.broken_rules import deny_every_vote, read_at_once
+from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Config, Rules, Scenario
@@ -198,6 +199,16 @@ def test_a_hunt_that_finds_nothing_says_what_it_has_exercised_and_what_not() -> 
     assert "Election Safety" not in idle
     assert "disk damaged" in never
     assert f"exercised: {len(ALL_PROPERTIES) - len(idle)} of {len(ALL_PROPERTIES)} " in messages[-1]
+
+
+def test_a_situation_that_a_node_does_not_show_is_unknown() -> None:
+    messages: list[str] = []
+    hunt(node=PlainRaft, faults="timeouts", seeds=1, size=3, cores=1, on_progress=messages.append)
+    [unknown] = [line for line in messages[-1].splitlines() if line.startswith("unknown")]
+    for situation in ("vote refused for a log behind", "log mismatch", "quorum heard"):
+        assert situation in unknown
+        assert situation not in listed(messages[-1], "never occurred")
+    assert "disk damaged" in listed(messages[-1], "never occurred")
 
 
 def test_a_hunt_for_a_time_has_no_other_end(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -12,7 +12,8 @@ such as a second vote or the commit of an earlier term's entry, are left to them
 
 from collections import deque
 from collections.abc import Iterable
-from typing import NamedTuple
+
+from msgspec import Struct
 
 from raftcore.nodes import protocol
 from raftcore.nodes.mirror import Mirror
@@ -23,6 +24,7 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnaps
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
+    Entry,
     Message,
     RequestVote,
     RequestVoteReply,
@@ -37,7 +39,7 @@ MAX_WAITING = 64
 """How many of a leader's requests a node may put aside and still acknowledge later."""
 
 
-class Before(NamedTuple):
+class Before(Struct, gc=False):
     """A node before a step.
 
     matches: whether its log has the entry that a leader's request refers to. kept: the index and
@@ -78,7 +80,7 @@ class StepCheck:
     """
 
     def __init__(self, me: Mirror) -> None:
-        self.me = me
+        self.me, self.peers = me, me.peers
         self._reported_ms: dict[tuple[SafetyRule | ProgressRule, ServerId | None], float] = {}
         self._found: list[ev.Event] = []
         self._vote_term = me.current_term  # in which it gave the vote that it reports
@@ -96,10 +98,10 @@ class StepCheck:
         self._waiting: deque[tuple[Index, Term]] = deque(maxlen=MAX_WAITING)
         self._votes = {self.me.id}
         self._void_vote = ""  # the last reply that a candidate must not count
-        self._acknowledged = dict.fromkeys(self.me.peers, 0)
+        self._acknowledged = dict.fromkeys(self.peers, 0)
         # if replies have no match_index, a leader may know by `round` what they acknowledge
-        self._sent_up_to = dict.fromkeys(self.me.peers, 0)
-        self._answered_up_to = dict.fromkeys(self.me.peers, 0)
+        self._sent_up_to = dict.fromkeys(self.peers, 0)
+        self._answered_up_to = dict.fromkeys(self.peers, 0)
         self._next_index: dict[ServerId, Index] = {}
         self._match_index: dict[ServerId, Index] = {}
 
@@ -126,7 +128,7 @@ class StepCheck:
             log.last_index,
             log.last_term,
             matches,
-            (kept, log.term_at(kept)),
+            (kept, log.term_at(kept) if self._conflict else log.last_term),
             me.leader_id,
             len(me.events),
             len(me.outbox),
@@ -135,12 +137,11 @@ class StepCheck:
     def _note_conflict(self, request: AppendEntries, matches: bool) -> None:
         log, index = self.me.log, request.prev_log_index
         if matches:
-            for entry in request.entries[: log.last_index - index]:
-                index += 1
-                if not log.has(index, entry.term):
-                    break
-            else:
-                return
+            known = request.entries[: log.last_index - index]
+            if not known or log.has(index + len(known), known[-1].term):
+                return  # if the last one matches, all do (Log Matching)
+            terms = enumerate((entry.term for entry in known), index + 1)
+            index = next(at for at, term in terms if not log.has(at, term))
         if 0 < index <= log.last_index:
             self._conflict = min(self._conflict or index, index)
 
@@ -179,7 +180,7 @@ class StepCheck:
 
     def _check_message(self, message: Rpc) -> None:
         me = self.me
-        if isinstance(message, AppendEntries | InstallSnapshot | RequestVote):
+        if isinstance(message, _CALLS):
             kind = _REPLY[type(message)]
             replies = [it for to, it in self.sent if to == self.source and type(it) is kind]
             # one of an earlier term may be a late reply to another request
@@ -258,7 +259,7 @@ class StepCheck:
         timer = HEARTBEAT if me.role is LEADER else ELECTION
         if timer in me.timers:
             self._timer_names.add(timer)
-        elif not me.peers or (me.timers and timer not in self._timer_names):
+        elif not self.peers or (me.timers and timer not in self._timer_names):
             return
         elif me.role is LEADER:
             text = f"leads term {me.current_term} without a timer for its next heartbeats"
@@ -274,7 +275,7 @@ class StepCheck:
     def _check_sent(self, target: ServerId, sent: Message) -> None:
         """What a message says about its sender is true."""
         me, problem = self.me, ""
-        if isinstance(sent, AppendEntries | InstallSnapshot):
+        if isinstance(sent, _REQUESTS):
             if sent.term > self._led_term:
                 problem = f"it is a {me.role.value} in term {me.current_term}"
             elif sent.term == me.current_term:
@@ -294,17 +295,18 @@ class StepCheck:
 
     def _misstatement(self, sent: AppendEntries | InstallSnapshot) -> str:
         me, log = self.me, self.me.log
+        entries: tuple[Entry, ...] = ()
         if isinstance(sent, InstallSnapshot):
             index, term = _end_of(sent)
-            committed, entries = index, ()
+            committed = index
         else:
             index, term, committed = sent.prev_log_index, sent.prev_log_term, sent.leader_commit
             entries = sent.entries[max(log.base_index - index, 0) :]
         if not log.has(index, term):
             return self._log_at(index)
-        if entries != log.after(max(index, log.base_index), len(entries)):
+        if entries and entries != log.after(max(index, log.base_index), len(entries)):
             return f"these are not the entries that follow index {index} in its log"
-        if committed > max(me.commit_index, self.output.state.commit_index):
+        if committed > me.commit_index:
             return f"its commitIndex is {me.commit_index}"
         return ""
 
@@ -312,7 +314,7 @@ class StepCheck:
 
     def _check_timeout(self, name: str) -> None:
         me, before = self.me, self.before
-        if not me.peers:
+        if not self.peers:
             return
         if name == HEARTBEAT and me.role is LEADER and not self.sent:
             self._depart(ProgressRule.SEND_HEARTBEATS, f"sent nothing after {self._input}")
@@ -376,14 +378,14 @@ class StepCheck:
                 self._void_vote = f"{self._input} a second time"
             else:
                 votes.add(self.source)
-        has_majority = 2 * len(votes) > len(me.peers) + 1
+        has_majority = 2 * len(votes) > len(self.peers) + 1
         counted = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
         if me.role is LEADER and not has_majority and self._void_vote:
             self._violate(
                 SafetyRule.COUNT_VOTES,
-                f"became leader {counted}, which is not a majority of {len(me.peers) + 1}. It had "
-                f"received {self._void_vote}. Count only granted votes of the current term, and "
-                "each voter once",
+                f"became leader {counted}, which is not a majority of {len(self.peers) + 1}. It "
+                f"had received {self._void_vote}. Count only granted votes of the current term, "
+                "and each voter once",
             )
         elif me.role is CANDIDATE and has_majority:
             self._depart(ProgressRule.LEAD, f"is still a candidate {counted}", about_source=False)
@@ -478,7 +480,7 @@ class StepCheck:
     def _check_deletion(self) -> None:
         """Only an entry that conflicts with a leader's is deleted, with all that follow it."""
         log, before = self.me.log, self.before
-        if log.has(before.last_index, before.last_term) and log.base_index <= before.last_index:
+        if log.base_index <= before.last_index and log.has(before.last_index, before.last_term):
             return
         self._conflict = None
         if log.has(*before.kept):
@@ -548,10 +550,10 @@ class StepCheck:
             self._match_index = dict(state.match_index)
         self._next_index = dict(state.next_index or ())
         has_committed = me.commit_index > self.before.commit_index
-        if not has_committed and (reply is None or me.commit_index >= me.log.last_index):
+        if not has_committed and self._acknowledged.get(self.source, 0) <= me.commit_index:
             return
         index = self._on_majority(self._acknowledged.values())
-        if has_committed and me.commit_index > self._on_majority(map(self._may_match, me.peers)):
+        if has_committed and me.commit_index > self._on_majority(map(self._may_match, self.peers)):
             self._violate(
                 SafetyRule.LEADER_COMMIT,
                 f"raised its commitIndex to {me.commit_index} after {self._input}, but "
@@ -655,7 +657,7 @@ class StepCheck:
 
     @property
     def _has_reset_timer(self) -> bool:
-        return any(it.name == ELECTION and it.after_ms is not None for it in self.output.timers)
+        return ELECTION in [it.name for it in self.output.timers if it.after_ms is not None]
 
     # ---- findings
 
@@ -714,6 +716,7 @@ class StepCheck:
 
 
 _REQUESTS = AppendEntries, InstallSnapshot
+_CALLS = AppendEntries, InstallSnapshot, RequestVote
 _REPLIES = AppendEntriesReply, InstallSnapshotReply
 
 _REPLY: dict[type, type] = {

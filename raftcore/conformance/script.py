@@ -89,7 +89,8 @@ class Script:
             cluster.run_for(SLICE_MS)
             for violation in cluster.violations:
                 raise node_error(violation.sentence, violation.property)
-            self.expect_messages(MAX_MESSAGES, 0, "in this scenario")
+            if len(cluster.trace) > MAX_MESSAGES:  # much cheaper than counting the messages
+                self.expect_messages(MAX_MESSAGES, 0, "in this scenario")
             if self._after_slice:
                 self._after_slice()
         return True

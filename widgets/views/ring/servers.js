@@ -2,7 +2,7 @@
 
 import { reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { serverText, SHAPES } from "../../text/ring.js";
+import { SHAPES, serverText } from "../../text/ring.js";
 import { CROSS_MARK, pathBetween, positionOf, round, translateTo } from "./geometry.js";
 
 /** @import { Layout } from "./layout.js" */

@@ -530,6 +530,15 @@ def snapshot_within_log(script: Script) -> None:
         script.add_clients(3)
         script.run(300)
         script.recover()
+    # a new leader takes a snapshot that ends with one term, and has an entry of the next
+    old = script.leader()
+    script.cluster.isolate(old)
+    new = script.leader(script.others(old))
+    script.cluster.partition([old], [new])
+    script.submit(1, new)
+    script.run(50)
+    script.compact(new)
+    script.recover()
     script.expect_compacted()
 
 
@@ -554,6 +563,10 @@ def late_snapshot_replies(script: Script) -> None:
     script.run(120)
     script.recover()
     script.repeat(copies)
+    script.reboot(script.leader())
+    script.repeat(copies)  # while their sender does not lead
+    script.commit()
+    script.repeat(copies)  # in a later term
     script.expect_compacted()
 
 

@@ -81,6 +81,8 @@ DIRECTED = [
     (rare.VotesWithoutSnapshot, "vote-after-snapshot"),
     (mixed(rare.KeepsConflictingLog, NoOpRaft), "snapshot-over-conflict"),
     (rare.DropsMatchingLog, "snapshot-within-log"),
+    (rare.ComparesEntryAfterSnapshot, "snapshot-within-log"),
+    (rare.TrustsAnySnapshotReply, "late-snapshot-replies"),
     (rare.ReplyMeansLatestSnapshot, "late-snapshot-replies"),
     (mistakes.InstallsOldSnapshot, "late-snapshot-replies"),
     (rare.NoReplyToKnownSnapshot, "late-snapshot-replies"),

@@ -90,3 +90,15 @@ class SnapshotEndsBroadcast(PlainRaft):
             if self.next_index[peer] <= self.base:
                 break
         self.set_timer("heartbeat", self.config.heartbeat_ms)
+
+
+class ComparesEntryAfterSnapshot(PlainRaft):
+    def on_snapshot(self, snapshot):
+        if not self.has(snapshot.last_included_index + 1, snapshot.last_included_term):
+            self.log = self.log[: snapshot.last_included_index - self.base]
+        super().on_snapshot(snapshot)
+
+
+class TrustsAnySnapshotReply(PlainRaft):
+    def is_current_reply(self, reply):
+        return hasattr(reply, "last_included_index") or super().is_current_reply(reply)

@@ -55,7 +55,7 @@ def mutants() -> Iterator[tuple[str, bytes]]:
     source = SOLUTION.read_bytes()
     tree = ast.parse(source)
     names: Counter[str] = Counter()
-    for method in [it for it in ast.walk(tree) if isinstance(it, ast.FunctionDef)]:
+    for method in [part for part in ast.walk(tree) if isinstance(part, ast.FunctionDef)]:
         for old, new in _changes(method):
             name = f"{method.name}: {_first_line(old)} -> {_first_line(new)}"
             names[name] += 1
@@ -138,7 +138,7 @@ def _first_line(node: ast.AST) -> str:
 def _load(source: bytes) -> type[Node]:
     scope: dict[str, Any] = {"__name__": __name__}
     exec(compile(source, "<mutant>", "exec"), scope)  # noqa: S102  our own
-    node: type[Node] = next(it for name, it in scope.items() if name.endswith("Raft"))
+    node: type[Node] = next(value for name, value in scope.items() if name.endswith("Raft"))
     return node
 
 
@@ -156,7 +156,10 @@ def cheapest_first() -> list[str]:
     results = [run(solution, name, 1) for name in SCENARIOS]
     if failed := [result for result in results if not result.passed]:
         sys.exit(f"The model solution fails: {failed[0]}")
-    return [it.name for it in sorted(results, key=lambda it: it.cluster().totals.messages)]
+    return [
+        result.name
+        for result in sorted(results, key=lambda result: result.cluster().totals.messages)
+    ]
 
 
 def first_failure(node: type[Node], scenarios: list[str], seed: int) -> tuple[str, str]:
@@ -215,7 +218,9 @@ def show_mistakes(prefixes: tuple[str, ...]) -> None:
             sys.exit(f"{texts['right']!r} must occur exactly once in {TUTORIAL.name}.")
         if name.startswith(prefixes):
             node = _load(source.replace(texts["right"], texts["wrong"]).encode())
-            failures = (it for scenario in SCENARIOS if not (it := run(node, scenario, 1)).passed)
+            failures = (
+                result for scenario in SCENARIOS if not (result := run(node, scenario, 1)).passed
+            )
             print(f"{name}\n    {next(failures, 'passes')}", flush=True)
 
 

@@ -75,23 +75,25 @@ Remedy = Callable[[ev.Departed, Any], bool]
 
 
 def _does(kind: type[ev.ServerEvent], holds: Callable[[Any], object] = bool) -> Remedy:
-    return lambda step, it: type(it) is kind and it.server == step.server and bool(holds(it))
-
-
-def _sends(*kinds: type, flag: str = "") -> Remedy:
-    return lambda step, it: (
-        type(it) is ev.MessageSent
-        and it.source == step.server
-        and isinstance(it.message, kinds)
-        and (not flag or getattr(it.message, flag))
+    return lambda step, event: (
+        type(event) is kind and event.server == step.server and bool(holds(event))
     )
 
 
-def _changes_progress(step: ev.Departed, it: ev.Event) -> bool:
+def _sends(*kinds: type, flag: str = "") -> Remedy:
+    return lambda step, event: (
+        type(event) is ev.MessageSent
+        and event.source == step.server
+        and isinstance(event.message, kinds)
+        and (not flag or getattr(event.message, flag))
+    )
+
+
+def _changes_progress(step: ev.Departed, event: ev.Event) -> bool:
     return (
-        type(it) is ev.ProgressChanged
-        and (it.server, it.follower) == (step.server, step.peer)
-        and it.next_index > it.match_index
+        type(event) is ev.ProgressChanged
+        and (event.server, event.follower) == (step.server, step.peer)
+        and event.next_index > event.match_index
     )
 
 
@@ -105,15 +107,19 @@ FOLLOWING: Mapping[Rule, Remedy] = {
 ELECTING: Mapping[Rule, Remedy] = {
     Rule.GRANT_VOTE: _grants,
     Rule.RANDOM_TIMEOUT: _grants,
-    Rule.KEEP_ELECTION_TIMER: lambda step, it: _asks(step, it) or _does(ev.TimerSet)(step, it),
+    Rule.KEEP_ELECTION_TIMER: lambda step, event: (
+        _asks(step, event) or _does(ev.TimerSet)(step, event)
+    ),
     Rule.LEAVE_ELECTION_TIMER: _asks,
     Rule.START_ELECTION: _asks,
-    Rule.LEAD: _does(ev.RoleChanged, lambda it: it.role is LEADER),
+    Rule.LEAD: _does(ev.RoleChanged, lambda event: event.role is LEADER),
 }
 REPLICATING: Mapping[Rule, Remedy] = {
     Rule.ANSWER_LEADER: _sends(AppendEntriesReply, InstallSnapshotReply),
     Rule.ACCEPT_ENTRIES: _sends(AppendEntriesReply, flag="success"),
-    Rule.REPORT_MATCH: lambda step, it: type(it) is ev.Committed and it.server == step.peer,
+    Rule.REPORT_MATCH: lambda step, event: (
+        type(event) is ev.Committed and event.server == step.peer
+    ),
     Rule.LOWER_NEXT_INDEX: _changes_progress,
     Rule.RAISE_NEXT_INDEX: _changes_progress,
     Rule.RAISE_MATCH_INDEX: _changes_progress,
@@ -257,8 +263,8 @@ def _not_made_up_for(
 
 def _calm_since(events: Sequence[ev.Event]) -> float:
     """The time of the last fault or repair."""
-    actions = (it for it in reversed(events) if type(it) is ev.Acted)
-    return next((it.at_ms for it in actions if type(it.action) is not Submit), 0.0)
+    actions = (event for event in reversed(events) if type(event) is ev.Acted)
+    return next((event.at_ms for event in actions if type(event.action) is not Submit), 0.0)
 
 
 def _recent_stall(

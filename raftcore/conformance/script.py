@@ -235,7 +235,11 @@ class Script:
 
     def expect_saved_terms(self) -> None:
         """Expect each server to have its term on its disk. Call it only after an idle time."""
-        saved = {it.server: it.current_term for it in self.cluster.trace if type(it) is Synced}
+        saved = {
+            event.server: event.current_term
+            for event in self.cluster.trace
+            if type(event) is Synced
+        }
         for server in self.cluster.view.servers.values():
             if (term := saved.get(server.id, 0)) < server.current_term:
                 raise node_error(

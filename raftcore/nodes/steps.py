@@ -36,7 +36,7 @@ REPEAT_MS = 1_000.0
 """Within a term, the same finding about the same peer is emitted at most this often."""
 
 MAX_WAITING = 64
-"""How many of a leader's requests a node may put aside and still acknowledge later."""
+"""How many requests of leaders a node may put aside and still handle later."""
 
 
 class Before(Struct, gc=False):
@@ -90,12 +90,13 @@ class StepCheck:
         self._conflict: Index | None = None  # the first entry that a leader has contradicted
         self._leader_commit = 0  # the highest that it has heard of
         self._may_commit = me.commit_index
+        # requests that it may handle later, even after a change of term
+        self._waiting: deque[AppendEntries | InstallSnapshot] = deque(maxlen=MAX_WAITING)
         self._enter_term()
 
     def _enter_term(self) -> None:
         self._reported_ms.clear()
         self._matched = 0  # its log is known to equal the leader's up to here
-        self._waiting: deque[tuple[Index, Term]] = deque(maxlen=MAX_WAITING)
         self._votes = {self.me.id}
         self._void_vote = ""  # the last reply that a candidate must not count
         self._acknowledged = dict.fromkeys(self.peers, 0)
@@ -182,7 +183,7 @@ class StepCheck:
         me = self.me
         if isinstance(message, _CALLS):
             kind = _REPLY[type(message)]
-            replies = [it for to, it in self.sent if to == self.source and type(it) is kind]
+            replies = [sent for to, sent in self.sent if to == self.source and type(sent) is kind]
             # one of an earlier term may be a late reply to another request
             is_current = replies and getattr(replies[-1], "term", 0) >= me.current_term
             reply = replies[-1] if is_current else None
@@ -210,6 +211,8 @@ class StepCheck:
         me, before = self.me, self.before
         if me.current_term != before.term and request.term >= before.term:
             return  # it may have answered, and then started an election
+        if isinstance(request, _REQUESTS) and request.term > me.current_term:
+            self._waiting.append(request)
         match request, reply:
             case RequestVote(), RequestVoteReply(vote_granted=True):
                 accepted = before.voted_for != self.source or request.term > me.current_term
@@ -238,7 +241,9 @@ class StepCheck:
     def _check_vote_is_reset(self) -> None:
         me, before = self.me, self.before
         is_own = me.voted_for == me.id and getattr(self.message, "term", 0) < me.current_term
-        if me.voted_for != before.voted_for or is_own or me.voted_for in (None, self.source):
+        granted = [to for to, sent in self.sent if getattr(sent, "vote_granted", False)]
+        is_new = is_own or me.voted_for in (None, self.source, *granted)
+        if me.voted_for != before.voted_for or is_new:
             self._vote_term = me.current_term
         else:
             self._depart(
@@ -379,6 +384,8 @@ class StepCheck:
             else:
                 votes.add(self.source)
         has_majority = 2 * len(votes) > len(self.peers) + 1
+        if has_majority:  # it may lead and step down within one later step
+            self._led_term = me.current_term
         counted = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
         if me.role is LEADER and not has_majority and self._void_vote:
             self._violate(
@@ -406,7 +413,7 @@ class StepCheck:
         if log.has(*end):
             self._matched = max(self._matched, end[0])
         else:
-            self._waiting.append(end)
+            self._waiting.append(request)
         self._may_commit = max(self._may_commit, min(self._leader_commit, self._matched))
         if me.role is not FOLLOWER or me.leader_id != self.source:
             self._depart(
@@ -485,6 +492,9 @@ class StepCheck:
         self._conflict = None
         if log.has(*before.kept):
             return
+        is_replaced = log.last_index >= before.kept[0] or log.last_term > before.last_term
+        if is_replaced and (log.last_index, log.last_term) in map(_end_of, self._waiting):
+            return  # the conflict arose while the request was waiting
         lost = f"its entry at index {before.kept[0]}, from term {before.kept[1]}"
         if self._compacts:  # Figure 13, 6
             self._violate(
@@ -504,8 +514,13 @@ class StepCheck:
         log = self.me.log
         if log.last_term == self.me.current_term:
             return log.last_index
-        arrived = (index for index, term in self._waiting if log.has(index, term))
+        term = self.me.current_term
+        arrived = (_end_of(request)[0] for request in self._now_in_log() if request.term == term)
         return max(self._matched, self.before.commit_index, log.base_index, *arrived)
+
+    def _now_in_log(self) -> Iterable[AppendEntries | InstallSnapshot]:
+        """The waiting requests whose last entry it has by now."""
+        return (request for request in self._waiting if self.me.log.has(*_end_of(request)))
 
     def _check_acknowledgement(
         self, target: ServerId, reply: AppendEntriesReply | InstallSnapshotReply, index: Index
@@ -530,7 +545,8 @@ class StepCheck:
     def _check_follower_commit(self) -> None:
         me = self.me
         if me.commit_index > self._may_commit:
-            self._may_commit = max(self._may_commit, min(self._leader_commit, self._known_match()))
+            known = min(self._leader_commit, self._known_match())
+            self._may_commit = max(self._may_commit, known, *map(_commit_of, self._now_in_log()))
         if me.commit_index > max(self._may_commit, me.log.base_index):  # 5
             self._violate(
                 SafetyRule.FOLLOWER_COMMIT,
@@ -586,8 +602,8 @@ class StepCheck:
         if isinstance(reply, AppendEntriesReply) and not reply.success:
             refused = reply.prev_log_index
             is_news = self._acknowledged[peer] < refused == self._next_index.get(peer, 0) - 1
-            probes = (it for to, it in self.sent if to == peer and isinstance(it, _REQUESTS))
-            goes_back = any(getattr(it, "prev_log_index", 0) < refused for it in probes)
+            probes = (sent for to, sent in self.sent if to == peer and isinstance(sent, _REQUESTS))
+            goes_back = any(getattr(probe, "prev_log_index", 0) < refused for probe in probes)
             if is_news and next_index and next_index > refused and not goes_back:
                 needs_snapshot = refused <= log.base_index
                 self._depart(
@@ -657,7 +673,9 @@ class StepCheck:
 
     @property
     def _has_reset_timer(self) -> bool:
-        return ELECTION in [it.name for it in self.output.timers if it.after_ms is not None]
+        return ELECTION in [
+            timer.name for timer in self.output.timers if timer.after_ms is not None
+        ]
 
     # ---- findings
 
@@ -724,6 +742,12 @@ _REPLY: dict[type, type] = {
     AppendEntries: AppendEntriesReply,
     InstallSnapshot: InstallSnapshotReply,
 }
+
+
+def _commit_of(request: AppendEntries | InstallSnapshot) -> Index:
+    """What a follower may commit once it has accepted this request."""
+    end = _end_of(request)[0]
+    return min(request.leader_commit, end) if isinstance(request, AppendEntries) else end
 
 
 def _end_of(request: AppendEntries | InstallSnapshot) -> tuple[Index, Term]:

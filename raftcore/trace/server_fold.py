@@ -317,7 +317,7 @@ def _append_refused(server: ServerView, event: ev.AppendRefused) -> ServerView:
 
 
 def _departed(server: ServerView, event: ev.Departed) -> ServerView:
-    others = (it for it in server.departures if (it.rule, it.peer) != (event.rule, event.peer))
+    others = (old for old in server.departures if (old.rule, old.peer) != (event.rule, event.peer))
     return replace(server, departures=(*others, event))
 
 

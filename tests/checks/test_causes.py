@@ -119,4 +119,6 @@ def test_a_hunt_gives_the_cause_of_the_shrunk_run():
     found = hunt(node=mistakes.OnlyElections, faults=[], seeds=1, size=3, on_progress=silent)
     assert str(found) == Mentions("Likely … not append")
     steps = [event for event in found.cluster().trace if isinstance(event, Departed)]
-    assert (found.cause.at_ms, found.cause.sentence) in [(it.at_ms, it.sentence) for it in steps]
+    assert (found.cause.at_ms, found.cause.sentence) in [
+        (step.at_ms, step.sentence) for step in steps
+    ]

@@ -151,9 +151,9 @@ def test_a_heartbeat_that_was_overtaken_deletes_a_committed_write(node):
     cluster.heal()
     elect(cluster, "S2")
     assert cluster.client("C2").get("x").value == (None if node else "1")
-    assert [it.property for it in cluster.violations[:1]] == ["Delete Only on Conflict"] * bool(
-        node
-    )
+    assert [found.property for found in cluster.violations[:1]] == [
+        "Delete Only on Conflict"
+    ] * bool(node)
 
 
 @BOTH

@@ -183,19 +183,21 @@ UNSAFE = {
         ["match_index=3", "index 1"],
     ),
     "prevLogIndex is off by one": (
-        sending(AppendEntries, lambda _, it: {"prev_log_index": it.prev_log_index + 1}),
+        sending(AppendEntries, lambda _, sent: {"prev_log_index": sent.prev_log_index + 1}),
         ELECTED,
         SafetyRule.TRUE_REQUEST,
         ["prev_log_index=4", "ends at index 3"],
     ),
     "prevLogTerm is that of the entry before": (
-        sending(AppendEntries, lambda me, it: {"prev_log_term": me.term_at(it.prev_log_index - 1)}),
+        sending(
+            AppendEntries, lambda me, sent: {"prev_log_term": me.term_at(sent.prev_log_index - 1)}
+        ),
         ELECTED,
         SafetyRule.TRUE_REQUEST,
         ["prev_log_term=1", "from term 2"],
     ),
     "the entries begin one too early": (
-        sending(AppendEntries, lambda me, it: {"entries": me.log[it.prev_log_index - 1 :]}),
+        sending(AppendEntries, lambda me, sent: {"entries": me.log[sent.prev_log_index - 1 :]}),
         ELECTED,
         SafetyRule.TRUE_REQUEST,
         ["1 entry", "follow index 3"],
@@ -207,7 +209,7 @@ UNSAFE = {
         ["leader_commit=3", "commitIndex is 0"],
     ),
     "lastLogTerm is the current term": (
-        sending(RequestVote, lambda _, it: {"last_log_term": it.term}),
+        sending(RequestVote, lambda _, sent: {"last_log_term": sent.term}),
         [TIMEOUT],
         SafetyRule.TRUE_REQUEST,
         ["last_log_term=3", "from term 2"],
@@ -259,7 +261,7 @@ UNSAFE = {
 
 @pytest.mark.parametrize("node, inputs, rule, facts", UNSAFE.values(), ids=UNSAFE)
 def test_an_unsafe_step_is_reported_with_its_rule_and_fields(node, inputs, rule, facts):
-    [found] = [it for it in findings(node, *inputs) if type(it) is UnsafeStep]
+    [found] = [step for step in findings(node, *inputs) if type(step) is UnsafeStep]
     assert (found.server, found.rule, found.at_ms) == ("S1", rule, len(inputs) - 1)
     assert [fact for fact in facts if fact not in found.sentence] == [], found.sentence
     assert findings(PlainRaft, *inputs) == []
@@ -298,14 +300,14 @@ DEPARTURES = [
 @pytest.mark.parametrize("node, inputs, rule, fact", DEPARTURES)
 def test_a_step_that_a_correct_raft_may_take_is_only_a_departure(node, inputs, rule, fact):
     found = findings(node, *inputs)
-    assert {type(it) for it in found} == {Departed}
-    assert fact in next(it.sentence for it in found if it.rule is rule)
+    assert {type(step) for step in found} == {Departed}
+    assert fact in next(step.sentence for step in found if step.rule is rule)
     assert findings(PlainRaft, *inputs) == []
 
 
 def test_a_departure_that_repeats_is_reported_once_a_second():
     found = findings(RefusesAll, *[append(2, 3, 2)] * 1_500)
-    assert [(it.at_ms, it.peer) for it in found] == [(0, "S2"), (1_000, "S2")]
+    assert [(step.at_ms, step.peer) for step in found] == [(0, "S2"), (1_000, "S2")]
 
 
 class Queues(PlainRaft):
@@ -352,8 +354,51 @@ class RewritesEntries(PlainRaft):
 @pytest.mark.parametrize("node", [Queues, DeletesAtMismatch, RewritesEntries])
 def test_other_ways_to_repair_a_log_are_safe(node):
     requests = append(3, 3, 3), append(3, 2, 1, 3, 3, commit=4), append(3, 1, 1, 1)
-    inputs = [given for it in requests for given in ((it, TIMEOUT) if node is Queues else (it,))]
+    inputs = [
+        given
+        for request in requests
+        for given in ((request, TIMEOUT) if node is Queues else (request,))
+    ]
     assert UnsafeStep not in map(type, findings(node, *inputs))
+
+
+class Drains(Queues):
+    """Handles all its waiting messages in one step."""
+
+    def on_timer(self, name):
+        super().on_timer(name)
+        while name == "queue" and self.queue:
+            super().on_timer(name)
+
+
+LATE = {
+    "acknowledges the first request of a term": (Queues, append(3, 3, 2), TIMEOUT),
+    "commits for the first request of a term": (Queues, append(3, 3, 2, 3, commit=4), TIMEOUT),
+    "commits and enters the next term": (
+        Drains,
+        append(2, 3, 2, 2, commit=4),
+        RequestVote(3, "S3", 4, 2),
+        TIMEOUT,
+    ),
+    "deletes what it appended meanwhile": (
+        Queues,
+        append(3, 3, 2, 3),
+        append(4, 3, 2, 4),
+        TIMEOUT,
+        TIMEOUT,
+    ),
+    "leads and steps down": (Drains, *ELECTED, RequestVote(4, "S4", 3, 2), TIMEOUT),
+}
+
+
+@pytest.mark.parametrize("case", LATE)
+def test_handling_messages_later_is_safe_when_the_term_changes(case):
+    assert [step for step in findings(*LATE[case]) if type(step) is UnsafeStep] == []
+
+
+def test_a_late_vote_for_the_same_candidate_in_the_next_term_is_a_new_vote():
+    inputs = RequestVote(3, "S2", 3, 2), TIMEOUT, RequestVote(4, "S2", 3, 2), TIMEOUT
+    assert ProgressRule.RESET_VOTE not in [step.rule for step in findings(Queues, *inputs)]
 
 
 @pytest.mark.slow

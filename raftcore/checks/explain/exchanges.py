@@ -20,8 +20,8 @@ MIN_REQUESTS = 3
 
 def _sent(events: Iterable[Event], servers: Collection[ServerId]) -> Iterator[MessageSent]:
     """What these servers sent each other, without the copies that the network made."""
-    sent = (event for event in events if type(event) is MessageSent)
-    return (it for it in sent if not it.copy_of and it.source in servers and it.target in servers)
+    originals = (event for event in events if type(event) is MessageSent and not event.copy_of)
+    return (sent for sent in originals if sent.source in servers and sent.target in servers)
 
 
 def repeated_exchange(events: Iterable[Event], servers: Collection[ServerId]) -> str:

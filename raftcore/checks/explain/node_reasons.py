@@ -66,26 +66,27 @@ def why_node_refused(trace: Trace, position: int) -> str:
         if (step.rule, step.peer, step.at_ms) == (rule, peer, event.at_ms):
             return f"{step.sentence}."
     arrived = (
-        it.message
-        for it in reversed(trace[max(position - MAX_EVENTS, 0) : position])
-        if type(it) is MessageDelivered and (it.source, it.target) == (peer, server.id)
+        earlier.message
+        for earlier in reversed(trace[max(position - MAX_EVENTS, 0) : position])
+        if type(earlier) is MessageDelivered
+        and (earlier.source, earlier.target) == (peer, server.id)
     )
     if server.current_term > event.term:
         why = f"it reports term {server.current_term}, and the request has term {event.term}. §5.1"
     elif isinstance(event, VoteDenied):
         asked = (
-            it
-            for it in arrived
-            if isinstance(it, RequestVote | PreVote)
-            and (it.next_term if isinstance(it, PreVote) else it.term) == event.term
+            request
+            for request in arrived
+            if isinstance(request, RequestVote | PreVote)
+            and (request.next_term if isinstance(request, PreVote) else request.term) == event.term
         )
         why = _against_vote(server, event, next(asked, None))
     else:
         sent = (
-            it
-            for it in arrived
-            if type(it) is AppendEntries
-            and (it.term, it.prev_log_index) == (event.term, event.prev_log_index)
+            request
+            for request in arrived
+            if type(request) is AppendEntries
+            and (request.term, request.prev_log_index) == (event.term, event.prev_log_index)
         )
         why = _against_entries(server, next(sent, None))
     return f"{server.id} refuses {what}: {why or 'it does not report why.'}"

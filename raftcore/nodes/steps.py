@@ -395,7 +395,12 @@ class StepCheck:
                 "and each voter once",
             )
         elif me.role is CANDIDATE and has_majority:
-            self._depart(ProgressRule.LEAD, f"is still a candidate {counted}", about_source=False)
+            self._depart(
+                ProgressRule.LEAD,
+                f"is still a candidate {counted}, which is a majority of {len(self.peers) + 1}. "
+                "Become leader once a majority has voted, counting the candidate's own vote",
+                about_source=False,
+            )
 
     # ---- followers (§5.3, §7)
 

@@ -105,7 +105,7 @@ FOLLOWING: Mapping[Rule, Remedy] = {
     Rule.SEND_HEARTBEATS: _sends(AppendEntries),
 }
 ELECTING: Mapping[Rule, Remedy] = {
-    Rule.GRANT_VOTE: _grants,
+    Rule.GRANT_VOTE: lambda step, event: _grants(step, event) and event.target == step.peer,
     Rule.RANDOM_TIMEOUT: _grants,
     Rule.KEEP_ELECTION_TIMER: lambda step, event: (
         _asks(step, event) or _does(ev.TimerSet)(step, event)

@@ -356,7 +356,8 @@ class StepCheck:
                     "least as up-to-date: compare the last terms, and then the lengths",
                 )
         elif not is_behind and (is_free or had_voted or before.voted_for is None):
-            refused = f"refused {self.source} its vote in term {request.term}"
+            verb = "refused" if reply else "did not give"
+            refused = f"{verb} {self.source} its vote in term {request.term}"
             self._depart(
                 ProgressRule.GRANT_VOTE,
                 f"{refused}. It reports {self._vote}. Reset votedFor when the term grows"

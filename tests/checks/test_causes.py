@@ -7,7 +7,7 @@ from helpers.plain_raft import PlainRaft
 
 from raftcore.conformance import check_node, script
 from raftcore.fuzz import hunt, silent
-from raftcore.nodes import AppendEntries, RequestVote
+from raftcore.nodes import AppendEntries, RequestVote, RequestVoteReply
 from raftcore.vocabulary.events import Departed
 
 
@@ -20,6 +20,23 @@ class NeverAnswersLeader(PlainRaft):
     def send(self, target, message):
         if not hasattr(message, "success"):
             super().send(target, message)
+
+
+class DemandsLongerLog(PlainRaft):
+    """Also refuses a shorter log that ends in a later term."""
+
+    def answer_request_vote(self, request):
+        if request.last_log_index < self.last_index:
+            return RequestVoteReply(self.current_term, self.id, vote_granted=False)
+        return super().answer_request_vote(request)
+
+
+class NeverAnswersCandidate(PlainRaft):
+    def on_message(self, source, message):
+        if type(message) is not RequestVote:
+            super().on_message(source, message)
+        elif message.term > self.current_term:
+            super().on_message(source, RequestVoteReply(message.term, source, vote_granted=False))
 
 
 class Unhurried(PlainRaft):
@@ -73,6 +90,8 @@ def failure(node, name):
     "node, name, facts",
     [
         (mistakes.KeepsVote, "lost-leader", "refused … term 2 … votedFor S2 … term 1"),
+        (DemandsLongerLog, "divergent-logs", "refused … up-to-date"),
+        (NeverAnswersCandidate, "first-election", "not give … vote"),
         (mistakes.FixedTimeout, "first-election", "150 ms … random"),
         (mistakes.NoHeartbeats, "first-election", "timer … heartbeats"),
         (mistakes.HeartbeatKeepsTimer, "first-election", "not reset … election timer"),

@@ -30,7 +30,7 @@ def test_a_notebook_names_the_parts_that_need_the_installed_lab(name: str, tmp_p
         cwd=tmp_path,
         env=os.environ | {"PYTHONPATH": f"{ROOT}{os.pathsep}{ROOT / 'tests'}"},
     )
-    failures = json.loads(printed)
+    failures = json.loads(printed.splitlines()[0])  # then an open lab may update its picture
     for _, shown in failures:
         assert shown.startswith("This cell needs the installed lab: "), shown
     if runs_in_browser(LABS / name):

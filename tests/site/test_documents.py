@@ -81,7 +81,7 @@ def test_each_tutorial_has_a_picture_and_says_how_to_run_it():
         for notebook in LABS.glob(pattern):
             page = (SITE / "labs" / notebook.relative_to(LABS)).with_suffix(".html")
             text = page.read_text(encoding="utf-8")
-            assert 'alt="A still picture' in text, page
+            assert re.search('alt="(A still picture|The dashboard)', text), page
             assert ("Run it in your browser" in text) != ("Install the lab to run it" in text), page
 
 

@@ -74,8 +74,8 @@ def test_running_a_cell_again_releases_the_runs_of_its_result(execute: Execute, 
     execute(
         (
             "from raftcore.modelcheck import Bounds, ModelPath\n"
-            "from widgets.course import Challenge\nfrom widgets import "
-            "ModelExplorer, Ring, predict"
+            "from widgets.course import Challenge, predict\nfrom widgets import "
+            "ModelExplorer, Ring"
         ),
         "imports",
     )

@@ -23,7 +23,7 @@ READERS_OF_LABS = [
 @pytest.mark.skipif(not shutil.which("git"), reason="git is not installed")
 def test_changed_new_and_removed_files_are_not_tested(tmp_path: Path) -> None:
     labs = shutil.copytree(LABS, tmp_path / "labs")
-    for name in ("raftcore", "widgets", "tests"):
+    for name in ("raftcore", "widgets", "tests", "docs"):
         shutil.copytree(ROOT / name, tmp_path / name)
     for file in (ROOT / "pyproject.toml", *ROOT.glob("*.md")):
         shutil.copy(file, tmp_path)

@@ -3,6 +3,7 @@
 The last section has the lab's dials, which change a running server's clock and timeouts.
 """
 
+from abc import abstractmethod
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from math import inf
@@ -270,8 +271,9 @@ class BaseState:
         """How long a duration on this server's clock lasts in simulated time."""
         return duration_ms / self.clock_rate
 
+    @abstractmethod
     def reset_election_timer(self) -> None:
-        raise NotImplementedError  # part of Figure 2, so NodeState has it
+        """Start a new election timeout. This is part of Figure 2, so NodeState defines it."""
 
 
 def refuse(

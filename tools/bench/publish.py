@@ -16,6 +16,9 @@ Only what a user waits for has a target. The other rows, such as the comparisons
 PySyncObj, are for reference. A target with a unit applies to the column *here*, and one without to
 the ratio.
 
+The rows of the lab were measured at a speed of 1/30. The default is now 1/20, at which five servers
+gave 35 frames/s instead of 46 on a shared machine.
+
 The *live* rows are those of three server processes with real fsync, sessions and no trace, and of
 `Client`s that each set 16 bytes, one command after another, as `python -m raftcore bench` does.
 

@@ -530,15 +530,17 @@ def snapshot_within_log(script: Script) -> None:
         script.add_clients(3)
         script.run(300)
         script.recover()
-    # a new leader takes a snapshot that ends with one term, and has an entry of the next
-    old = script.leader()
-    script.cluster.isolate(old)
-    new = script.leader(script.others(old))
-    script.cluster.partition([old], [new])
-    script.submit(1, new)
-    script.run(50)
-    script.compact(new)
-    script.recover()
+    # a new leader's snapshot ends just before, or at, the first entry of its term; another follows
+    for rounds in (0, 1):
+        old = script.leader()
+        script.cluster.isolate(old)
+        new = script.leader(script.others(old))
+        script.commit(rounds, script.others(old))
+        script.cluster.partition([old], [new])
+        script.submit(1, new)
+        script.run(50)
+        script.compact(new)
+        script.recover()
     script.expect_compacted()
 
 
@@ -555,12 +557,14 @@ def late_snapshot_replies(script: Script) -> None:
         script.expect_applied()
         script.run(50)
     script.cluster.crash(lagging)
-    script.commit(3, script.others(lagging), clients=4)
+    with script.copying(lambda sent: isinstance(sent.message, InstallSnapshot)) as missed:
+        script.commit(7, script.others(lagging), clients=4)
     script.repeat(copies)  # while the follower lacks the newer snapshot
     script.cluster.restart(lagging)
     for server in script.others(lagging):
         script.cluster.set_link(lagging, server, up=False)
     script.run(120)
+    script.repeat(missed)  # right after the newest one, before any entries
     script.recover()
     script.repeat(copies)
     script.reboot(script.leader())

@@ -40,6 +40,9 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
         help="seed for each scenario and for the first random run (1)",
     )
     add("--runs", type=int, default=RUNS, metavar="N", help=f"number of random runs ({RUNS})")
+    ignore = "properties whose violations do not count"
+    add("--ignore", nargs="+", action="extend", default=[], metavar="PROPERTY", help=ignore)
+    add("--min-size", type=int, default=1, metavar="N", help="the fewest servers of any run (1)")
     add("--cores", type=int, metavar="N", help="worker processes (all cores)")
     pages = "folder for the pages that replay failures (raft-failures)"
     add("--pages", type=Path, default="raft-failures", metavar="FOLDER", help=pages)
@@ -47,7 +50,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
 
 
 def run(wanted: argparse.Namespace) -> int:
-    """Run the command. Returns 0 if everything passed, and 1 otherwise."""
+    """Run the command. Returns 0 if all that is applicable passed, and 1 otherwise."""
     if wanted.node is not None and wanted.pre_vote:
         raise ConfigError("--pre-vote is for a program; in a class, set has_pre_vote = True")
     node = (
@@ -57,7 +60,14 @@ def run(wanted: argparse.Namespace) -> int:
     )
     progress = ProgressLine(sys.stderr)
     results = check_node(
-        node, wanted.only, wanted.seed, wanted.runs, cores=wanted.cores, on_progress=progress
+        node,
+        wanted.only,
+        wanted.seed,
+        wanted.runs,
+        ignore=wanted.ignore,
+        min_size=wanted.min_size,
+        cores=wanted.cores,
+        on_progress=progress,
     )
     progress.clear()
     for line in _table(results):
@@ -66,13 +76,20 @@ def run(wanted: argparse.Namespace) -> int:
         wanted.junit.parent.mkdir(parents=True, exist_ok=True)
         save_atomically(wanted.junit, lambda file: file.write_bytes(junit_xml(results)))
     for result in results:
-        if result.was_run and not result.passed and not result.like:
+        if result.failed and not result.like:
             _print_line(f"\n{result.title}: {result.sentence}")
             for line in _details(result, wanted.pages):
                 _print_line(f"  {line}")
-    passed = sum(tested.passed for tested in results)
-    _print_line(f"\n{passed} of {len(results)} passed")
-    return 0 if passed == len(results) else 1
+    _print_line(f"\n{_score(results)}")
+    if left_out := str(results[0].left_out):
+        _print_line(left_out)
+    return 1 if any(result.failed for result in results) else 0
+
+
+def _score(results: Sequence[ScenarioResult]) -> str:
+    applicable = sum(result.is_applicable for result in results)
+    rest = f", {len(results) - applicable} not applicable" if applicable < len(results) else ""
+    return f"{sum(result.passed for result in results)} of {applicable} passed{rest}"
 
 
 def _print_line(line: str) -> None:
@@ -111,16 +128,18 @@ def load_node(name: str) -> NodeType:
 
 
 def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
-    """A line for each part, and for each named scenario that was run."""
+    """A line for each part, and for each named scenario that was run or is not applicable."""
     for part in dict.fromkeys(result.part for result in results):
         own = [result for result in results if result.part == part]
-        not_run = [result for result in own if not result.was_run]
+        not_run = [result for result in own if result.is_applicable and not result.was_run]
         rest = f"; {len(not_run)} {not_run[0].sentence}" if not_run else ""
-        yield f"{part}: {sum(result.passed for result in own)} of {len(own)} passed{rest}"
+        yield f"{part}: {_score(own)}{rest}"
         if part == RANDOM:
             yield from _failed_seeds(own)
         for result in own:
-            if result.was_run and part != RANDOM:
+            if not result.is_applicable:
+                yield f"  {'-':7}{result.name:25}{result.sentence}"
+            elif result.was_run and part != RANDOM:
                 like = f" (like {result.like})" if result.like else ""
                 verdict = "ok" if result.passed else "FAILED"
                 yield f"  {verdict:7}{result.name:25}{SCENARIOS[result.name].description}{like}"
@@ -130,7 +149,7 @@ def _failed_seeds(results: Sequence[ScenarioResult]) -> Iterator[str]:
     """The seeds of the random runs that failed, grouped by the failure that they are like."""
     seeds: dict[str, list[str]] = {}
     for result in results:
-        if result.was_run and not result.passed:
+        if result.failed:
             seeds.setdefault(result.like and f" (like {result.like})", []).append(str(result.seed))
     for like, numbers in seeds.items():
         yield f"  FAILED with seed{'s' if numbers[1:] else ''} {', '.join(numbers)}{like}"
@@ -156,6 +175,9 @@ def junit_xml(results: Sequence[ScenarioResult]) -> bytes:
     for part in dict.fromkeys(result.part for result in results):
         own = [result for result in results if result.part == part]
         suite = ET.SubElement(root, "testsuite", name=part, tests=str(len(own)))
+        if left_out := str(own[0].left_out):
+            properties = ET.SubElement(suite, "properties")
+            ET.SubElement(properties, "property", name="exclusions", value=left_out)
         for result in own:
             case = ET.SubElement(suite, "testcase", classname=part, name=result.title)
             if not result.passed:

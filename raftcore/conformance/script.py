@@ -4,7 +4,7 @@ An expectation is only what every correct Raft does, within a limit that even ba
 exceed. So none says who wins an election, or at which index a command is.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from itertools import combinations, count, permutations
@@ -64,9 +64,13 @@ Group = Sequence[ServerId]
 
 
 class Script:
-    """One run of a named scenario. The first violation or unmet expectation raises RuleError."""
+    """One run of a named scenario. The first violation or unmet expectation raises RuleError.
 
-    def __init__(self, cluster: Cluster, rules: Rulebook) -> None:
+    ignored: the properties that may be violated.
+    """
+
+    def __init__(self, cluster: Cluster, rules: Rulebook, ignored: Collection[str]) -> None:
+        self._ignored = ignored
         self.cluster, self.servers, self._rules = cluster, cluster.server_ids, rules
         self.random = Random(f"named scenario {cluster.scenario.seed}")
         self._submitted: list[SubmittedCommand] = []
@@ -88,7 +92,8 @@ class Script:
                 return False
             cluster.run_for(SLICE_MS)
             for violation in cluster.violations:
-                raise node_error(violation.sentence, violation.property)
+                if violation.property not in self._ignored:
+                    raise node_error(violation.sentence, violation.property)
             if len(cluster.trace) > MAX_MESSAGES:  # much cheaper than counting the messages
                 self.expect_messages(MAX_MESSAGES, 0, "in this scenario")
             if self._after_slice:

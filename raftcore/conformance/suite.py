@@ -6,7 +6,6 @@ The results depend only on the node and the seed, and not on the number of cores
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing
 from functools import partial
-from typing import NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -18,6 +17,7 @@ from raftcore.conformance.script import EXPECTATIONS, Script
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
 from raftcore.custom_rules.python_node import NodeType, is_node_type
 from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.exclusions import Exclusions
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import Counterexample, minimize
 from raftcore.fuzz.progress_line import progress_callback
@@ -40,6 +40,9 @@ RUNS = 30
 MAX_SHRUNK, MAX_REPLAYS = 4, 150
 """The maximum number of failures to shrink, and of replays for each. Others are only cut."""
 
+MAX_HANGS = 3
+"""After this many runs in a row in which the node hangs, the rest would probably take as long."""
+
 CONFIG = Config(snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_000_000)
 """No client gives up, so each command must get an answer."""
 
@@ -49,7 +52,9 @@ SNAPSHOT_EVERY = 8
 class ScenarioResult(Struct, frozen=True):
     """The result of a named scenario, or of a random run, whose name is "random".
 
-    sentence: why it has not passed, or "". was_run: False if the node hung in an earlier one.
+    left_out: what the whole test has left out. sentence: why it has not passed, or "".
+    was_run: False if it is not applicable, or if the node hung in too many earlier ones.
+    is_applicable: False if the scenario is not for this node; it has neither passed nor failed.
     found: the failure, with the actions that repeat it; None if the run can't be shown.
     like: the title of the first result that has violated the same property, if that is a different
     result.
@@ -59,14 +64,20 @@ class ScenarioResult(Struct, frozen=True):
     name: str
     seed: int
     rules: Rulebook
+    left_out: Exclusions
     sentence: str = ""
     was_run: bool = True
+    is_applicable: bool = True
     found: Counterexample | None = None
     like: str = ""
 
     @property
     def passed(self) -> bool:
         return not self.sentence
+
+    @property
+    def failed(self) -> bool:
+        return self.was_run and not self.passed
 
     @property
     def title(self) -> str:
@@ -80,7 +91,7 @@ class ScenarioResult(Struct, frozen=True):
         """
         if self.found:
             return self.found.cluster()
-        cluster, play = _begin(self.name, self.seed, self.rules)
+        cluster, play = _begin(self)
         try:
             play(bool)
         except BaseException:
@@ -92,12 +103,6 @@ class ScenarioResult(Struct, frozen=True):
         return f"{self.part} {self.title}: {self.sentence or 'passed'}"
 
 
-class _Job(NamedTuple):
-    part: str
-    name: str
-    seed: int
-
-
 @checks_keywords
 def check_node(
     node: NodeType,
@@ -105,6 +110,8 @@ def check_node(
     seed: int = 1,
     runs: int = RUNS,
     *,
+    ignore: str | Iterable[str] = (),
+    min_size: int = 1,
     shrink: bool = True,
     cores: int | None = None,
     on_progress: Callable[[str], object] | None = None,
@@ -114,6 +121,8 @@ def check_node(
     - only: names of PARTS and of SCENARIOS
     - seed: of each scenario, and of the first random run
     - runs: the number of runs in the part "random"
+    - ignore: properties whose violations do not count
+    - min_size: the fewest servers of any run; scenarios with fewer are not applicable
     - shrink: whether the first failure of each property is shrunk
     - cores, on_progress: as for `hunt`
 
@@ -121,28 +130,42 @@ def check_node(
     """
     if not is_node_type(node):
         raise ConfigError(f"{short_repr(node)} must be a subclass of Node, or a Program")
-    jobs, count = _jobs(only, seed, runs), count_cores(cores)
-    rules = with_long_timeout(Rulebook.of(None, node))
+    rules, left_out = with_long_timeout(Rulebook.of(None, node)), Exclusions.of(ignore, min_size)
+    planned = [_planned(*run, rules, left_out) for run in _chosen_runs(only, seed, runs)]
+    jobs, count = [job for job in planned if job.is_applicable], count_cores(cores)
     Cluster(3, rules=rules).close()
     with progress_callback(on_progress) as show:
-        outcomes = _run_all(jobs, rules, count, show)
-        results = _results(jobs, outcomes, rules)
+        outcomes = _run_all(jobs, count, show)
+        results = _results(jobs, outcomes)
         failures = {
             place: outcome
             for place, outcome in enumerate(outcomes)
             if shrink and isinstance(outcome, Failure) and not results[place].like
         }
-        work = partial(_shrunk, failures, jobs, rules)
+        work = partial(_shrunk, failures, jobs)
         if failures:
             show("shrinking the failures")
             with closing(map_seeds(work, list(failures), min(count, len(failures)))) as shrunk:
                 for place, found in shrunk:
                     results[place] = _with_failure(results[place], found)
         show(f"{sum(result.passed for result in results)} of {len(results)} passed")
-    return results
+    finished = iter(results)
+    return [next(finished) if job.is_applicable else job for job in planned]
 
 
-def _jobs(only: object, seed: object, runs: object) -> list[_Job]:
+def _planned(
+    part: str, name: str, seed: int, rules: Rulebook, left_out: Exclusions
+) -> ScenarioResult:
+    """The result before the run: a pass, unless the scenario is not applicable."""
+    result = ScenarioResult(part, name, seed, rules, left_out)
+    if part == RANDOM or SCENARIOS[name].size >= left_out.min_size:
+        return result
+    sentence = f"not applicable: it has fewer than {left_out.min_size} servers"
+    return replace(result, sentence=sentence, was_run=False, is_applicable=False)
+
+
+def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, str, int]]:
+    """The part, name and seed of each."""
     names = [only] if isinstance(only, str) else as_list(only) or [only]
     for name in names:
         if not isinstance(name, str) or name not in (*PARTS, *SCENARIOS):
@@ -160,8 +183,8 @@ def _jobs(only: object, seed: object, runs: object) -> list[_Job]:
         for scenario in SCENARIOS.values()
         if scenario.part in names or scenario.name in names
     ]
-    jobs = [_Job(scenario.part, scenario.name, first) for scenario in named]
-    jobs += [_Job(RANDOM, RANDOM, first + n) for n in range(count if RANDOM in names else 0)]
+    jobs = [(scenario.part, scenario.name, first) for scenario in named]
+    jobs += [(RANDOM, RANDOM, first + n) for n in range(count if RANDOM in names else 0)]
     if not jobs:
         raise ConfigError("runs=0 leaves nothing to test; give 1 or more, or choose another part")
     return jobs
@@ -174,66 +197,64 @@ Outcome = Failure | str | None
 
 
 def _run_all(
-    jobs: Sequence[_Job], rules: Rulebook, cores: int, show: Callable[[str], object]
+    jobs: Sequence[ScenarioResult], cores: int, show: Callable[[str], object]
 ) -> list[Outcome]:
-    """The outcomes up to the first job in which the node hangs, since each would take as long."""
+    """The outcomes of all jobs, or until the node has hung in MAX_HANGS in a row."""
     outcomes: list[Outcome] = []
-    work = partial(_run, jobs, rules)
+    work, hangs = partial(_run, jobs), 0
     with closing(map_seeds(work, range(len(jobs)), min(cores, len(jobs)))) as finished:
         for place, outcome in finished:
             outcomes.append(outcome)
             failed = len(outcomes) - outcomes.count(None)
             show(f"{place + 1} of {len(jobs)} run, {failed} failed: {jobs[place].name}")
-            if isinstance(outcome, Failure) and outcome.is_timeout:
+            hangs = hangs + 1 if isinstance(outcome, Failure) and outcome.is_timeout else 0
+            if hangs == MAX_HANGS:
                 break
     return outcomes
 
 
-def _run(jobs: Sequence[_Job], rules: Rulebook, place: int) -> Outcome:
-    part, name, seed = jobs[place]
+def _run(jobs: Sequence[ScenarioResult], place: int) -> Outcome:
+    job = jobs[place]
+    ignored, min_size = job.left_out.ignored, job.left_out.min_size
     try:
-        if part == RANDOM:
-            return run_seed(seed, rules).failure
-        cluster, play = _begin(name, seed, rules)
+        if job.part == RANDOM:
+            return run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure
+        cluster, play = _begin(job)
         with cluster:  # the checks at the end submit commands
-            return run_and_check(cluster, play, None, check_end=part != ELECTIONS).failure
+            return run_and_check(cluster, play, None, job.part != ELECTIONS, ignored).failure
     except RuleError as error:
         return str(error)
 
 
-def _begin(
-    name: str, seed: int, rules: Rulebook
-) -> tuple[Cluster, Callable[[Callable[[], object]], None]]:
+def _begin(job: ScenarioResult) -> tuple[Cluster, Callable[[Callable[[], object]], None]]:
     """A cluster at time 0, and the function that runs it."""
-    if name == RANDOM:
-        run = RandomRun(seed, rules)
+    if job.part == RANDOM:
+        run = RandomRun(job.seed, job.rules, min_size=job.left_out.min_size)
         return run.cluster, run.run
-    named = SCENARIOS[name]
+    named = SCENARIOS[job.name]
     config = replace(CONFIG, snapshot_every=SNAPSHOT_EVERY if named.part == SNAPSHOTS else 0)
-    cluster = Cluster(named.size, seed, config, rules, logs=named.logs)
-    return cluster, lambda _stop: named.play(Script(cluster, rules))
+    cluster = Cluster(named.size, job.seed, config, job.rules, logs=named.logs)
+    return cluster, lambda _stop: named.play(Script(cluster, job.rules, job.left_out.ignored))
 
 
 # ---- failures
 
 
-def _results(
-    jobs: Sequence[_Job], outcomes: Sequence[Outcome], rules: Rulebook
-) -> list[ScenarioResult]:
-    results = [ScenarioResult(*job, rules) for job in jobs]
+def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> list[ScenarioResult]:
+    results = list(jobs)
     first: dict[str, str] = {}
     for place, outcome in enumerate(outcomes):
         if outcome is None:
             continue
         if isinstance(outcome, Failure):
             kind = outcome.violation.property
-            result = _with_failure(results[place], _cut(jobs[place].seed, outcome, rules))
+            result = _with_failure(results[place], _cut(jobs[place], outcome))
         else:
             kind, result = "", replace(results[place], sentence=outcome)
         results[place] = replace(result, like=first.get(kind, ""))
         first.setdefault(kind, result.title)
     ran, not_run = results[: len(outcomes)], results[len(outcomes) :]
-    sentence = f"not run, because {ran[-1].title} ran into a limit"
+    sentence = f"not run, because {MAX_HANGS} runs in a row ran into a limit"
     return ran + [replace(job, sentence=sentence, was_run=False) for job in not_run]
 
 
@@ -244,29 +265,33 @@ def _with_failure(result: ScenarioResult, found: Counterexample) -> ScenarioResu
     return replace(result, sentence=str(found.diagnosis), found=found)
 
 
-def _cut(seed: int, failure: Failure, rules: Rulebook) -> Counterexample:
+def _cut(job: ScenarioResult, failure: Failure) -> Counterexample:
     """The run up to the moment of its failure."""
     scenario = failure.full_scenario.until(failure.violation.at_ms)
     actions = len(scenario.actions)
-    return Counterexample(seed, scenario, failure.violation, actions, rules, cause=failure.cause)
+    return Counterexample(
+        job.seed, scenario, failure.violation, actions, job.rules, cause=failure.cause
+    )
 
 
 def _shrunk(
-    failures: dict[int, Failure], jobs: Sequence[_Job], rules: Rulebook, place: int
+    failures: dict[int, Failure], jobs: Sequence[ScenarioResult], place: int
 ) -> Counterexample:
     """The failure with few actions. It has no rules, so that it can leave a worker process."""
-    failure, seed = failures[place], jobs[place].seed
+    failure, job = failures[place], jobs[place]
     shrinkable = [
         n for n, failed in failures.items() if failed.violation.property not in EXPECTATIONS
     ]
     if place in shrinkable[:MAX_SHRUNK]:
-        found = minimize(seed, failure, rules, max_replays=MAX_REPLAYS)
+        found = minimize(
+            job.seed, failure, job.rules, max_replays=MAX_REPLAYS, min_size=job.left_out.min_size
+        )
     else:
-        found = _cut(seed, failure, rules)
+        found = _cut(job, failure)
         at_ms = found.violation.at_ms
         # otherwise a replay might not show what the sentence says
         repeat = partial(repeat_run, found.scenario, at_ms)
-        if sentence := not failure.is_timeout and nondeterministic_node(rules, repeat):
+        if sentence := not failure.is_timeout and nondeterministic_node(job.rules, repeat):
             violation = RuleFailure(NONDETERMINISTIC, at_ms, sentence, (), ())
             found = replace(found, violation=violation, cause=None)
     return replace(found, rules=Rulebook())

@@ -30,12 +30,13 @@ from raftcore.custom_rules.determinism import (
 )
 from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
+from raftcore.fuzz.exclusions import Exclusions, check_property
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import run_type_of
 from raftcore.fuzz.hunt_progress import hunt_progress
 from raftcore.fuzz.progress_line import silent
-from raftcore.fuzz.run_statistics import ALL_PROPERTIES, RunStatistics
+from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import (
     LINEARIZABILITY,
     REFUSALS,
@@ -52,7 +53,6 @@ from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.step_rules import SafetyRule
 from raftcore.vocabulary.validation import check_seeds
 from raftcore.workers import count_cores
 
@@ -208,6 +208,8 @@ def hunt(
     seconds: float | None = None,
     *,
     keep_going: bool = False,
+    ignore: str | Iterable[str] = (),
+    min_size: int = 1,
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
@@ -237,6 +239,8 @@ def hunt(
       number of runs then depends on the machine
     - keep_going: run all seeds before shrinking, and report how many runs violate each property.
       A rule that does not return or causes an endless run still ends the hunt
+    - ignore: properties whose violations do not count, such as a known bug's
+    - min_size: the fewest servers of a run, and of the shrunk failure
 
     An interrupt ends all worker processes. Raises ConfigError, and RuleError if a rule fails while
     another property is wanted, or if servers keep answering each other in an idle cluster.
@@ -245,7 +249,8 @@ def hunt(
     if seeds is None:
         seeds = DEFAULT_RUNS if seconds is None else count()
     numbers, workers = check_seeds(seeds), count_cores(cores)
-    _check_property(wanted)
+    left_out = Exclusions.of(ignore, min_size)
+    _check_choices(wanted, size, left_out)
     work = partial(
         _run,
         rules=with_long_timeout(book),
@@ -253,6 +258,8 @@ def hunt(
         wanted=wanted,
         size=size,
         config=config,
+        ignored=left_out.ignored,
+        min_size=left_out.min_size,
     )
     note, counts = single_core_note(work, workers), RunStatistics(bool(book.nodes))
     with (
@@ -263,15 +270,16 @@ def hunt(
             failures = _failures(
                 runs, counts, limit_s, wanted, keep_going, lambda text: show(text + note)
             )
-            found = _shortest(list(failures) if keep_going else failures, book, show)
+            candidates = list(failures) if keep_going else failures
+            found = _shortest(candidates, book, show, left_out.min_size)
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
         except KeyboardInterrupt:
             show(f"interrupted after {counts.summary(wanted)}")
             raise
-        totals = [counts.summary(wanted) + note] if keep_going or not found else []
-        show("\n".join([*totals, _outcome(found)] if found else totals))
+        totals = counts.summary(wanted) + note if keep_going or not found else ""
+        show("\n".join(filter(None, [totals, str(left_out), _outcome(found) if found else ""])))
         return found
 
 
@@ -304,7 +312,10 @@ def _failures(
 
 
 def _shortest(
-    failures: Iterable[tuple[int, Failure]], book: Rulebook, show: Callable[[str], object]
+    failures: Iterable[tuple[int, Failure]],
+    book: Rulebook,
+    show: Callable[[str], object],
+    min_size: int,
 ) -> Counterexample | None:
     """Shrink failures until one is SHORT_ENOUGH, and return the shortest."""
     best: Counterexample | None = None
@@ -313,7 +324,7 @@ def _shortest(
             f"seed {seed}: {failure.violation.headline()}; "
             f"shrinking {counted(len(failure.scenario.actions), 'action')}"
         )
-        found = minimize(seed, failure, book, show)
+        found = minimize(seed, failure, book, show, min_size=min_size)
         best = min(best or found, found, key=lambda other: len(other.scenario.actions))
         if len(best.scenario.actions) <= SHORT_ENOUGH:
             break
@@ -340,12 +351,13 @@ def minimize(
     on_progress: Callable[[str], object] = silent,
     max_replays: float = inf,
     usual: Config | None = None,
+    min_size: int = 1,
 ) -> Counterexample:
     """Shrink a failure to a Counterexample.
 
     A rule that does not return or causes an endless run takes its whole budget in each replay, so
     only one shorter scenario is tried. A nondeterministic rule fails differently in each replay, so
-    its scenario stays as it is. max_replays, usual: as for `shrink`.
+    its scenario stays as it is. max_replays, usual, min_size: as for `shrink`.
     """
     actions = len(failure.full_scenario.actions)
     if failure.is_timeout:
@@ -353,7 +365,7 @@ def minimize(
     elif not _fails_again(failure, rules):
         return _nondeterministic(seed, failure, rules, _nondeterministic_rule(failure, rules))
     else:
-        short = shrink(failure, rules, on_progress, max_replays, usual)
+        short = shrink(failure, rules, on_progress, max_replays, usual, min_size)
         # replays may have failed in the same way by chance
         rule = _nondeterministic_rule(short, rules)
         if rule or not _fails_again(short, rules):
@@ -412,11 +424,11 @@ def _repeat(failure: Failure) -> Callable[[Rulebook], None]:
     return partial(repeat_run, failure.full_scenario, failure.violation.at_ms)
 
 
-def _check_property(wanted: str | None) -> None:
-    given: object = wanted
-    known = *ALL_PROPERTIES, *SafetyRule
-    if given is not None and not (isinstance(given, str) and given in known):
-        raise ConfigError(f"unknown property {short_repr(wanted)}; choose from {', '.join(known)}")
+def _check_choices(wanted: str | None, size: int | None, left_out: Exclusions) -> None:
+    if wanted is not None and check_property(wanted) in left_out.ignored:
+        raise ConfigError(f"{wanted} can't be both wanted and ignored")
+    if isinstance(size, int) and 0 < size < left_out.min_size:
+        raise ConfigError(f"size={size} must be at least min_size={left_out.min_size}")
 
 
 def _check_seconds(seconds: float | None) -> float:

@@ -2,7 +2,7 @@
 at its end.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import partial
 
@@ -106,19 +106,23 @@ def run_seed(
     config: Config | None = None,
     checks: CheckLevel | None = None,
     run_type: type[RandomRun] = RandomRun,
+    *,
+    ignored: Collection[str] = (),
+    min_size: int = 1,
 ) -> RunResult:
     """Run a random cluster with faults, heal it, and check it.
 
     wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted`
-    needs. run_type: for the runs of a hunt, see guided_run.py.
+    needs. run_type: for the runs of a hunt, see guided_run.py. ignored, min_size: see Exclusions.
 
     Raises RuleError, with the seed, if a custom rule has a mistake that makes every verdict
     meaningless, causes a message storm, or fails in a run in which another property is wanted.
     """
     try:
-        run = run_type(seed, rules, faults, size, config, checks or checks_needed_for(wanted))
+        checks = checks or checks_needed_for(wanted)
+        run = run_type(seed, rules, faults, size, config, checks, min_size)
         with run.cluster:
-            result = run_and_check(run.cluster, run.run, wanted)
+            result = run_and_check(run.cluster, run.run, wanted, ignored=ignored)
             if result.failure is None and CONVERGENCE in result.properties:
                 check_message_storm(run.cluster, Rulebook.of(rules).custom_code())
     except RuleError as error:
@@ -200,11 +204,12 @@ def run_and_check(
     run: Callable[[Callable[[], object]], None],
     wanted: str | None,
     check_end: bool = True,
+    ignored: Collection[str] = (),
 ) -> RunResult:
     """Call `run` with a function that says when to stop, and check the cluster.
 
     check_end: whether it is then healed, and checked for liveness and linearizability. If
-    linearizability is wanted, it is checked in any case.
+    linearizability is wanted, it is checked in any case. ignored: properties that may be violated.
     """
     lost_writes = LostWrites(cluster.trace)
 
@@ -212,14 +217,14 @@ def run_and_check(
         counted = (
             violation
             for violation in cluster.violations
-            if _counts(violation.property, wanted, cluster)
+            if _counts(violation.property, wanted, cluster) and violation.property not in ignored
         )
         return next(
             (violation for violation in counted if not lost_writes.excuses(violation)), None
         )
 
     scenario, faults_end_ms = cluster.scenario, cluster.now_ms
-    final = FinalChecks(cluster)
+    final = FinalChecks(cluster, ignored)
     try:
         run(first_violation)
         scenario, faults_end_ms = cluster.scenario, cluster.now_ms
@@ -283,7 +288,8 @@ class FinalChecks:
     led to the cluster that was healed, and the time of the heal.
     """
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, ignored: Collection[str]) -> None:
+        self.ignored = ignored
         self.before_heal = cluster.scenario, cluster.now_ms
         self.checked: set[str] = set()
         self.not_live: NotConverged | None = None
@@ -300,7 +306,8 @@ def _result(
         for name in exercised((*INVARIANTS, *(() if has_nodes else STATE_INVARIANTS)), seen)
         if wanted or _counts(name, None, cluster)
     )
-    properties = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
+    checked = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
+    properties = tuple(name for name in checked if name not in final.ignored)
     situations = tuple(situation.name for situation in SITUATIONS if situation.name in seen)
     return RunResult(failure, final.undecided and failure is None, situations, properties)
 
@@ -322,6 +329,8 @@ def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) ->
         final.before_heal = cluster.scenario, cluster.now_ms
         result = check_live(cluster)
         final.checked.update(result.checked)
+        if result.not_live and result.not_live.property in final.ignored:
+            continue
         if result.not_live and wanted in (None, result.not_live.property):
             final.not_live = result.not_live
             return
@@ -338,9 +347,10 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
         )
         sentence = f"{after}{not_live.sentence}{uncommitted_on_majority(cluster.view)}"
         return Violation(not_live.property, cluster.now_ms, sentence, (), ())
-    if wanted in (None, CONVERGENCE) and (repeated := find_repeated_snapshot(cluster)):
+    must_converge = wanted in (None, CONVERGENCE) and CONVERGENCE not in final.ignored
+    if must_converge and (repeated := find_repeated_snapshot(cluster)):
         return repeated
-    if not _counts(LINEARIZABILITY, wanted, cluster):
+    if not _counts(LINEARIZABILITY, wanted, cluster) or LINEARIZABILITY in final.ignored:
         return None
     result = check(history(cluster), MAX_CHECK_STEPS)
     final.undecided = result.verdict is Verdict.UNKNOWN

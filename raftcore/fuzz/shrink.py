@@ -64,6 +64,7 @@ def shrink(
     on_progress: Callable[[str], object],
     max_replays: float = inf,
     usual: Config | None = None,
+    min_size: int = 1,
 ) -> Failure:
     """Return the same failure with at most as many actions.
 
@@ -75,9 +76,9 @@ def shrink(
     steps and asks them about each. It often ends in another local minimum.
 
     usual: the configuration whose settings are tried in place of the scenario's; otherwise the
-    default.
+    default. min_size: the fewest servers that the result may have.
     """
-    shrinking = Shrinker(failure, rules, on_progress, max_replays)
+    shrinking = Shrinker(failure, rules, on_progress, max_replays, min_size)
     shrinking.make_timeouts_explicit()
     shrinking.make_delays_constant()
     shrinking.remove_kinds()
@@ -148,8 +149,9 @@ class Shrinker:
         rules: AnyRules,
         on_progress: Callable[[str], object],
         max_replays: float = inf,
+        min_size: int = 1,
     ) -> None:
-        self.failure = failure
+        self.failure, self._min_size = failure, min_size
         self.must_hold_in_raft = False
         self.is_liveness = failure.violation.property in LIVENESS
         self._replays_left, self._events_left = max_replays, MAX_EVENTS
@@ -174,6 +176,8 @@ class Shrinker:
         election timeout later than it did. With `must_hold_in_raft`, a candidate that violates a
         final property with correct rules too is refused.
         """
+        if scenario.size < self._min_size:
+            return False
         until_ms = self._end_ms - earlier_ms + (0 if self.is_liveness else self._timeout_ms)
         encoded = msgpack.encode((scenario, until_ms))
         if min(self._replays_left, self._events_left) <= 0 or encoded in self._refused:

@@ -44,7 +44,8 @@ class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
 
     If `faults`, `size` or `config` is None, the seed draws it. With a configuration that has no
-    extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft.
+    extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft. A drawn size is
+    raised to `min_size`.
 
     states: the abstract states between its actions; only a GuidedRun collects them.
     """
@@ -57,6 +58,7 @@ class RandomRun(FaultInjector):
         size: int | None = None,
         config: Config | None = None,
         checks: CheckLevel = "full",
+        min_size: int = 1,
     ) -> None:
         random = Random(f"random run {seed}")
         book, excluded = Rulebook.of(rules), set[str]()
@@ -65,7 +67,7 @@ class RandomRun(FaultInjector):
         if book.nodes:
             excluded.update(BUILT_IN_ONLY)
         drawn_size, drawn_config, drawn_mix = self._draw(seed, random, book, excluded)
-        drawn_size = max([drawn_size, *(int(name[1:]) for name in book.nodes if name)])
+        drawn_size = max([drawn_size, min_size, *(int(name[1:]) for name in book.nodes if name)])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
         logs, term = (

@@ -61,7 +61,7 @@ def test_a_program_is_tested_and_no_process_stays(command):
 
 
 @pytest.mark.slow
-def test_after_a_program_has_hung_the_rest_is_not_run(command, monkeypatch):
+def test_after_a_program_has_hung_three_times_the_rest_is_not_run(command, monkeypatch):
     state = '"role":"follower","current_term":0,"voted_for":null,"leader_id":null'
     Path("raft.sh").write_text(
         f"""read line
@@ -74,8 +74,19 @@ sleep 60
     code, output = command("--program", "sh raft.sh", "--junit", "j.xml")
     assert code == 1
     assert "wrote nothing in 1 s" in output
-    assert re.search("random: 0 of 30 passed; 30 not run.*first-election", output)
+    assert re.search("random: 0 of 30 passed; 30 not run.*3 runs in a row", output)
     assert 'name="random" tests="30" failures="0" skipped="30"' in Path("j.xml").read_text("utf-8")
+
+
+def test_what_was_left_out_is_reported_and_is_not_a_failure(command):
+    options = "--min-size", "3", "--ignore", "Vote Once", "--junit", "j.xml"
+    only = "--only", "agreement", "single-server"
+    code, output = command("--node", "helpers.plain_raft:PlainRaft", *only, *options)
+    assert code == 0
+    assert "1 of 1 passed, 1 not applicable" in output
+    for text in (output, Path("j.xml").read_text("utf-8")):
+        assert re.search("left out.*Vote Once.*fewer than 3", text)
+        assert re.search(r"single-server.*\s.*not applicable", text)
 
 
 @pytest.mark.parametrize(

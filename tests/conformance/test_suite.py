@@ -5,9 +5,10 @@ import re
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers.plain_raft import PlainRaft
+from msgspec.structs import replace
 
 from raftcore.conformance import check_node, script, suite
-from raftcore.fuzz import shrink, silent
+from raftcore.fuzz import hunt, shrink, silent
 from raftcore.vocabulary.errors import ConfigError
 
 
@@ -64,6 +65,37 @@ def test_a_node_that_does_not_start_with_a_log_fails_only_that_scenario():
     assert re.search("start from.*saved", second.sentence)
 
 
+def test_one_run_that_hangs_does_not_cancel_the_others(monkeypatch):
+    class HangsAlone(PlainRaft):
+        def on_timer(self, name):
+            while not self.peers:
+                pass
+            super().on_timer(name)
+
+    monkeypatch.setattr(suite, "with_long_timeout", lambda rules: replace(rules, timeout_s=0.3))
+    hung, later = results_of(HangsAlone, ["single-server", "restarts"], shrink=False)
+    assert hung.failed
+    assert later.passed
+
+
+def test_an_ignored_property_fails_neither_a_scenario_nor_a_hunt():
+    node, messages = mistakes.DoesNotSaveVote, []
+    [failed] = results_of(node, "first-election", shrink=False)
+    name = failed.found.violation.property
+    [result] = results_of(node, "first-election", ignore=name, shrink=False)
+    assert not result.found or result.found.violation.property != name
+    found = hunt(node=node, seeds=1, cores=1, ignore=name, on_progress=messages.append)
+    assert not found or found.violation.property != name
+    assert f"left out: violations of {name}" in messages[-1]
+
+
+def test_neither_a_run_nor_its_shrunk_failure_has_fewer_servers_than_min_size():
+    node = mistakes.DoesNotSaveVote
+    [result] = results_of(node, "many-elections", min_size=6)
+    assert result.found.scenario.size == 6
+    assert hunt(node=node, cores=1, min_size=8, on_progress=silent).scenario.size == 8
+
+
 def test_messages_without_end_stop_a_scenario(monkeypatch):
     monkeypatch.setattr(script, "MAX_MESSAGES", 300)
     [result] = results_of(mistakes.AnswersEachReply, "first-election", shrink=False)
@@ -90,6 +122,8 @@ def test_the_results_are_the_same_on_two_cores():
         ({"only": "election"}, "'election'.*parts are elections"),
         ({"only": []}, "neither a part"),
         ({"seed": "1"}, "must be a whole number"),
+        ({"ignore": "Safety"}, "'Safety'.*choose from Election Safety"),
+        ({"min_size": 10}, "min_size=10.*1 to 9"),
         ({"runs": -1}, "0 or more"),
         ({"only": "random", "runs": 0}, "nothing to test"),
     ],

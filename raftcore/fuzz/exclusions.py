@@ -1,0 +1,47 @@
+"""What a test or a hunt leaves out, because the Raft is not expected to handle it."""
+
+from typing import Self
+
+from msgspec import Struct
+
+from raftcore.fuzz.run_statistics import ALL_PROPERTIES
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scenario import MAX_SERVERS
+from raftcore.vocabulary.step_rules import SafetyRule
+from raftcore.vocabulary.validation import as_list
+
+
+class Exclusions(Struct, frozen=True):
+    """ignored: the properties whose violations do not count. min_size: of the clusters.
+
+    `str` says that in words, and is "" if nothing is left out.
+    """
+
+    ignored: tuple[str, ...] = ()
+    min_size: int = 1
+
+    @classmethod
+    def of(cls, ignore: object, min_size: object) -> Self:
+        """From one name or several, and a number. Raises ConfigError."""
+        names, size = as_list(ignore), as_int(min_size)
+        if size is None or not 1 <= size <= MAX_SERVERS:
+            raise ConfigError(
+                f"min_size={short_repr(min_size)} must be a whole number from 1 to {MAX_SERVERS}"
+            )
+        return cls(tuple(map(check_property, [ignore] if names is None else names)), size)
+
+    def __str__(self) -> str:
+        parts = [f"violations of {', '.join(self.ignored)}"] if self.ignored else []
+        if self.min_size > 1:
+            parts.append(f"clusters of fewer than {self.min_size} servers")
+        return f"left out: {'; '.join(parts)}" if parts else ""
+
+
+def check_property(name: object) -> str:
+    """The name of a property that runs are checked for. Raises ConfigError."""
+    known = *ALL_PROPERTIES, *SafetyRule
+    if not isinstance(name, str) or name not in known:
+        raise ConfigError(f"unknown property {short_repr(name)}; choose from {', '.join(known)}")
+    return name

@@ -29,11 +29,11 @@ AS_ROOT := $(shell test "$$(id -u)" != 0 || echo --allow-root)
 # Without a screen no browser can open; Jupyter prints the address.
 SCREEN  := $(shell test "$$(uname)" != Linux || test -n "$$DISPLAY$$WAYLAND_DISPLAY$$BROWSER" || echo --no-browser)
 
-.PHONY: help setup lab etcd test test-all check course-check site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab go-nodes test test-all check course-check site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
-	@echo 'make etcd     build the node Etcd, which needs the Debian packages golang-go and golang-etcd-server-dev'
+	@echo 'make go-nodes build the nodes Etcd and Hashicorp, which need Go and two Debian packages (docs/nodes.md)'
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
@@ -98,7 +98,7 @@ lab: $(READY)
 	@$(JUPYTERLAB) --ip=127.0.0.1 --port=$(PORT) $(AS_ROOT) $(SCREEN) \
 	    --log-level=WARN --LabApp.default_url=/lab/tree/labs/00_tour.ipynb
 
-etcd: $(READY)
+go-nodes: $(READY)
 	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd; Etcd.build()'
 	@echo 'Etcd is built: Cluster(node=Etcd)'
 

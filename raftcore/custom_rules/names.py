@@ -15,7 +15,7 @@ from raftcore.custom_rules.rule_code import (
     resolve_rule,
     rules_code,
 )
-from raftcore.nodes.etcd import Etcd
+from raftcore.nodes.go_program import GoLibrary
 from raftcore.nodes.program import Program
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
@@ -29,8 +29,8 @@ def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) 
 
     It is importable if the import returns this very function.
     """
-    if function is Etcd:
-        return CustomRule(server, rule, f"raftcore.nodes{COLON}Etcd", importable=True)
+    if isinstance(function, GoLibrary):
+        return CustomRule(server, rule, f"raftcore.nodes{COLON}{function.title}", importable=True)
     if isinstance(function, Program):
         return CustomRule(server, rule, repr(function), importable=False)
     module, called = getattr(function, "__module__", None), getattr(function, "__qualname__", None)

@@ -5,7 +5,7 @@
 docs/nodes.md specifies both.
 """
 
-from raftcore.nodes.etcd import Etcd
+from raftcore.nodes.go_program import Etcd
 from raftcore.nodes.node import Node
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import Message, Saved, State

@@ -1,16 +1,12 @@
 """etcd's Raft library runs in the lab, alone and beside other Rafts."""
 
-import os
-import pickle
-import shutil
-import subprocess
-
 import pytest
+from helpers.go import needs
 from helpers.plain_raft import PlainRaft
 from helpers.random_runs import random_runs
 
 from raftcore import Cluster, Config, RuleError
-from raftcore.nodes import Etcd, Role, etcd
+from raftcore.nodes import Etcd, Role
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import UnknownRulesError
 from raftcore.vocabulary.extension_messages import InstallSnapshot
@@ -23,14 +19,7 @@ MIXES = {
     "a plain Raft leads etcd": {"S1": PlainRaft, "S2": Etcd, "S3": Etcd},
 }
 
-
-@pytest.fixture
-def built() -> None:
-    if Etcd.why_missing:
-        (pytest.fail if os.environ.get("CI") else pytest.skip)(Etcd.why_missing)
-
-
-needs_etcd = pytest.mark.usefixtures("built")
+needs_etcd = needs(Etcd)
 
 
 def led_by_s1(node=Etcd, **config) -> Cluster:
@@ -171,40 +160,3 @@ def test_code_imports_it_by_name_and_a_scenario_does_not_start_it():
         assert "node={'S1': Etcd}" in cluster.as_code()
         with pytest.raises(UnknownRulesError, match="never starts a node"):
             Cluster.from_scenario(cluster.scenario)
-
-
-def test_a_worker_gets_the_same_object():
-    assert pickle.loads(pickle.dumps(Etcd)) is Etcd
-
-
-def test_without_go_it_says_what_to_install(monkeypatch, tmp_path):
-    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    monkeypatch.setenv("PATH", str(tmp_path))
-    missing = etcd.EtcdProgram()
-    assert "apt install golang-go golang-etcd-server-dev" in missing.why_missing
-    for use in (missing.build, lambda: Cluster(node=missing)):
-        with pytest.raises(RuleError) as raised:
-            use()
-        assert missing.why_missing in str(raised.value)
-
-
-@needs_etcd
-def test_a_program_of_another_source_is_not_used(monkeypatch, tmp_path):
-    monkeypatch.setattr(etcd, "SOURCE", shutil.copytree(etcd.SOURCE, tmp_path / "source"))
-    assert not etcd.EtcdProgram().why_missing
-    (etcd.SOURCE / "main.go").write_text("package main\nbroken", encoding="utf-8")
-    changed = etcd.EtcdProgram()
-    assert "make etcd" in changed.why_missing
-    with pytest.raises(RuleError, match=r"(?s)Go reported: .*main\.go"):
-        changed.build()
-
-
-@needs_etcd
-@pytest.mark.slow
-@pytest.mark.parametrize("command", ["gofmt -l .", "go vet ."])
-def test_the_go_code_is_clean(command):
-    environment = os.environ | etcd.GO_ENVIRONMENT
-    done = subprocess.run(
-        command.split(), cwd=etcd.SOURCE, env=environment, capture_output=True, check=False
-    )
-    assert (done.returncode, done.stdout + done.stderr) == (0, b"")

@@ -5,69 +5,15 @@
 package main
 
 import (
-	"encoding/json"
-	"errors"
-	"io"
 	"log"
 	"math"
-	"os"
 	"runtime"
 
 	"go.etcd.io/etcd/raft"
 	pb "go.etcd.io/etcd/raft/raftpb"
 	"go.etcd.io/etcd/raft/tracker"
+	"lab/wire"
 )
-
-type object = map[string]any
-
-// An input has the fields of all five kinds.
-type input struct {
-	Type     string
-	NowMs    float64 `json:"now_ms"`
-	ID       string
-	Peers    []string
-	Seed     int64
-	Config   config
-	Saved    saved
-	Source   string
-	Message  message
-	Name     string
-	Command  json.RawMessage
-	Snapshot snapshot
-}
-
-type config struct {
-	ElectionTimeoutMs [2]float64 `json:"election_timeout_ms"`
-	HeartbeatMs       float64    `json:"heartbeat_ms"`
-	PreVote           bool       `json:"pre_vote"`
-	CheckQuorum       bool       `json:"check_quorum"`
-}
-
-type saved struct {
-	CurrentTerm uint64 `json:"current_term"`
-	VotedFor    string `json:"voted_for"`
-	Snapshot    *snapshot
-	Entries     []entry
-}
-
-type output struct {
-	State  state    `json:"state"`
-	Save   []object `json:"save,omitempty"`
-	Send   []object `json:"send,omitempty"`
-	Apply  []object `json:"apply,omitempty"`
-	Timers []timer  `json:"timers,omitempty"`
-}
-
-type state struct {
-	Role         string            `json:"role"`
-	CurrentTerm  uint64            `json:"current_term"`
-	VotedFor     string            `json:"voted_for"`
-	LeaderID     string            `json:"leader_id"`
-	CommitIndex  uint64            `json:"commit_index"`
-	LastLogIndex uint64            `json:"last_log_index"`
-	NextIndex    map[string]uint64 `json:"next_index,omitempty"`
-	MatchIndex   map[string]uint64 `json:"match_index,omitempty"`
-}
 
 // The lab knows a server that asks for pre-votes as a follower.
 var roles = map[raft.StateType]string{
@@ -102,23 +48,13 @@ func main() {
 			log.Fatal("panic: ", problem) // a stack has addresses, which differ in each run
 		}
 	}()
-	lines, answers := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
-	var n *node
-	for {
-		var in input
-		err := lines.Decode(&in)
-		if errors.Is(err, io.EOF) {
-			return
-		}
-		check(err)
-		if in.Type == "start" {
-			n = start(in)
-		}
-		check(answers.Encode(n.step(in)))
+	in := wire.Read()
+	for n := start(in); ; in = wire.Read() {
+		wire.Write(n.step(in))
 	}
 }
 
-func start(in input) *node {
+func start(in wire.Input) *node {
 	disk := &storage{
 		MemoryStorage: raft.NewMemoryStorage(),
 		hardState:     pb.HardState{Term: in.Saved.CurrentTerm, Vote: idOf(in.Saved.VotedFor)},
@@ -127,10 +63,10 @@ func start(in input) *node {
 		disk.members.Voters = append(disk.members.Voters, idOf(name))
 	}
 	if it := in.Saved.Snapshot; it != nil {
-		check(disk.ApplySnapshot(it.forEtcd(disk.members)))
+		wire.Check(disk.ApplySnapshot(snapshotForEtcd(*it, disk.members)))
 		disk.hardState.Commit = it.LastIncludedIndex // the lab saves no commit index
 	}
-	check(disk.Append(entriesForEtcd(disk.hardState.Commit, in.Saved.Entries)))
+	wire.Check(disk.Append(entriesForEtcd(disk.hardState.Commit, in.Saved.Entries)))
 	settings := &raft.Config{
 		ID:              idOf(in.ID),
 		ElectionTick:    int(math.Ceil(in.Config.ElectionTimeoutMs[0])),
@@ -142,19 +78,19 @@ func start(in input) *node {
 		MaxInflightMsgs: 512,
 		Logger:          &raft.DefaultLogger{Logger: log.Default()},
 	}
-	rawNode := must(raft.NewRawNode(settings))
+	rawNode := wire.Must(raft.NewRawNode(settings))
 	return &node{rawNode, disk, newClock(rawNode, settings, in)}
 }
 
-func (n *node) step(in input) (out output) {
+func (n *node) step(in wire.Input) (out wire.Output) {
 	n.clock.catchUp(in.NowMs)
 	switch in.Type {
 	case "message":
-		check(n.raft.Step(in.Message.forEtcd(idOf(in.Source), n.disk.members)))
+		wire.Check(n.raft.Step(messageForEtcd(in.Message, idOf(in.Source), n.disk.members)))
 	case "timer":
 		n.clock.fire(in.Name)
 	case "command":
-		check(n.raft.Propose(in.Command))
+		wire.Check(n.raft.Propose(in.Command))
 	case "snapshot":
 		out.Save = append(out.Save, n.compact(in.Snapshot))
 	}
@@ -166,61 +102,61 @@ func (n *node) step(in input) (out output) {
 }
 
 // handle saves, sends and applies what etcd asks for. The request is the message of this step.
-func (n *node) handle(ready raft.Ready, request message, out *output) {
+func (n *node) handle(ready raft.Ready, request wire.Message, out *wire.Output) {
 	now, was := ready.HardState, n.disk.hardState
 	if !raft.IsEmptyHardState(now) && (now.Term != was.Term || now.Vote != was.Vote) {
 		n.disk.hardState = now
-		out.Save = append(out.Save, object{
+		out.Save = append(out.Save, wire.Object{
 			"type": "term_and_vote", "current_term": now.Term, "voted_for": nameOf(now.Vote),
 		})
 	}
 	if !raft.IsEmptySnap(ready.Snapshot) {
-		check(n.disk.ApplySnapshot(ready.Snapshot))
-		out.Save = append(out.Save, object{
-			"type": "snapshot", "snapshot": snapshotOfEtcd(ready.Snapshot), "entries": []entry{},
+		wire.Check(n.disk.ApplySnapshot(ready.Snapshot))
+		out.Save = append(out.Save, wire.Object{
+			"type": "snapshot", "snapshot": snapshotOfEtcd(ready.Snapshot), "entries": []wire.Entry{},
 		})
 	}
 	if it := ready.Entries; len(it) > 0 {
-		check(n.disk.Append(it))
-		out.Save = append(out.Save, object{
+		wire.Check(n.disk.Append(it))
+		out.Save = append(out.Save, wire.Object{
 			"type": "entries", "first_index": it[0].Index, "entries": entriesOfEtcd(it),
 		})
 	}
 	for _, it := range ready.Messages {
 		sent := n.messageOfEtcd(it, request)
-		out.Send = append(out.Send, object{"target": nameOf(it.To), "message": sent})
+		out.Send = append(out.Send, wire.Object{"target": nameOf(it.To), "message": sent})
 		if it.Type == pb.MsgSnap {
 			// Without this report, etcd would wait for ever if the snapshot is lost.
 			n.raft.ReportSnapshot(it.To, raft.SnapshotFinish)
 		}
 	}
 	for _, it := range ready.CommittedEntries {
-		out.Apply = append(out.Apply, object{"index": it.Index, "entry": entry{it.Term, it.Data}})
+		out.Apply = append(out.Apply, wire.Object{"index": it.Index, "entry": entryOfEtcd(it)})
 	}
 	n.raft.Advance(ready)
 }
 
 // compact replaces the beginning of the log by the store's snapshot, and returns what to save.
-func (n *node) compact(offered snapshot) object {
+func (n *node) compact(offered wire.Snapshot) wire.Object {
 	index := offered.LastIncludedIndex
-	must(n.disk.CreateSnapshot(index, &n.disk.members, offered.Data))
-	check(n.disk.Compact(index))
+	wire.Must(n.disk.CreateSnapshot(index, &n.disk.members, offered.Data))
+	wire.Check(n.disk.Compact(index))
 	var kept []pb.Entry
-	if last := must(n.disk.LastIndex()); last > index {
-		kept = must(n.disk.Entries(index+1, last+1, math.MaxUint64))
+	if last := wire.Must(n.disk.LastIndex()); last > index {
+		kept = wire.Must(n.disk.Entries(index+1, last+1, math.MaxUint64))
 	}
-	return object{"type": "snapshot", "snapshot": offered, "entries": entriesOfEtcd(kept)}
+	return wire.Object{"type": "snapshot", "snapshot": offered, "entries": entriesOfEtcd(kept)}
 }
 
-func (n *node) report() state {
+func (n *node) report() wire.State {
 	status := n.raft.BasicStatus()
-	it := state{
+	it := wire.State{
 		Role:         roles[status.RaftState],
 		CurrentTerm:  status.Term,
 		VotedFor:     nameOf(status.Vote),
 		LeaderID:     nameOf(status.Lead),
 		CommitIndex:  status.Commit,
-		LastLogIndex: must(n.disk.LastIndex()),
+		LastLogIndex: wire.Must(n.disk.LastIndex()),
 	}
 	if status.RaftState == raft.StateLeader {
 		it.NextIndex, it.MatchIndex = map[string]uint64{}, map[string]uint64{}
@@ -231,15 +167,4 @@ func (n *node) report() state {
 		})
 	}
 	return it
-}
-
-func check(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
 }

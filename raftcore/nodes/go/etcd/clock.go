@@ -6,15 +6,11 @@ import (
 	"reflect"
 
 	"go.etcd.io/etcd/raft"
+	"lab/wire"
 )
 
 // never is an election timeout that etcd neither draws nor reaches.
 const never = math.MaxInt
-
-type timer struct {
-	Name    string  `json:"name"`
-	AfterMs float64 `json:"after_ms,omitempty"`
-}
 
 // A clock turns the lab's timers into etcd's ticks of 1 ms.
 //
@@ -35,7 +31,7 @@ type clock struct {
 	ticks, due int // since the timer was set: the ticks so far, and the one at which it runs out
 }
 
-func newClock(rawNode *raft.RawNode, settings *raft.Config, in input) *clock {
+func newClock(rawNode *raft.RawNode, settings *raft.Config, in wire.Input) *clock {
 	private := func(name string) *int {
 		field := reflect.ValueOf(rawNode).Elem().FieldByName("raft").Elem().FieldByName(name)
 		return (*int)(field.Addr().UnsafePointer())
@@ -70,11 +66,11 @@ func (c *clock) fire(name string) {
 		return
 	}
 	*c.electionElapsed = 0 // these two lines are what etcd's own tick does at a timeout
-	check(c.raft.Campaign())
+	wire.Check(c.raft.Campaign())
 }
 
 // timers returns the changes of the lab's timers after a step.
-func (c *clock) timers(nowMs float64) []timer {
+func (c *clock) timers(nowMs float64) []wire.Timer {
 	if *c.drawnTimeout != never {
 		*c.drawnTimeout = never
 		// The conversion forbids a fused multiply-add, whose result differs between processors.
@@ -88,18 +84,18 @@ func (c *clock) timers(nowMs float64) []timer {
 		if c.settings.CheckQuorum && toQuorumCheck < due {
 			due = toQuorumCheck
 		}
-		return c.set(timer{"heartbeat", float64(due)}, nowMs, due)
+		return c.set(wire.Timer{Name: "heartbeat", AfterMs: float64(due)}, nowMs, due)
 	case !leads && *c.electionElapsed == 0:
-		return c.set(timer{"election", c.timeoutMs}, nowMs, int(c.timeoutMs)+2)
+		return c.set(wire.Timer{Name: "election", AfterMs: c.timeoutMs}, nowMs, int(c.timeoutMs)+2)
 	}
 	return nil
 }
 
 // set starts this timer, and stops the other one.
-func (c *clock) set(it timer, nowMs float64, due int) []timer {
-	changes := []timer{it}
+func (c *clock) set(it wire.Timer, nowMs float64, due int) []wire.Timer {
+	changes := []wire.Timer{it}
 	if c.running != "" && c.running != it.Name {
-		changes = append(changes, timer{Name: c.running})
+		changes = append(changes, wire.Timer{Name: c.running})
 	}
 	c.running, c.setAtMs, c.ticks, c.due = it.Name, nowMs, 0, due
 	return changes

@@ -1,0 +1,115 @@
+// Package lockstep makes a Raft with goroutines and timers a node of the lab.
+//
+// One goroutine runs at a time, until it blocks. A step ends when all are blocked, and the clock
+// moves only between steps. This needs the changes that go_program.py makes to Go's runtime.
+package lockstep
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"time"
+
+	"lab/wire"
+)
+
+// A Node connects one Raft to the lab. Goroutines are never preempted, so it needs no locks.
+type Node interface {
+	// Handle gets each input except for timers, in a new goroutine. It may block.
+	Handle(in wire.Input)
+	// Report returns the state at the end of a step. It must not block, except in Wait.
+	Report() any
+}
+
+const (
+	stepsPerCollection = 500
+	longestJump        = time.Minute
+)
+
+// Start is the first input.
+var Start wire.Input
+
+var (
+	out      wire.Output // of this step, so far
+	now      int64       // the node's clock, in nanoseconds like the next two
+	origin   int64       // what that clock shows when the lab's shows 0
+	deadline int64       // what the lab's timer is set for; 0 if it is not set
+)
+
+// This runs before the Raft's package variables are set, which may use the time as a seed.
+func init() {
+	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(-1)        // a collection within a step would reorder the goroutines
+	debug.SetMemoryLimit(1 << 30) // but an endless loop must not fill the memory with garbage
+	os.Stdout, time.Local = os.Stderr, time.UTC
+	Start = wire.Read()
+	// With equal clocks, servers that use the time as a seed would draw equal timeouts.
+	offset := time.Duration(Start.Seed%86_400)*time.Second + time.Duration(Start.Seed%1e9)
+	origin = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC).Add(offset).UnixNano()
+	runtime.LabStart(uint64(Start.Seed), origin)
+}
+
+// Run answers the lab until its input ends. The node's clock is rate times as fast as the lab's.
+func Run(node Node, rate float64) {
+	nsPerMs := rate * 1e6
+	runtime.LabRun(func() {
+		for in, count := Start, 1; ; in, count = wire.Read(), count+1 {
+			now = max(now, origin+int64(in.NowMs*nsPerMs))
+			step(node, in)
+			out.State = node.Report()
+			setTimer(nsPerMs)
+			wire.Write(out)
+			out = wire.Output{}
+			if count%stepsPerCollection == 0 {
+				runtime.GC()
+			}
+		}
+	})
+}
+
+func step(node Node, in wire.Input) {
+	if in.Name == "clock" {
+		now, deadline = max(now, deadline), 0 // rounding must not leave the clock short of it
+	}
+	Wait()
+	if in.Name == "election" {
+		timeOut()
+	} else if in.Type != "timer" {
+		go node.Handle(in)
+		Wait()
+	}
+}
+
+// timeOut can't tell which timer starts an election. So it skips time until the node sends.
+func timeOut() {
+	for end := now + int64(longestJump); len(out.Send) == 0; Wait() {
+		next := runtime.LabDeadline()
+		if next == 0 || next > end {
+			break
+		}
+		origin, now = origin+next-now, next
+	}
+	deadline = -1 // the lab's timer is wrong now, whatever the next deadline is
+}
+
+// setTimer asks the lab for a step when the first of the node's timers runs out.
+func setTimer(nsPerMs float64) {
+	if next := runtime.LabDeadline(); next != deadline {
+		deadline = next
+		out.Timers = []wire.Timer{{Name: "clock", AfterMs: float64(max(next-now, 0)) / nsPerMs}}
+	}
+}
+
+// Wait returns when all other goroutines are blocked. Of a node, only Report may call it.
+func Wait() { runtime.LabWait(now) }
+
+// Send adds a message to the output of this step.
+func Send(target string, message any) {
+	out.Send = append(out.Send, wire.Object{"target": target, "message": message})
+}
+
+// Save adds a write to the output of this step.
+func Save(record wire.Object) { out.Save = append(out.Save, record) }
+
+// Apply adds something for the store to the output of this step.
+func Apply(item wire.Object) { out.Apply = append(out.Apply, item) }

@@ -1,0 +1,216 @@
+"""Nodes in Go: builds them into the user's cache, with a runtime that can run in lock step.
+
+A program's file is named after its source, so one that was built from another source is never
+started. docs/decisions/0024-goroutines.md explains the changes to the runtime.
+"""
+
+import hashlib
+import json
+import os
+import subprocess
+import tempfile
+from functools import cached_property
+from pathlib import Path
+
+from raftcore.nodes.program import Program, ProgramProcess
+from raftcore.vocabulary.errors import RuleError
+
+SOURCE = Path(__file__).with_name("go")
+GO_VERSIONS = ("1.25", "1.26")
+DEBIAN_GO_PATH = Path("/usr/share/gocode")
+"""Where Debian installs the source of Go libraries."""
+
+RUNTIME_CHANGES = (
+    # Nothing preempts a goroutine.
+    ("proc.go", "const haveSysmon = ", "const haveSysmon = false && "),
+    # Hash functions are the same in each process. Maps, math/rand, select and the order of equal
+    # timers follow the lab's seed.
+    ("rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{})"),
+    ("rand.go", "func rand() uint64 {", "func rand() uint64 { if labIsSeeded() {return labRand()}"),
+    ("select.go", "cheaprandn(uint32(norder + 1))", "randn(uint32(norder + 1))"),
+    ("time.go", "t.rand = cheaprand()", "t.rand = uint32(labRand())"),
+    # Neither package variables nor mutexes see the real time, and the fake time may jump.
+    ("time.go", "return time_now()", "return labEpoch / 1e9, int32(labEpoch % 1e9), 0"),
+    ("sema.go", "int64 {\n\treturn nanotime()", "int64 {\n\treturn time_runtimeNano()"),
+    ("synctest.go", 'throw("time went backwards")', "next = bubble.now"),
+    # A step may end while goroutines wait for a mutex, or for a channel in a package variable.
+    (
+        "runtime2.go",
+        "var isIdleInSynctest = [len(waitReasonStrings)]bool{",
+        """var isIdleInSynctest = [len(waitReasonStrings)]bool{
+        waitReasonSyncMutexLock: true, waitReasonSyncRWMutexLock: true,
+        waitReasonSyncRWMutexRLock: true, waitReasonSyncWaitGroupWait: true,
+        waitReasonChanReceive: true, waitReasonChanSend: true, waitReasonSelect: true,""",
+    ),
+)
+"""A file of Go's package runtime, a text that occurs exactly once in it, and its replacement."""
+
+# All nodes have the same flags, so that Go compiles its standard library only once.
+_BUILD = (
+    "build",
+    "-buildvcs=false",
+    "-ldflags=-s -X=runtime.godebugDefault=asynctimerchan=0,randseednop=1",
+)
+_ENVIRONMENT = {
+    "CGO_ENABLED": "0",
+    "GOENV": "off",
+    "GOFLAGS": "-trimpath",
+    "GOPROXY": "off",
+    "GOTOOLCHAIN": "local",
+    "GOWORK": "off",
+}
+_INSTALL_GO = (
+    f"Install Go {' or '.join(GO_VERSIONS)} and put it on the PATH, for example with "
+    f"`conda install -c conda-forge go-nocgo={GO_VERSIONS[-1]}`."
+)
+
+
+class GoProgram(Program):
+    """A node that the lab builds. main: the folder of package main among its sources."""
+
+    def __init__(self, title: str, main: str) -> None:
+        # Program's constructor needs the command, and an import must not read files to find it
+        self.title, self.main, self.has_pre_vote = title, main, False
+        self.folder, self.timeout_s = SOURCE, 10.0
+
+    def sources(self) -> dict[str, bytes]:
+        """Its files by their paths. With a go.mod in main's top folder, it is a Go module."""
+        return read_sources(SOURCE / Path(self.main).name, self.main)
+
+    @cached_property
+    def _files(self) -> dict[str, bytes]:
+        return (
+            {"lab/go.mod": b"module lab\n\ngo 1.21\n"}
+            | read_sources(SOURCE / "wire", "lab/wire")
+            | read_sources(SOURCE / "lockstep", "lab/lockstep")
+            | read_sources(SOURCE / "runtime", "overlay")
+            | self.sources()
+        )
+
+    @cached_property
+    def command(self) -> list[str]:  # type: ignore[override]
+        """The program, in the user's cache."""
+        digest = hashlib.sha256(repr((self._files, RUNTIME_CHANGES, _BUILD)).encode()).hexdigest()
+        cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache").absolute()
+        return [str(cache / "raft-lab" / f"node-{digest[:16]}")]
+
+    @property
+    def why_missing(self) -> str:
+        """Sentences that say what to install and run; "" if the node can be used."""
+        if Path(self.command[0]).is_file():
+            return ""
+        return (
+            f"{self.title} is not built for this version of the lab. {self._why_no_build()} "
+            f"To build it, run `make go-nodes`, or `{self!r}.build()` in Python."
+        ).replace("  ", " ")
+
+    def _why_no_build(self) -> str:
+        return why_no_go()
+
+    def build(self) -> None:
+        """Compile the program, unless that has been done. Raises RuleError."""
+        program = Path(self.command[0])
+        if program.is_file():
+            return
+        if problem := self._why_no_build():
+            raise RuleError(f"{self.title} can't be built. {problem}")
+        # Another process may build or start it at the same time, so it is renamed when complete.
+        unfinished = program.with_suffix(f".{os.getpid()}")
+        self.run_go(*_BUILD, "-o", str(unfinished))
+        unfinished.replace(program)
+
+    def run_go(self, verb: str, *flags: str) -> None:
+        """Run `go build` or `go vet` on a copy of the sources. Raises RuleError."""
+        with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
+            root = Path(name).resolve() / "src"
+            for path, content in self._files.items():
+                (root / path).parent.mkdir(parents=True, exist_ok=True)
+                (root / path).write_bytes(content)
+            top = self.main.partition("/")[0]
+            done = _go(
+                [verb, f"-overlay={_write_overlay(root / 'overlay')}", *flags, self.main],
+                root / top,
+                GO111MODULE="on" if f"{top}/go.mod" in self._files else "off",
+                GOPATH=f"{root.parent}{os.pathsep}{DEBIAN_GO_PATH}",
+            )
+        if done.returncode:
+            raise RuleError(f"{self.title} can't be built. Go reported:\n{done.stderr.strip()}")
+
+    def __call__(self) -> ProgramProcess:
+        """Start one process. Raises RuleError if the program is missing."""
+        if problem := self.why_missing:
+            raise RuleError(problem)
+        return super().__call__()
+
+
+class GoLibrary(GoProgram):
+    """A Raft library, unmodified, from Debian's package of its source. See docs/nodes.md."""
+
+    def __init__(self, title: str, library: str, package: str, *, has_pre_vote: bool) -> None:
+        super().__init__(title, title.lower())
+        self.library, self.package, self.has_pre_vote = library, package, has_pre_vote
+
+    def __repr__(self) -> str:
+        return self.title
+
+    def __reduce__(self) -> str:
+        return self.title  # a copy, even in a worker process, is the one instance
+
+    def _why_no_build(self) -> str:
+        if (DEBIAN_GO_PATH / "src" / self.library).is_dir():
+            return why_no_go()
+        install = f"It needs {self.library}: on Debian 12, run `sudo apt install {self.package}`."
+        return f"{install} {why_no_go()}".strip()
+
+
+Etcd = GoLibrary("Etcd", "go.etcd.io/etcd/raft", "golang-etcd-server-dev", has_pre_vote=True)
+
+
+def read_sources(folder: Path, as_path: str) -> dict[str, bytes]:
+    """The Go files in and below a folder, by the paths that they have if it is moved to as_path."""
+    return {
+        f"{as_path}/{file.relative_to(folder).as_posix()}": file.read_bytes()
+        for file in sorted(folder.rglob("*.go"))
+    }
+
+
+def why_no_go() -> str:
+    """Sentences that say what to install; "" if a supported version of Go is on the PATH."""
+    try:
+        version = _go(["env", "GOVERSION"]).stdout.strip().removeprefix("go")
+    except OSError:
+        return f"Go is not on the PATH. {_INSTALL_GO}"
+    if ".".join(version.split(".")[:2]) in GO_VERSIONS:
+        return ""
+    return f"The lab does not support this Go, version {version or 'unknown'}. {_INSTALL_GO}"
+
+
+def _write_overlay(folder: Path) -> Path:
+    """Add changed copies of the runtime's files to the folder, and return the file for -overlay."""
+    runtime = Path(_go(["env", "GOROOT"]).stdout.strip(), "src", "runtime")
+    for name, old, new in RUNTIME_CHANGES:
+        copy = folder / name
+        text = (copy if copy.exists() else runtime / name).read_text(encoding="utf-8")
+        if text.count(old) != 1:
+            raise RuleError(
+                f"The lab can't run goroutines with this Go: it expects {old!r} exactly once in "
+                f"{runtime / name}. {_INSTALL_GO}"
+            )
+        copy.write_text(text.replace(old, new), encoding="utf-8")
+    replaced = {str(runtime / file.name): str(file) for file in folder.iterdir()}
+    overlay = folder / "overlay.json"
+    overlay.write_text(json.dumps({"Replace": replaced}), encoding="utf-8")
+    return overlay
+
+
+def _go(
+    arguments: list[str], folder: Path = SOURCE, **environment: str
+) -> "subprocess.CompletedProcess[str]":
+    return subprocess.run(  # noqa: S603  the user has asked for it
+        ["go", *arguments],  # noqa: S607  the user's Go
+        cwd=folder,
+        env=os.environ | _ENVIRONMENT | environment,
+        capture_output=True,
+        text=True,
+        check=False,
+    )

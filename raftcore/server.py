@@ -294,7 +294,7 @@ class Server:
         self._deadline_ms = ready.deadline_ms
         if self._unsaved:
             self.hold(ready)
-        elif ready.apply or ready.reads:
+        elif ready.apply or ready.reads or ready.install:
             self._carry_out(ready)
         elif ready.send:
             self._send(self.id, ready.send)

@@ -7,8 +7,9 @@ from collections.abc import Iterable
 
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
-from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS, Invariant
 from raftcore.checks.run_state import RunState
+from raftcore.checks.vacuity import HIDDEN_IN_OPAQUE
 from raftcore.checks.violation import Violation
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
@@ -36,19 +37,33 @@ class Monitor:
         self.position = 0
         """The number of events so far."""
         self._counts: dict[str, int] = {}
+        self._dispatch: dict[type, Handler] = {}
+        self._use(INVARIANTS)
+
+    def _use(self, invariants: Iterable[type[Invariant]]) -> None:
+        """Check these invariants from now on."""
+        state = self._state
         self._handlers: dict[type, list[Handler]] = {
+            ev.NodeStarted: [self._node_started],
             ev.EntriesAppended: [state.insert_appended],
             ev.Restarted: [state.insert_restored],
             ev.Started: [state.insert_initial],
             ev.UnsafeStep: [_violation_of_step],
         }
-        for subject in (*(invariant(state) for invariant in INVARIANTS), state):
+        for subject in (*(invariant(state) for invariant in invariants), state):
             for event_type, handler in handlers_of(subject):
                 self._handlers.setdefault(event_type, []).append(handler)
-        self._dispatch = {
+        self._dispatch.clear()  # in place, since `absorb` may be using it
+        self._dispatch |= {
             event_type: handlers[0] if len(handlers) == 1 else self._check_all
             for event_type, handlers in self._handlers.items()
         }
+
+    def _node_started(self, position: int, event: ev.NodeStarted) -> None:
+        if event.is_opaque and not self._state.is_opaque:
+            self._state.is_opaque = True
+            self._use(OUTCOME_INVARIANTS)
+            self.coverage.ignore(HIDDEN_IN_OPAQUE)
 
     def absorb(self, events: Iterable[Event]) -> None:
         """Check the next events."""

@@ -61,11 +61,11 @@ class RunState:
     clients, by client and sequence number. duplicates: the index of each further committed entry
     with the same command, with the index of the first. answered_index: the highest index of any
     answer to a client; answered_at:
-    its position in the trace.
+    its position in the trace. is_opaque: whether the servers run an opaque node.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
-        self.config = config
+        self.config, self.is_opaque = config, False
         self.entry_tree = EntryTree()
         self.initial_configuration = Configuration(tuple(server_ids))
         self.servers = {

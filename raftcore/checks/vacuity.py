@@ -4,7 +4,8 @@ neither holds nor fails.
 
 from collections.abc import Container, Iterable
 
-from raftcore.checks.coverage import clients, elections, log
+from raftcore.checks.coverage import SITUATIONS, clients, elections, faults, log
+from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.indexes import MonotonicMatch
 from raftcore.checks.state_invariants.base import StateInvariant
@@ -34,6 +35,29 @@ HIDDEN_IN_NODES = frozenset(
     )
 )
 """The names of the situations that can occur in a node without the lab seeing them."""
+
+_SHOWN_BY_OPAQUE = {
+    elections.election_started,
+    elections.leader_elected,
+    elections.leader_elected_after_a_commit,
+    elections.two_leaders_at_once,
+    elections.leader_crashed,
+    log.entry_applied_again,
+    log.log_compacted,
+    clients.client_command_applied,
+    clients.read_completed,
+    clients.outcome_unknown,
+    clients.stale_read,
+    clients.duplicate_suppressed,
+    clients.session_expired,
+    *(one for one in SITUATIONS if one.occurs.__module__ == faults.__name__),
+} - {faults.unsynced_data_lost, faults.unsynced_data_survived}
+
+HIDDEN_IN_OPAQUE = frozenset(one.name for one in SITUATIONS if one not in _SHOWN_BY_OPAQUE)
+"""The names of the situations that the lab can't recognise in an opaque node."""
+
+NOT_CHECKED_IN_OPAQUE = tuple(one.name for one in INVARIANTS if one not in OUTCOME_INVARIANTS)
+"""The names of the invariants that need more than an opaque node shows."""
 
 
 def exercised(

@@ -29,6 +29,7 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     Envelope,
     Message,
+    Opaque,
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
@@ -36,6 +37,10 @@ from raftcore.vocabulary.reasons import Reason
 Receive = Callable[[Message], None]
 
 REPLIES = (AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply)
+
+
+def _is_reply(message: Message) -> bool:
+    return message.is_reply if type(message) is Opaque else isinstance(message, REPLIES)
 
 
 NO_INBOX: deque[Any] = deque()
@@ -115,7 +120,7 @@ class _DirectedLink:
             if self.draws_fault("reordering", self.link.reordering)
             else 0.0
         )
-        if self.net.late_replies_ms and isinstance(message, REPLIES):
+        if self.net.late_replies_ms and _is_reply(message):
             late_ms += quantile_at(self.net.late_replies_ms, self.stream("late replies").random())
         return late_ms
 
@@ -280,7 +285,7 @@ class SimNetwork:
             direction.sent += 1
             if (
                 self._reply_delays_ms
-                and isinstance(message, REPLIES)
+                and _is_reply(message)
                 and direction.link.delay_ms == self.healthy.delay_ms
             ):
                 arrival_ms = clock.now_ms + quantile_at(

@@ -36,6 +36,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import (
     ClientNotFound,
+    ConfigError,
     ControlError,
     CorruptLogError,
     CorruptSnapshotError,
@@ -123,6 +124,11 @@ class SimWorld:
         for name in (*rules.by_server, *filter(None, rules.nodes)):
             if name not in self.server_ids:
                 raise self.server_not_found(name)
+        if rules.is_opaque and (scenario.logs or scenario.term):
+            raise ConfigError(
+                "an opaque node has its own format on disk, so the lab can't write a log or a term "
+                "for it; leave out logs=… and term=…"
+            )
         try:
             for name in self.server_ids:
                 self.add_server(name, scenario.logs.get(name, ""), scenario.term)
@@ -391,7 +397,8 @@ class SimWorld:
             followers = {
                 state.id
                 for state in running
-                if state.leader_id == leader.id and state.current_term == leader.current_term
+                if (state.leader_id == leader.id or self.rules.is_opaque)
+                and state.current_term == leader.current_term
             }
             if is_quorum(leader.configuration, followers):
                 return leader.id

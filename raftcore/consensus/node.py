@@ -28,6 +28,7 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Entry,
+    Opaque,
     RequestVote,
     RequestVoteReply,
 )
@@ -114,8 +115,8 @@ class RaftNode:
                 self._answer_client_requests((stimulus,))
             case ProposalBatch():
                 self._answer_client_requests(stimulus.requests)
-            case ClientReply():
-                pass  # for clients only
+            case ClientReply() | Opaque():
+                pass  # for clients, and for opaque nodes
             case _:
                 hooks.dispatch(self, stimulus)
 

@@ -11,7 +11,7 @@ from raftcore.nodes import protocol
 from raftcore.nodes.errors import MAX_PRINTED, checked_output
 from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.program import Program
-from raftcore.nodes.protocol import Input, Output
+from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.vocabulary.errors import RuleError
 
 NodeType: TypeAlias = type[Node] | Program
@@ -64,15 +64,15 @@ class PythonNode:
         self.thread, self.printed = 0, ""
         self._node: Node | None = None
         self._out, self._errors = _Capture(self), _Capture(self)
-        self._step: Callable[[Input], Output] = limited(self._unlimited, timeout_s, self.title)
+        self._step: Callable[[Input], AnyOutput] = limited(self._unlimited, timeout_s, self.title)
 
     @rule_wrapper
-    def _unlimited(self, given: Input) -> Output:
+    def _unlimited(self, given: Input) -> AnyOutput:
         if self._node is None:
             self._node = new_node(self._kind)
         return step_node(self._node, given)
 
-    def step(self, given: Input) -> Output:
+    def step(self, given: Input) -> AnyOutput:
         """Call the node, and return a validated copy of its output. Raises RuleError."""
         out, errors = self._out, self._errors
         with _STREAMS_LOCK:
@@ -94,7 +94,7 @@ class PythonNode:
         return printed
 
     @staticmethod
-    def describe(value: Input | Output) -> str:
+    def describe(value: Input | AnyOutput) -> str:
         """An input as the call of a method."""
         match value:
             case protocol.OnStart():

@@ -22,6 +22,7 @@ from raftcore.custom_rules.python_node import NodeType, PythonNode, is_node_type
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited, with_timeout
 from raftcore.custom_rules.timer_check import with_timer_check
 from raftcore.nodes.adapter import Attachment, Emit, NodeAdapter, NodeStep
+from raftcore.nodes.opaque import OpaqueAdapter
 from raftcore.nodes.program import Program
 from raftcore.server import Server
 from raftcore.vocabulary.actions import Action, SwapRules
@@ -108,6 +109,11 @@ class Rulebook(Struct, frozen=True):
                 "rules are part of the built-in Raft, so a server can't have both rules and a "
                 'node; give each its own servers: node={"S1": MyRaft}, rules={"S2": Rules(…)}'
             )
+        if self.is_opaque and isinstance(self.node, Mapping):
+            raise ConfigError(
+                "an opaque node has its own messages, so it must run on every server; pass it "
+                "without a dictionary: node=MyRaft"
+            )
 
     @classmethod
     def of(cls, rules: object, node: AnyNode = None) -> "Rulebook":
@@ -161,6 +167,11 @@ class Rulebook(Struct, frozen=True):
             return {name: self.node[name] for name in sorted(self.node)}
         return {None: self.node} if self.node else {}
 
+    @property
+    def is_opaque(self) -> bool:
+        """Whether the servers run an opaque node, of which the lab can judge only the outcomes."""
+        return any(node.is_opaque for node in self.nodes.values())
+
     def node_of(self, name: ServerId) -> NodeType | None:
         """This server's Raft; None for the built-in one."""
         return self.nodes.get(name) or self.nodes.get(None)
@@ -171,7 +182,8 @@ class Rulebook(Struct, frozen=True):
         if node is None:
             return None
         launch = node if isinstance(node, Program) else partial(PythonNode, node, self.timeout_s)
-        return partial(NodeAdapter, Attachment(node_title(node), launch, self.node_steps), emit)
+        adapter = OpaqueAdapter if node.is_opaque else NodeAdapter
+        return partial(adapter, Attachment(node_title(node), launch, self.node_steps), emit)
 
     def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
         """The configuration without the features that the built-in Raft can't expect another Raft

@@ -226,7 +226,7 @@ class ProbeClients:
         missing = check_convergence(view) if view.leader is None else None
         state = missing.sentence if missing else f"{view.leader} leads"
         leader = view.servers[view.leader] if view.leader else None
-        if leader and leader.log.term_at(leader.log.last_index) < leader.current_term:
+        if leader and not leader.is_opaque and leader.log.end[0] < leader.current_term:
             state += ", and has not appended a no-op in its term (§8)"
         waited_ms = self._cluster.now_ms - since_ms
         sentence = (

@@ -261,7 +261,7 @@ def hunt(
         ignored=left_out.ignored,
         min_size=left_out.min_size,
     )
-    note, counts = single_core_note(work, workers), RunStatistics(bool(book.nodes))
+    note, counts = single_core_note(work, workers), RunStatistics(bool(book.nodes), book.is_opaque)
     with (
         hunt_progress(counts, on_progress) as show,
         closing(map_seeds(work, numbers, workers)) as runs,

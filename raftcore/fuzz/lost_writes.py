@@ -109,7 +109,8 @@ class LostWrites:
         view = self._trace.view_after(position)
         before = view.servers[event.server]
         return (
-            (event.current_term, event.voted_for) == (before.current_term, before.voted_for)
+            not before.is_opaque  # the lab can't tell what it has lost
+            and (event.current_term, event.voted_for) == (before.current_term, before.voted_for)
             and not event.entries
             and may_lose_after(view, event.server, event.kept_index)
         )

@@ -4,7 +4,12 @@ from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.checks.vacuity import HIDDEN_IN_NODES, lacking_reports
+from raftcore.checks.vacuity import (
+    HIDDEN_IN_NODES,
+    HIDDEN_IN_OPAQUE,
+    NOT_CHECKED_IN_OPAQUE,
+    lacking_reports,
+)
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
@@ -24,11 +29,11 @@ class RunStatistics:
     with their failures. properties: in how many runs each was exercised. situations: in how many
     runs each occurred. has_nodes: whether some servers run another Raft. states: the abstract
     states of all runs. growth: pairs of a number of runs and of the states until then, for each run
-    that has reached a new one.
+    that has reached a new one. is_opaque: whether that Raft is an opaque node.
     """
 
-    def __init__(self, has_nodes: bool = False) -> None:
-        self.has_nodes = has_nodes
+    def __init__(self, has_nodes: bool = False, is_opaque: bool = False) -> None:
+        self.has_nodes, self.is_opaque = has_nodes, is_opaque
         self.runs = self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
         self.properties = dict.fromkeys(ALL_PROPERTIES, 0)
@@ -58,7 +63,8 @@ class RunStatistics:
         if not self.has_nodes:
             return ()
         seen = {name for name, count in self.situations.items() if count}
-        return (*lacking_reports(seen), *(one.name for one in STATE_INVARIANTS))
+        invariants = NOT_CHECKED_IN_OPAQUE if self.is_opaque else lacking_reports(seen)
+        return (*invariants, *(one.name for one in STATE_INVARIANTS))
 
     def summary(self, wanted: str | None) -> str:
         """The properties that were violated, or else what the runs have exercised and missed.
@@ -83,7 +89,8 @@ class RunStatistics:
             name for name, count in self.properties.items() if not count and name not in skipped
         ]
         unseen = [name for name, count in self.situations.items() if not count]
-        hidden = [name for name in unseen if self.has_nodes and name in HIDDEN_IN_NODES]
+        may_hide = HIDDEN_IN_OPAQUE if self.is_opaque else HIDDEN_IN_NODES
+        hidden = [name for name in unseen if self.has_nodes and name in may_hide]
         exercised = (
             f"exercised: {len(self.properties) - len({*idle, *skipped})} of "
             f"{len(self.properties)} properties, in {len(self.situations) - len(unseen)} of "

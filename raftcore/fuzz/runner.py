@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.causes import likely_cause
 from raftcore.checks.coverage import SITUATIONS
-from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS
 from raftcore.checks.invariants.clients import ClientIntegrity
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.liveness.convergence import (
@@ -301,9 +301,10 @@ def _result(
 ) -> RunResult:
     seen = cluster.situations
     has_nodes = any(rule.rule == NODE for rule in cluster.scenario.rules)
+    of_trace = OUTCOME_INVARIANTS if has_nodes and cluster.view.is_opaque else INVARIANTS
     invariants = (
         name
-        for name in exercised((*INVARIANTS, *(() if has_nodes else STATE_INVARIANTS)), seen)
+        for name in exercised((*of_trace, *(() if has_nodes else STATE_INVARIANTS)), seen)
         if wanted or _counts(name, None, cluster)
     )
     checked = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))

@@ -70,9 +70,8 @@ class RandomRun(FaultInjector):
         drawn_size = max([drawn_size, min_size, *(int(name[1:]) for name in book.nodes if name)])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
-        logs, term = (
-            random_logs(Random(f"random run {seed} logs"), size) if mix.initial_logs else ({}, 0)
-        )
+        has_logs = mix.initial_logs and not book.is_opaque
+        logs, term = random_logs(Random(f"random run {seed} logs"), size) if has_logs else ({}, 0)
         super().__init__(
             Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),
             random,

@@ -89,6 +89,8 @@ class LiveCluster(LiveRun):
         node: AnyNode = None,
     ) -> None:
         book = Rulebook.of(rules, node)
+        if book.is_opaque:
+            raise ConfigError("an opaque node runs only in simulated time; use Cluster(node=…)")
         self._packed_rules = _packed(book)
         self._processes: dict[ServerId, subprocess.Popen[bytes]] = {}
         temporary = None

@@ -8,7 +8,7 @@ docs/nodes.md specifies both.
 from raftcore.nodes.go_program import Etcd
 from raftcore.nodes.node import Node
 from raftcore.nodes.program import Program
-from raftcore.nodes.protocol import Message, Saved, State
+from raftcore.nodes.protocol import Message, OpaqueState, Saved, State
 from raftcore.nodes.pysyncobj import PySyncObj
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.extension_messages import (
@@ -21,6 +21,7 @@ from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
+    Opaque,
     RequestVote,
     RequestVoteReply,
 )
@@ -35,6 +36,8 @@ __all__ = [
     "InstallSnapshotReply",
     "Message",
     "Node",
+    "Opaque",
+    "OpaqueState",
     "PreVote",
     "PreVoteReply",
     "Program",

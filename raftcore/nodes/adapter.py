@@ -78,6 +78,7 @@ class NodeAdapter:
     """
 
     emits_timers = True  # a node may have several, so the mirror emits the one that counts
+    is_opaque = False
 
     def __init__(
         self,
@@ -94,7 +95,7 @@ class NodeAdapter:
     ) -> None:
         self.rules = rules
         self.state = Mirror(server_id, bootstrap, config, draw, saved, snapshot, entries)
-        self.state.begin(attachment.title)
+        self.state.begin(attachment.title, saved, self.is_opaque)
         self._check = StepCheck(self.state)
         self._attachment, self._emit = attachment, emit
         self._node: RunningNode | None = None
@@ -104,25 +105,17 @@ class NodeAdapter:
         """Launch the node, and give it what the disk holds."""
         me, config = self.state, self.state.config
         me.now_ms = now_ms
-        me.emit(ev.NodeStarted(now_ms, me.id, me.title))
+        me.emit(ev.NodeStarted(now_ms, me.id, me.title, self.is_opaque))
         me.emit_configuration()
         try:
             self._node = self._attachment.launch()
         except RuleError as error:
             error.args = (f"{me.id}: {error}",)
             raise
-        on_disk = (
-            Snapshot(me.log.base_index, me.log.base_term, data=me.snapshot.data)
-            if me.snapshot
-            else None
-        )
-        saved = protocol.Saved(
-            me.current_term, me.voted_for, on_disk, entries_for_node(me.log.entries)
-        )
         timing = protocol.NodeConfig(
             config.election_timeout_ms, config.heartbeat_ms, config.pre_vote, config.check_quorum
         )
-        seed = int(me.draw() * 2**31)
+        seed, saved = int(me.draw() * 2**31), self._saved()
         self._call(protocol.OnStart(me.own_ms(now_ms), me.id, list(me.peers), seed, timing, saved))
         return self._ready()
 
@@ -162,13 +155,24 @@ class NodeAdapter:
                 self._answer_client_requests(stimulus.requests)
             case SnapshotReady():
                 self._offer_snapshot(stimulus)
-            case lab.ClientReply() | ProposeConfChange() | ProposeTransfer():
-                pass  # a cluster with nodes refuses these actions
+            case lab.ClientReply() | ProposeConfChange() | ProposeTransfer() | lab.Opaque():
+                pass  # a cluster with nodes refuses these actions, and mixing with opaque ones
             case _:
                 self._note_vote(stimulus)
                 self._receive(stimulus)
 
     # ---- inputs
+
+    def _saved(self) -> protocol.Saved:
+        me, log = self.state, self.state.log
+        on_disk = (
+            Snapshot(log.base_index, log.base_term, data=me.snapshot.data) if me.snapshot else None
+        )
+        return protocol.Saved(me.current_term, me.voted_for, on_disk, entries_for_node(log.entries))
+
+    def _command(self, request: lab.ClientRequest) -> protocol.ClientCommand:
+        sender = request.client_id, request.sequence_num, request.session_id
+        return protocol.ClientCommand(*sender, self.state.now_ms, request.command)
 
     def _receive(self, message: lab.Rpc) -> None:
         if received := message_for_node(message):
@@ -189,14 +193,7 @@ class NodeAdapter:
             if type(request.command) is Get and request.command.mode is ReadMode.STALE:
                 me.reads.append(request)
             elif me.role is LEADER:
-                command = protocol.ClientCommand(
-                    request.client_id,
-                    request.sequence_num,
-                    request.session_id,
-                    me.now_ms,
-                    request.command,
-                )
-                self._call(protocol.OnCommand(me.own_ms(me.now_ms), command))
+                self._call(protocol.OnCommand(me.own_ms(me.now_ms), self._command(request)))
             else:
                 leader = me.leader_id if me.leader_id != me.id else None
                 me.send(request.client_id, refuse(me, request, Reason.NOT_LEADER, leader))
@@ -234,9 +231,7 @@ class NodeAdapter:
                     self._emit_printed(printed)
             if steps is not None:
                 steps.append(NodeStep(me.id, me.title, node.describe(given), node.describe(output)))
-            self._check.begin(given, request)
-            self._take_over(given, output, request)
-            self._check.finish(output)
+            self._process(given, output, request)
         except RuleError as error:
             node.close()
             sent = short_repr(node.describe(given), MAX_QUOTED, str)
@@ -251,6 +246,12 @@ class NodeAdapter:
                 self._emit(ev.Printed(self.state.now_ms, self.state.id, line))
 
     # ---- outputs
+
+    def _process(self, given: Input, output: protocol.AnyOutput, request: lab.Rpc | None) -> None:
+        assert isinstance(output, Output)
+        self._check.begin(given, request)
+        self._take_over(given, output, request)
+        self._check.finish(output)
 
     def _take_over(self, given: Input, output: Output, request: lab.Rpc | None) -> None:
         """Emit the changes of one step in the order in which Raft makes them."""

@@ -2,7 +2,7 @@
 
 import msgspec
 
-from raftcore.nodes.protocol import Output
+from raftcore.nodes.protocol import AnyOutput
 from raftcore.nodes.wire import validated_copy
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.source_lines import definition_place
@@ -21,7 +21,7 @@ def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
     return error
 
 
-def checked_output(kind: type, output: Output) -> Output:
+def checked_output(kind: type, output: AnyOutput) -> AnyOutput:
     """A validated copy of the output of a Python node of this class. Raises RuleError."""
     try:
         return validated_copy(output)

@@ -51,15 +51,15 @@ class Mirror(NodeState):
         "_known",
         "_shown_ms",
         "hard_state",
+        "is_opaque",
         "records",
         "timers",
         "title",
     )
 
-    def begin(self, title: str) -> None:
+    def begin(self, title: str, saved: HardState, is_opaque: bool) -> None:
         """Set the fields that only a mirror has. title: what errors call the node."""
-        self.title = title
-        self.hard_state = HardState(self.current_term, self.voted_for)
+        self.title, self.hard_state, self.is_opaque = title, saved, is_opaque
         self.records: list[Record] = []
         self.timers: dict[str, float] = {}
         self.deadline_ms = self._shown_ms = inf
@@ -72,7 +72,7 @@ class Mirror(NodeState):
         """Record what the node says about its election."""
         role, term, vote = state.role, state.current_term, state.voted_for or None
         if role is not self.role or term != self.current_term:
-            if role is LEADER and term > self.current_term and not self.peers:
+            if role is LEADER and term > self.current_term and not (self.peers or self.is_opaque):
                 self._enter(CANDIDATE, term)  # a sole server wins within one step
                 self._note_vote(vote)
             self._enter(role, term)

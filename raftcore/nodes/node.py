@@ -3,10 +3,11 @@
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from random import Random
-from typing import Any, ClassVar, assert_never, get_args
+from typing import Any, ClassVar, assert_never, cast, get_args
 
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import (
+    AnyOutput,
     Apply,
     Input,
     Message,
@@ -16,7 +17,11 @@ from raftcore.nodes.protocol import (
     OnSnapshot,
     OnStart,
     OnTimer,
+    OpaqueApply,
+    OpaqueOutput,
+    OpaqueState,
     Output,
+    SaveBytes,
     Saved,
     SaveEntries,
     SaveSnapshot,
@@ -27,11 +32,11 @@ from raftcore.nodes.protocol import (
 )
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.messages import Entry, Opaque
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.source_lines import definition_place
 
-_MESSAGES = frozenset(get_args(Message))
+_MESSAGES = frozenset((*get_args(Message), Opaque))
 
 
 class Node(ABC):
@@ -50,6 +55,12 @@ class Node(ABC):
 
     has_pre_vote: ClassVar[bool] = False
     """Whether it supports PreVote (thesis 9.6). Otherwise the cluster has `pre_vote` off."""
+
+    is_opaque: ClassVar[bool] = False
+    """Whether it has its own messages and saves its own bytes, so that the lab can judge only its
+    outcomes. It then sends `Opaque` messages, calls `save_bytes`, `apply_command` and
+    `apply_snapshot`, and reports an `OpaqueState`.
+    """
 
     id: ServerId
     peers: list[ServerId]
@@ -79,19 +90,19 @@ class Node(ABC):
         """Compact the log with `save_snapshot`, or ignore this offer from the store (§7)."""
 
     @abstractmethod
-    def report(self) -> State:
+    def report(self) -> State | OpaqueState:
         """This server's state, for the views and the checks."""
 
     # ---- what a subclass calls
 
-    def send(self, target: ServerId, message: Message) -> None:
+    def send(self, target: ServerId, message: Message | Opaque) -> None:
         """Send a message to a peer, once everything that was saved is on disk."""
         if type(message) not in _MESSAGES:
             raise TypeError(
                 f"{short_repr(message)} is not a message from raftcore.nodes; "
                 "call send(target, message) with one"
             )
-        self._effects.send.append(Send(target, message))
+        self._effects.send.append(Send(target, cast(Message, message)))
 
     def save_term_and_vote(self, current_term: Term, voted_for: ServerId | None) -> None:
         """Save both, in the step in which one of them changes."""
@@ -112,6 +123,18 @@ class Node(ABC):
         """Apply the next committed entry to the store, even if it is a no-op."""
         self._effects.apply.append(Apply(index, entry))
 
+    def save_bytes(self, state: bytes, snapshot: bytes | None = None) -> None:
+        """As an opaque node, replace the saved state, and the saved snapshot if one is given."""
+        self._effects.save.append(SaveBytes(state, snapshot))
+
+    def apply_command(self, index: Index, command: Any) -> None:
+        """As an opaque node, apply the next committed command; None for an entry of its own."""
+        self._effects.apply.append(OpaqueApply(index, command))
+
+    def apply_snapshot(self, snapshot: Snapshot) -> None:
+        """As an opaque node, replace the store with a snapshot that some store has offered."""
+        self._effects.apply.append(OpaqueApply(snapshot=snapshot))
+
     def set_timer(self, name: str, after_ms: float) -> None:
         """Start or restart a timer. The lab's views show the timers "election" and "heartbeat"."""
         self._effects.timers.append(SetTimer(name, after_ms))
@@ -128,8 +151,8 @@ class _Effects:
 
     def __init__(self) -> None:
         self.save: list[Any] = []
-        self.send: list[Send] = []
-        self.apply: list[Apply] = []
+        self.send: list[Any] = []
+        self.apply: list[Any] = []
         self.timers: list[SetTimer] = []
 
 
@@ -143,13 +166,13 @@ def new_node(kind: type[Node]) -> Node:
     return kind()
 
 
-def step_node(node: Node, given: Input) -> Output:
+def step_node(node: Node, given: Input) -> AnyOutput:
     """Pass one input to a node, and collect its output, which is not validated."""
     node._effects = effects = _Effects()  # noqa: SLF001  no method, which a subclass might replace
     node.now_ms = given.now_ms
     match given:
         case OnMessage():
-            returned: object = node.on_message(given.source, given.message)
+            returned: object = node.on_message(given.source, cast(Message, given.message))
             if type(returned) in _MESSAGES and not effects.send:  # a habit from writing rules
                 raise node_error(
                     f"{type(node).__name__} returned its {type(returned).__name__} instead of "
@@ -168,4 +191,6 @@ def step_node(node: Node, given: Input) -> Output:
             node.on_start(given.saved)
         case _:
             assert_never(given)
-    return Output(node.report(), effects.save, effects.send, effects.apply, effects.timers)
+    kind = OpaqueOutput if node.is_opaque else Output
+    state: Any = node.report()
+    return kind(state, effects.save, effects.send, effects.apply, effects.timers)

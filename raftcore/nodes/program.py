@@ -24,7 +24,7 @@ import msgspec
 
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.nodes.errors import MAX_PRINTED, node_error
-from raftcore.nodes.protocol import Input, Output
+from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr, shortened
@@ -54,10 +54,14 @@ class Program:
         folder that is current now, with your privileges.
     timeout_s: the real time that one answer may take, in seconds.
     has_pre_vote: whether it supports PreVote. Otherwise the cluster has `pre_vote` off.
+    is_opaque: whether it has its own messages and saves its own bytes, so that the lab can judge
+        only its outcomes.
 
     Each server has its own process. A crash kills it. `Cluster.close` ends its input first, and
     gives it a second to exit. It needs Linux or macOS. Raises ConfigError.
     """
+
+    is_opaque = False
 
     def __init__(
         self,
@@ -65,6 +69,7 @@ class Program:
         timeout_s: float = 10.0,
         *,
         has_pre_vote: bool = False,
+        is_opaque: bool = False,
     ) -> None:
         try:
             given: object = shlex.split(command) if isinstance(command, str) else command
@@ -80,7 +85,7 @@ class Program:
             raise ConfigError(f"timeout_s={short_repr(timeout_s)} must be a number of seconds")
         self.command = [str(word) for word in words]
         self.timeout_s = timeout_s
-        self.has_pre_vote = has_pre_vote
+        self.has_pre_vote, self.is_opaque = has_pre_vote, is_opaque
         self.folder = Path.cwd()
         self.title = shlex.join(self.command)
 
@@ -89,7 +94,7 @@ class Program:
 
     def __call__(self) -> "ProgramProcess":
         """Start one process. Raises RuleError if that is not possible."""
-        return ProgramProcess(self.command, self.folder, self.title, self.timeout_s)
+        return ProgramProcess(self.command, self.folder, self.title, self.timeout_s, self.is_opaque)
 
 
 class ProgramProcess:
@@ -97,8 +102,15 @@ class ProgramProcess:
 
     _running: ClassVar["weakref.WeakSet[ProgramProcess]"] = weakref.WeakSet()
 
-    def __init__(self, command: list[str], folder: Path, title: str, timeout_s: float) -> None:
-        self.title, self._timeout_s = title, timeout_s
+    def __init__(
+        self,
+        command: list[str],
+        folder: Path,
+        title: str,
+        timeout_s: float,
+        is_opaque: bool = False,
+    ) -> None:
+        self.title, self._timeout_s, self._is_opaque = title, timeout_s, is_opaque
         if not hasattr(select, "poll") or not hasattr(os, "killpg"):
             raise RuleError(f"{title} can't be started: programs need Linux or macOS, or WSL")
         if len(self._running) % COLLECT_EVERY == COLLECT_EVERY - 1:
@@ -137,11 +149,13 @@ class ProgramProcess:
         self._poll.register(self._errors, select.POLLIN)
         self._printed = b""
 
-    def step(self, given: Input) -> Output:
+    def step(self, given: Input) -> AnyOutput:
         """Send one line and read the answer. Raises RuleError."""
         line, _, rest = self.exchange(to_json(given) + b"\n").partition(b"\n")
         try:
-            output = output_from_json(_NULL_LIST.sub(rb"\1[]", line))
+            # the body of an opaque message must stay as it is
+            with_lists = line if self._is_opaque else _NULL_LIST.sub(rb"\1[]", line)
+            output = output_from_json(with_lists, self._is_opaque)
         except msgspec.ValidationError as error:
             problem = f"answered {_quoted(line)}, which is not valid output: {shortened(error)}"
         except UNREADABLE:
@@ -221,7 +235,7 @@ class ProgramProcess:
         printed, self._printed = self._printed, b""
         return printed.decode(errors="replace")
 
-    def describe(self, value: Input | Output) -> str:
+    def describe(self, value: Input | AnyOutput) -> str:
         """The value as a line of JSON."""
         return to_json(value).decode()
 

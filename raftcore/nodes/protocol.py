@@ -24,6 +24,7 @@ from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
+    Opaque,
     RequestVote,
     RequestVoteReply,
 )
@@ -56,13 +57,30 @@ class ClientCommand(_Value, frozen=True, array_like=True):
     operation: Command | Configuration | None
 
 
-class Saved(_Value, frozen=True):
-    """What a node's disk holds. The entries follow the snapshot, or start at index 1."""
+class CommandWithTerm(ClientCommand, frozen=True, array_like=True):
+    """The command that an opaque node gets and applies. term: the node's, when it got it."""
+
+    term: Number
+
+
+class Bytes(_Value, frozen=True):
+    """What an opaque node has saved."""
+
+    state: bytes
+    snapshot: bytes
+
+
+class Saved(_Value, frozen=True, omit_defaults=True, repr_omit_defaults=True):
+    """What a node's disk holds. The entries follow the snapshot, or start at index 1.
+
+    An opaque node has only `bytes`, and only once it has saved some.
+    """
 
     current_term: Number
     voted_for: ServerId | None
     snapshot: Snapshot | None
     entries: list[Entry]
+    bytes: Bytes | None = None
 
 
 # ---- messages
@@ -107,6 +125,7 @@ NODE_FIELDS: dict[type, list[str]] = {
     InstallSnapshotReply: ["term", "follower_id", "last_included_index"],
     PreVote: ["next_term", "candidate_id", "last_log_index", "last_log_term"],
     PreVoteReply: ["term", "next_term", "voter_id", "vote_granted"],
+    Opaque: ["label", "body", "term"],
 }
 """The fields that a node reads and sets."""
 
@@ -148,7 +167,7 @@ class OnMessage(_Value, frozen=True, tag="message"):
 
     now_ms: float
     source: ServerId
-    message: Message
+    message: Message | Opaque
 
 
 class OnTimer(_Value, frozen=True, tag="timer"):
@@ -252,6 +271,54 @@ class Output(_Value, frozen=True):
     timers: list[SetTimer] = []
 
 
+# ---- the output of an opaque node
+
+
+class SaveBytes(_Value, frozen=True, tag="bytes"):
+    """Replaces the state on the disk, and the snapshot if one is given."""
+
+    state: bytes
+    snapshot: bytes | None = None
+
+
+class OpaqueSend(_Value, frozen=True):
+    """A message for another server."""
+
+    target: ServerId
+    message: Opaque
+
+
+class OpaqueApply(_Value, frozen=True):
+    """Either the next index with its command, or a snapshot that replaces the store.
+
+    An entry of the node's own has no command.
+    """
+
+    index: Number = 0
+    command: CommandWithTerm | None = None
+    snapshot: Snapshot | None = None
+
+
+class OpaqueState(_Value, frozen=True):
+    """What an opaque node reports after each step: its term, and whether it is the leader."""
+
+    current_term: Number
+    leads: bool
+
+
+class OpaqueOutput(_Value, frozen=True):
+    """An opaque node's answer to one input. The lab saves and syncs before it sends and applies."""
+
+    state: OpaqueState
+    save: list[SaveBytes] | None = None
+    send: list[OpaqueSend] | None = None
+    apply: list[OpaqueApply] | None = None
+    timers: list[SetTimer] | None = None
+
+
+AnyOutput: TypeAlias = Output | OpaqueOutput
+
+
 class RunningNode(Protocol):
     """A node from its start to its crash: a Python object or a process.
 
@@ -260,13 +327,13 @@ class RunningNode(Protocol):
 
     title: str
 
-    def step(self, given: Input) -> Output:
+    def step(self, given: Input) -> AnyOutput:
         """The validated answer. Raises RuleError, whose message begins with the title."""
 
     def take_printed(self) -> str:
         """What it has printed since the last call."""
 
-    def describe(self, value: Input | Output) -> str:
+    def describe(self, value: Input | AnyOutput) -> str:
         """The value as the node's author knows it."""
 
     def close(self) -> None:

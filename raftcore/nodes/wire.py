@@ -14,7 +14,16 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import asdict, fields
 
-from raftcore.nodes.protocol import NODE_FIELDS, UNUSED_FIELDS, ClientCommand, Input, Number, Output
+from raftcore.nodes.protocol import (
+    NODE_FIELDS,
+    UNUSED_FIELDS,
+    AnyOutput,
+    ClientCommand,
+    Input,
+    Number,
+    OpaqueOutput,
+    Output,
+)
 from raftcore.vocabulary.messages import Entry
 
 
@@ -54,6 +63,7 @@ def _layout(kind: Any) -> Any:
         # the docstring of a shared class also describes fields that a node does not have
         namespace={"__doc__": None if kind in NODE_FIELDS else kind.__doc__},
         tag=kind.__struct_config__.tag,
+        omit_defaults=kind.__struct_config__.omit_defaults,
         forbid_unknown_fields=True,
         gc=False,
     )
@@ -105,8 +115,8 @@ def _int_if_whole(text: str) -> int | msgspec.Raw:
 
 _ANY_JSON = msgspec.json.Decoder(float_hook=_int_if_whole)
 _JSON_INPUT = msgspec.json.Decoder(_layout(Input))
-_JSON_OUTPUT = msgspec.json.Decoder(_layout(Output))
-_PACKED_OUTPUT = msgspec.msgpack.Decoder(_layout(Output))
+_JSON_OUTPUT = {kind: msgspec.json.Decoder(_layout(kind)) for kind in get_args(AnyOutput)}
+_PACKED_OUTPUT = {kind: msgspec.msgpack.Decoder(_layout(kind)) for kind in get_args(AnyOutput)}
 
 
 def to_json(value: object) -> bytes:
@@ -120,26 +130,28 @@ def input_from_json(line: bytes | str) -> Input:
     return given
 
 
-def output_from_json(line: bytes | str) -> Output:
+def output_from_json(line: bytes | str, is_opaque: bool = False) -> AnyOutput:
     """Raises msgspec's errors."""
+    decoder = _JSON_OUTPUT[OpaqueOutput if is_opaque else Output]
     try:
-        decoded = _JSON_OUTPUT.decode(line)
+        decoded = decoder.decode(line)
     except msgspec.ValidationError:  # for JSON Schema 1.0 is an integer, but not for msgspec
-        decoded = _JSON_OUTPUT.decode(msgspec.json.encode(_ANY_JSON.decode(line)))
-    output: Output = _converted(decoded, _FROM_LAYOUT)
+        decoded = decoder.decode(msgspec.json.encode(_ANY_JSON.decode(line)))
+    output: AnyOutput = _converted(decoded, _FROM_LAYOUT)
     return output
 
 
-def validated_copy(output: Output) -> Output:
+def validated_copy(output: AnyOutput) -> AnyOutput:
     """Check a Python node's output like a program's. Raises ValueError and msgspec's errors."""
     packed = msgspec.msgpack.encode(_converted(output, _TO_LAYOUT))
-    copy: Output = _converted(_PACKED_OUTPUT.decode(packed), _FROM_LAYOUT)
+    copy: AnyOutput = _converted(_PACKED_OUTPUT[type(output)].decode(packed), _FROM_LAYOUT)
     return copy
 
 
 def json_schema() -> dict[str, object]:
     """The JSON Schema of a line: an input or an output."""
-    lines, definitions = msgspec.json.schema_components([_layout(Input), _layout(Output)])
+    kinds = Input, Output, OpaqueOutput
+    lines, definitions = msgspec.json.schema_components([_layout(kind) for kind in kinds])
     return {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "anyOf": list(lines),

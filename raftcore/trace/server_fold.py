@@ -239,7 +239,7 @@ def _read_served(server: ServerView, event: ev.ReadServed) -> ServerView:
 
 
 def _node_started(server: ServerView, event: ev.NodeStarted) -> ServerView:
-    return replace(server, node=event.node)
+    return replace(server, node=event.node, is_opaque=event.is_opaque)
 
 
 def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
@@ -256,6 +256,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
         disk=server.disk,
         damage=server.damage,
         node=server.node,
+        is_opaque=server.is_opaque,
         lost_commit_index=server.known_committed,
     )
 
@@ -290,6 +291,7 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
         clock_rate=server.clock_rate,
         disk=server.disk,
         node=server.node,
+        is_opaque=server.is_opaque,
     )
     if snapshot is None:
         return started

@@ -98,6 +98,9 @@ class ServerView(Struct, frozen=True, kw_only=True):
 
     node: the name of its Raft; "" for the built-in one. For another Raft, `progress` and `timer_ms`
         may be unknown and then empty, and `votes` are those that it has received.
+    is_opaque: whether its Raft reports only its term and whether it leads. Then `log` is what it
+        has applied since it started, with term 0 where that is unknown, and the role FOLLOWER means
+        only that it does not lead. Its vote, its leader and `synced_index` are unknown.
     halted: why the server stopped by itself, or "".
     lost_commit_index: after a crash, the commit index that it had; 0 while it runs.
     configuration, configuration_index: the configuration that it uses, and where that is in its
@@ -126,6 +129,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
 
     id: ServerId
     node: str = ""
+    is_opaque: bool = False
     alive: bool = True
     paused: bool = False
     halted: str = ""
@@ -163,6 +167,11 @@ class ServerView(Struct, frozen=True, kw_only=True):
     @property
     def snapshot(self) -> SnapshotView | None:
         return self.snapshots[-1] if self.snapshots else None
+
+    def follows(self, leader: "ServerView") -> bool:
+        """Whether it recognises this leader. For an opaque node, being in its term counts."""
+        is_named = self.leader == leader.id or self.is_opaque
+        return is_named and self.current_term == leader.current_term
 
     @property
     def known_committed(self) -> Index:
@@ -253,13 +262,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
 
     def followers_of(self, leader: ServerView) -> set[ServerId]:
         """The running servers that recognise this leader in its term, including itself."""
-        return {
-            server.id
-            for server in self.servers.values()
-            if server.alive
-            and server.leader == leader.id
-            and server.current_term == leader.current_term
-        }
+        return {one.id for one in self.servers.values() if one.alive and one.follows(leader)}
 
     @property
     def leaders(self) -> tuple[ServerView, ...]:
@@ -272,6 +275,11 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     def has_nodes(self) -> bool:
         """Whether any server runs a Raft implementation other than the built-in one."""
         return any(server.node for server in self.servers.values())
+
+    @property
+    def is_opaque(self) -> bool:
+        """Whether the servers run an opaque node (see ServerView). Either all do, or none."""
+        return any(server.is_opaque for server in self.servers.values())
 
     @property
     def waiting(self) -> list[OperationView]:

@@ -288,10 +288,15 @@ class Started(ServerEvent, frozen=True, gc=False, tag=True):
     entries: tuple[Entry, ...]
 
 
-class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server runs a Raft implementation other than the built-in one. node: its name."""
+class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True, omit_defaults=True):
+    """The server runs a Raft implementation other than the built-in one.
+
+    node: its name. is_opaque: whether it reports only its term and whether it leads. The events
+    about the log of such a server describe what it has applied, and it is never a candidate.
+    """
 
     node: str
+    is_opaque: bool = False
 
 
 class Printed(ServerEvent, frozen=True, gc=False, tag=True):

@@ -14,7 +14,7 @@ receiver may lead that term by the time it arrives, and must not mistake the rep
 current request.
 """
 
-from typing import TypeAlias, final
+from typing import Any, TypeAlias, final
 
 from msgspec import Struct
 
@@ -106,6 +106,30 @@ class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=Tru
     round: int = 0
 
 
+@final
+class Opaque(Struct, frozen=True, array_like=True, tag=True, omit_defaults=True):
+    """A message of an opaque node, which the lab delivers and does not interpret (docs/nodes.md).
+
+    label: what the lab calls it; that of a reply ends in "reply". body: a JSON object.
+    term: 0 if it has none. sender_id: set by the lab.
+    """
+
+    label: str
+    body: dict[str, Any]
+    term: Term = 0
+    sender_id: ServerId = ""
+
+    @property
+    def fields(self) -> dict[str, Any]:
+        """The body as the lab shows it: without the keys that begin with "_"."""
+        return {name: value for name, value in self.body.items() if not name.startswith("_")}
+
+    @property
+    def is_reply(self) -> bool:
+        """Whether its label ends in "reply", in upper or lower case."""
+        return self.label.lower().endswith("reply")
+
+
 class ClientRequest(Struct, frozen=True, gc=False, array_like=True, tag=True):
     """A client asks for a command to be replicated and applied (§8).
 
@@ -158,7 +182,7 @@ _UNKNOWN = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
 Rpc: TypeAlias = AppendEntries | AppendEntriesReply | RequestVote | RequestVoteReply | ExtensionRpc
 """The messages between servers. Each except PreVote carries its sender's term."""
 
-Message: TypeAlias = Rpc | ClientRequest | ClientReply
+Message: TypeAlias = Rpc | ClientRequest | ClientReply | Opaque
 
 Envelope: TypeAlias = tuple[Address, Message]
 """The target of a message, and the message."""

@@ -21,6 +21,13 @@ class HardState(Struct, frozen=True, gc=False, array_like=True, tag="hard_state"
     voted_for: ServerId | None = None
 
 
+class OpaqueDisk(HardState, frozen=True, gc=False, array_like=True, tag="opaque_disk"):
+    """The bytes that an opaque node has saved, with the term that it reported in that step."""
+
+    state: bytes = b""
+    snapshot: bytes = b""
+
+
 class LogSuffix(Struct, frozen=True, gc=False, array_like=True, tag="log_suffix"):
     """Replaces the log from `first_index` onward with these entries."""
 
@@ -83,7 +90,7 @@ class Checkpoint(Struct, frozen=True, array_like=True, tag="checkpoint"):
     entries: those after the snapshot, or from index 1 on without a snapshot.
     """
 
-    hard_state: HardState
+    hard_state: HardState | OpaqueDisk
     snapshot: Snapshot | None
     entries: tuple[Entry, ...]
 

@@ -17,6 +17,7 @@ from raftcore.vocabulary.messages import (
     ClientRequest,
     Entry,
     Message,
+    Opaque,
     RequestVote,
     RequestVoteReply,
 )
@@ -99,6 +100,8 @@ def message_text(message: Message) -> str:
             return f"InstallSnapshot reply: up to entry {message.last_included_index}, {got}"
         case TimeoutNow():
             return f"TimeoutNow: start an election, term {message.term}"
+        case Opaque():
+            return message.label
         case ClientRequest():
             return f"sends {command_text(message.command)}"
         case ClientReply():

@@ -15,7 +15,8 @@ def timer_set(run: CoverageState, event: ev.TimerSet) -> bool:
 @situation(ev.RoleChanged)
 def election_started(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes a candidate in a new term (§5.2)."""
-    return event.role is CANDIDATE
+    # an opaque node shows only that it has won
+    return event.role is (LEADER if run.state.is_opaque else CANDIDATE)
 
 
 @situation(ev.VoteGranted)

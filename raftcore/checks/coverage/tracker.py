@@ -3,7 +3,7 @@
 A situation costs nothing once it has occurred.
 """
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.coverage.situation import CoverageState, Situation
@@ -35,6 +35,11 @@ class CoverageTracker:
             if not self.pending[event_type]:
                 del self.pending[event_type]
         self._add_pending(other for other in SITUATIONS if other.requires is situation)
+
+    def ignore(self, names: Container[str]) -> None:
+        """Stop looking for these situations."""
+        for event_type, situations in self.pending.items():
+            self.pending[event_type] = tuple(one for one in situations if one.name not in names)
 
     def _add_pending(self, situations: Iterable[Situation]) -> None:
         for situation in situations:

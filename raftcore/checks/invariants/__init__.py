@@ -50,4 +50,7 @@ INVARIANTS: tuple[type[Invariant], ...] = (
 )
 """In display order."""
 
-__all__ = ["INVARIANTS", "Invariant"]
+OUTCOME_INVARIANTS = ElectionSafety, StateMachineSafety, MonotonicTerm, ClientIntegrity
+"""Those that need only what an opaque node shows. The others are not checked for such a node."""
+
+__all__ = ["INVARIANTS", "OUTCOME_INVARIANTS", "Invariant"]

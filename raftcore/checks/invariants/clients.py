@@ -38,6 +38,7 @@ class ClientIntegrity(Invariant):
         for node in self.state.new_nodes:
             if not is_requested(self.state, node.entry):
                 how = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
+                how = "applied" if self.state.is_opaque else how
                 entry, instead = describe_entry(node.entry), ""
                 if request := self.state.request(node.entry.client_id, node.entry.sequence_num):
                     entry, sent = contrast_entries(node.entry, Entry(node.term, request.command))

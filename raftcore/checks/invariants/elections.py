@@ -194,7 +194,7 @@ class MonotonicTerm(Invariant):
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server, term = self.servers[event.server], event.current_term
-        if term >= server.term:
+        if term >= server.term or self.state.is_opaque:  # the lab can't read its bytes
             return None
         sentence = (
             f"{event.server} is in term {server.term}, but has saved term {term}; a crash would "

@@ -7,7 +7,13 @@ import msgspec
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import is_same_entry
-from raftcore.checks.format import contrast, contrast_entries, join_with_and, shorten
+from raftcore.checks.format import (
+    contrast,
+    contrast_entries,
+    describe_entry,
+    join_with_and,
+    shorten,
+)
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
@@ -28,11 +34,26 @@ class StateMachineSafety(Invariant):
     section = "§5.4.3"
     premise = entry_applied_again
 
+    @on(ev.EntriesAppended)
+    def applied_by_opaque_node(self, position: int, event: ev.EntriesAppended) -> Violation | None:
+        state, index = self.state, event.first_index
+        if not state.is_opaque or index > state.committed_index:
+            return None
+        own, other, first = event.entries[0], state.committed[index].entry, state.commitments[index]
+        if own == other:
+            return None
+        mine, theirs = _contrast_commands(own, other)
+        sentence = (
+            f"{event.server} applied {mine} at index {index}, where {first.server} had applied "
+            f"{theirs}"
+        )
+        return self.violation(position, event, sentence, (first.server, event.server), first.at)
+
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         state, server = self.state, self.servers[event.server]
         known = min(event.index, state.committed_index, server.last.index)
-        if state.contains(server, state.committed[known]):
+        if state.is_opaque or state.contains(server, state.committed[known]):
             return None
         other = state.first_missing(server, known)
         own, first = server.node_at(other.index), state.commitments[other.index]
@@ -102,7 +123,7 @@ class StateMachineSafety(Invariant):
             )
         node, commitment = state.committed[index], state.commitments[index]
         problem = ""
-        if node.term != event.last_included_term:
+        if node.term != event.last_included_term and not state.is_opaque:
             problem = (
                 f"of term {event.last_included_term}, but {commitment.server} committed an entry "
                 f"of term {node.term} there"
@@ -120,6 +141,17 @@ class StateMachineSafety(Invariant):
             (event.server, commitment.server),
             commitment.at,
         )
+
+
+def _contrast_commands(one: Entry, other: Entry) -> tuple[str, str]:
+    """Two entries of opaque nodes, each with its client and the time when a leader got it."""
+    first, second = (
+        f"{command} (from {entry.client_id}, given to a leader at {entry.at_ms:,.1f} ms)"
+        if entry.command
+        else "an entry without a command"
+        for entry, command in ((one, describe_entry(one)), (other, describe_entry(other)))
+    )
+    return first, second
 
 
 def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:

@@ -163,20 +163,16 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
     for server in map(view.servers.__getitem__, leader.configuration.members):
         if not server.alive:
             continue
-        if server.leader != name:
+        if not server.follows(leader) if server.is_opaque else server.leader != name:
             return NotConverged(
                 "not following",
                 f"{server.id} does not follow {name}, the leader of term {leader.current_term}",
             )
         is_behind = server.last_applied < applicable or server.log.last_index < last_index
         if is_behind or (has_own_entry and server.log.last_index > last_index):
-            return NotConverged(
-                "behind",
-                (
-                    f"{server.id} has applied index {server.last_applied}, "
-                    f"but the log of {name} ends at {last_index}"
-                ),
-            )
+            ends = f"{name} has applied index" if server.is_opaque else f"the log of {name} ends at"
+            applied = f"{server.id} has applied index {server.last_applied}"
+            return NotConverged("behind", f"{applied}, but {ends} {last_index}")
     return unfinished_change(leader)
 
 

@@ -15,7 +15,7 @@ from raftcore.course.submissions.sandbox_process import Attempt, SandboxProcess
 from raftcore.custom_rules.python_node import PythonNode
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.program import Program
-from raftcore.nodes.protocol import Input, Output
+from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, RuleError
 
 OUTPUT_BYTES = 32 << 20
@@ -82,7 +82,7 @@ class SubmittedProcess(SandboxProcess):
         super().take_printed()
         return ""
 
-    def describe(self, value: Input | Output) -> str:
+    def describe(self, value: Input | AnyOutput) -> str:
         """The value as in a notebook."""
         is_python = self.title.endswith(".py")
         return PythonNode.describe(value) if is_python else super().describe(value)

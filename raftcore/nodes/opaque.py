@@ -1,0 +1,143 @@
+"""The adapter of an opaque node, which has its own messages and its own format on disk.
+
+The lab does not know such a node's log. The mirror's log is what the node has applied since it
+started, so views, tables and the store work as they do for other Rafts.
+"""
+
+from typing import Any, cast
+
+import msgspec
+from msgspec.structs import replace
+
+from raftcore.consensus.node_io import Ready, Saved, Stimulus
+from raftcore.nodes import protocol
+from raftcore.nodes.adapter import NodeAdapter
+from raftcore.nodes.errors import node_error
+from raftcore.nodes.mirror import WRONG_APPLY
+from raftcore.nodes.protocol import Input, OpaqueApply, OpaqueOutput
+from raftcore.nodes.translation import entry_of_node
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
+from raftcore.vocabulary.messages import ClientRequest, Entry, Opaque, Rpc
+from raftcore.vocabulary.persistent_state import Checkpoint, OpaqueDisk, Snapshot, is_snapshot_data
+
+
+class OpaqueAdapter(NodeAdapter):
+    """Lets a server run an opaque node."""
+
+    is_opaque = True
+
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        saved = self.state.hard_state
+        self._disk = saved if isinstance(saved, OpaqueDisk) else None
+        self._is_synced = self._disk is None  # recovery writes the bytes again
+        # Until the sync, a crash can undo what it applies. So that does not count yet.
+        self._waiting: list[OpaqueApply] = []
+        self._next_index = 1
+
+    # ---- inputs
+
+    def _saved(self) -> protocol.Saved:
+        saved = protocol.Bytes(self._disk.state, self._disk.snapshot) if self._disk else None
+        return protocol.Saved(0, None, None, [], saved)
+
+    def _command(self, request: ClientRequest) -> protocol.ClientCommand:
+        plain = msgspec.structs.astuple(super()._command(request))
+        return protocol.CommandWithTerm(*plain, self.state.current_term)  # type: ignore[call-arg]
+
+    def _dispatch(self, stimulus: Stimulus) -> None:
+        me = self.state
+        if type(stimulus) is Opaque:
+            # a Python node must not be able to change the trace, or a copy that is in flight
+            body = msgspec.msgpack.decode(msgspec.msgpack.encode(stimulus.body))
+            message = Opaque(stimulus.label, body, stimulus.term)
+            self._call(protocol.OnMessage(me.own_ms(me.now_ms), stimulus.sender_id, message))
+        elif type(stimulus) is Saved:
+            self._is_synced = True
+        else:
+            super()._dispatch(stimulus)
+
+    # ---- outputs
+
+    def _process(self, given: Input, output: protocol.AnyOutput, request: Rpc | None) -> None:
+        assert isinstance(output, OpaqueOutput)
+        me, state = self.state, output.state
+        me.note_role(
+            protocol.State(
+                role=LEADER if state.leads else FOLLOWER,
+                current_term=state.current_term,
+                voted_for=None,
+                leader_id=None,
+                commit_index=0,
+                last_log_index=0,
+            )
+        )
+        if output.save:
+            self._save(given, output.save)
+        for applied in output.apply or ():
+            self._check_order(applied)
+            self._waiting.append(applied)
+        me.note_timers(output.timers or [])
+        for send in output.send or ():
+            if send.target not in me.peers:
+                raise node_error(
+                    f"{me.title} sent {send.message.label} to {send.target!r}; expected one of its "
+                    f"peers as the target: {', '.join(me.peers)}"
+                )
+            me.send(send.target, replace(send.message, sender_id=me.id))
+
+    def _save(self, given: Input, records: list[protocol.SaveBytes]) -> None:
+        """Write the bytes as a checkpoint, which replaces all that the disk had."""
+        me = self.state
+        before = snapshot = self._disk.snapshot if self._disk else b""
+        for record in records:
+            snapshot = snapshot if record.snapshot is None else record.snapshot
+        me.hard_state = self._disk = OpaqueDisk(me.current_term, None, records[-1].state, snapshot)
+        me.records, self._is_synced = [Checkpoint(self._disk, None, ())], False
+        if type(given) is protocol.OnSnapshot and snapshot != before:
+            me.snapshot = taken = given.snapshot
+            index, term = taken.last_included_index, taken.last_included_term
+            me.log.compact(index)
+            me.emit(ev.SnapshotTaken(me.now_ms, me.id, index, term, len(taken.data)))
+
+    def _check_order(self, applied: OpaqueApply) -> None:
+        """Raise RuleError unless the store can take this next."""
+        index, snapshot = applied.index, applied.snapshot
+        if snapshot is None and index != self._next_index:
+            problem = f"applied index {index}; expected index {self._next_index} next"
+        elif snapshot and (index or applied.command):
+            problem = "applied a snapshot and a command in one item; give each an item of its own"
+        elif snapshot and not is_snapshot_data(snapshot.data):
+            problem = "applied a snapshot whose data did not come from a store; don't change it"
+        else:
+            self._next_index = (snapshot.last_included_index if snapshot else index) + 1
+            return
+        raise node_error(f"{self.state.title} {problem}", WRONG_APPLY)
+
+    def _ready(self) -> Ready:
+        if self._is_synced:
+            for applied in self._waiting:
+                if applied.snapshot:
+                    self._load(applied.snapshot)
+                else:
+                    self._append(applied.command)
+            self._waiting.clear()
+        return super()._ready()
+
+    def _load(self, snapshot: Snapshot) -> None:
+        me, index, term = self.state, snapshot.last_included_index, snapshot.last_included_term
+        me.log.reset(index, term, me.configuration)
+        me.snapshot = me.installed_snapshot = snapshot
+        self._reported_commit = me.commit_index = me.last_applied = index
+        me.emit(ev.SnapshotInstalled(me.now_ms, me.id, index, term, False, snapshot.data))
+
+    def _append(self, command: protocol.CommandWithTerm | None) -> None:
+        me, packed = self.state, cast(Any, command)
+        entry = entry_of_node(Entry(command.term if command else 0, packed))
+        self._reported_commit = me.last_applied = index = me.log.append(entry)
+        me.emit(ev.EntriesAppended(me.now_ms, me.id, index, (entry,)))
+        me.note_commit(index)
+
+    def _waits_for_own_disk(self) -> bool:
+        return False  # `_waiting` has done that

@@ -31,6 +31,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
     )
     node.add_argument("--program", metavar="COMMAND", help="a program, such as ./raft")
     add("--pre-vote", action="store_true", help="the program supports PreVote")
+    add("--opaque", action="store_true", help="the program has its own messages and disk format")
     parts = f"parts or scenarios (all: {', '.join(PARTS)})"
     add("--only", nargs="+", default=PARTS, metavar="NAME", help=parts)
     add(
@@ -53,8 +54,10 @@ def run(wanted: argparse.Namespace) -> int:
     """Run the command. Returns 0 if all that is applicable passed, and 1 otherwise."""
     if wanted.node is not None and wanted.pre_vote:
         raise ConfigError("--pre-vote is for a program; in a class, set has_pre_vote = True")
+    if wanted.node is not None and wanted.opaque:
+        raise ConfigError("--opaque is for a program; in a class, set is_opaque = True")
     node = (
-        Program(wanted.program, has_pre_vote=wanted.pre_vote)
+        Program(wanted.program, has_pre_vote=wanted.pre_vote, is_opaque=wanted.opaque)
         if wanted.node is None
         else load_node(wanted.node)
     )

@@ -9,11 +9,12 @@ from itertools import permutations
 from typing import NamedTuple
 
 from raftcore.conformance.script import Script
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
+from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
-from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.messages import AppendEntries, Opaque
 
 ELECTIONS, REPLICATION = "elections", "replication"
 PERSISTENCE, SNAPSHOTS = "persistence", "snapshots"
@@ -22,7 +23,10 @@ Play = Callable[[Script], None]
 
 
 class NamedScenario(NamedTuple):
-    """One test of a node. size, logs: of its cluster."""
+    """One test of a node. size, logs: of its cluster.
+
+    without_logs: what an opaque node gets instead, since the lab can't write logs for it.
+    """
 
     part: str
     name: str
@@ -30,6 +34,7 @@ class NamedScenario(NamedTuple):
     size: int
     logs: Mapping[ServerId, str]
     play: Play
+    without_logs: Play | None
 
 
 SCENARIOS: dict[str, NamedScenario] = {}
@@ -37,13 +42,17 @@ SCENARIOS: dict[str, NamedScenario] = {}
 
 
 def scenario(
-    part: str, size: int, logs: Mapping[ServerId, str] | None = None
+    part: str,
+    size: int,
+    logs: Mapping[ServerId, str] | None = None,
+    without_logs: Play | None = None,
 ) -> Callable[[Play], Play]:
     """Add a function to SCENARIOS, with its name and its docstring."""
 
     def add(play: Play) -> Play:
         name = play.__name__.replace("_", "-")
-        SCENARIOS[name] = NamedScenario(part, name, play.__doc__ or "", size, logs or {}, play)
+        about = play.__doc__ or ""
+        SCENARIOS[name] = NamedScenario(part, name, about, size, logs or {}, play, without_logs)
         return play
 
     return add
@@ -188,7 +197,9 @@ def bytes_for_commands(script: Script) -> None:
     for _ in range(20):
         script.submit(padding=5_000)
         script.expect_applied()
-    script.expect_bytes(20 * 5_000 * 6 * 2, "for 20 commands of 5,000 bytes")
+    # an opaque message may have a command twice: as a field, and encoded for transport
+    encodings = 3 if script.is_opaque else 1
+    script.expect_bytes(20 * 5_000 * 6 * 2 * encodings, "for 20 commands of 5,000 bytes")
 
 
 @scenario(REPLICATION, 3)
@@ -253,6 +264,9 @@ def reused_indexes(script: Script) -> None:
     script.run(80)
     script.cluster.set_link(follower, leader, up=True)
     script.repeat(replies)
+    if script.is_opaque:  # a wrong commit shows only when the others commit something else
+        script.cluster.partition(minority)
+        script.commit(1, script.others(*minority))
     script.recover()
 
 
@@ -369,11 +383,20 @@ def restarts(script: Script) -> None:
 def crashes_after_votes(script: Script) -> None:
     """Servers restart right after they have voted, while other candidates still ask."""
 
+    def has_voted(server: ServerView, view: ClusterView) -> bool:
+        if not server.is_opaque:
+            return server.voted_for not in (None, server.id)
+        # a candidate sends to all the others, and a voter answers only one
+        return (
+            len({sent.target for sent in view.messages.values() if sent.source == server.id}) == 1
+        )
+
     def voters(view: ClusterView) -> list[ServerId]:
         return [
             server.id
             for server in view.servers.values()
-            if server.voted_for not in (None, server.id)
+            if server.alive
+            and has_voted(server, view)
             and (server.id, server.current_term) not in restarted
         ]
 
@@ -395,7 +418,30 @@ def figure_7(script: Script) -> None:
     script.commit(2)
 
 
-@scenario(PERSISTENCE, 5, FIGURE_8_B)
+def _figure_8_by_faults(script: Script) -> None:
+    """Two leaders in turn append entries alone. The first one's reach a majority in a later term,
+    and then the second one overwrites them, unless they have been committed.
+    """
+    cluster = script.cluster
+    script.commit()
+    first = script.leader()
+    clients = _append_in_minority(script, [first], 12)
+    script.expect_any_leader(script.others(first))
+    second = max(cluster.view.leaders, key=lambda server: server.current_term).id
+    cluster.partition([first], [second], clients)  # before anybody gets an entry of its term
+    clients += script.add_clients(1, second)
+    script.run(50)
+    holder, other_holder, bystander = script.others(first, second)
+    majority, applied = [first, holder, other_holder], cluster.view.servers[first].last_applied
+    cluster.partition(majority, [second], clients)
+    script.leader(majority)
+    script.run(1_000, lambda view: view.servers[first].last_applied > applied)
+    cluster.partition([first, other_holder], clients)
+    script.commit(1, [second, holder, bystander])
+    script.recover()
+
+
+@scenario(PERSISTENCE, 5, FIGURE_8_B, _figure_8_by_faults)
 def figure_8(script: Script) -> None:
     """An entry of an earlier term is on a majority, and may still be overwritten."""
     script.cluster.crash("S5")
@@ -549,15 +595,21 @@ def late_snapshot_replies(script: Script) -> None:
     """Replies to snapshots get lost. An old snapshot and its reply arrive again much later."""
     script.commit(clients=4)
     lagging = script.others(script.leader())[0]
-    kinds = InstallSnapshot, InstallSnapshotReply
+
+    def arrives(sent: MessageSent) -> bool:
+        return sent.target == lagging and isinstance(sent.message, InstallSnapshot | Opaque)
+
+    def answers(sent: MessageSent) -> bool:
+        return sent.source == lagging and isinstance(sent.message, InstallSnapshotReply | Opaque)
+
     script.cluster.crash(lagging)
     script.commit(3, script.others(lagging), clients=4)
-    with script.copying(lambda sent: isinstance(sent.message, kinds)) as copies:
+    with script.copying(lambda sent: arrives(sent) or answers(sent)) as copies:
         script.cluster.restart(lagging)
         script.expect_applied()
         script.run(50)
     script.cluster.crash(lagging)
-    with script.copying(lambda sent: isinstance(sent.message, InstallSnapshot)) as missed:
+    with script.copying(arrives) as missed:
         script.commit(7, script.others(lagging), clients=4)
     script.repeat(copies)  # while the follower lacks the newer snapshot
     script.cluster.restart(lagging)
@@ -577,9 +629,13 @@ def late_snapshot_replies(script: Script) -> None:
 @scenario(SNAPSHOTS, 3)
 def compacted_requests(script: Script) -> None:
     """The first AppendEntries arrive again when their entries are in a snapshot."""
-    with script.copying(
-        lambda sent: isinstance(sent.message, AppendEntries) and sent.message.entries
-    ) as copies:
+
+    def may_have_entries(sent: MessageSent) -> bool:
+        if isinstance(sent.message, Opaque):
+            return sent.source == script.cluster.leader
+        return isinstance(sent.message, AppendEntries) and bool(sent.message.entries)
+
+    with script.copying(may_have_entries) as copies:
         script.commit(4)
     script.commit(3, clients=4)
     script.expect_compacted()

@@ -32,7 +32,7 @@ from raftcore.vocabulary.commands import Append, Get
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.messages import AppendEntriesReply, RequestVote
+from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 
 NOT_DEPOSED, NOT_SAVED = "Leader does not step down", "Term is not saved"
 NOT_COMPACTED = "Log is not compacted"
@@ -70,7 +70,7 @@ class Script:
     """
 
     def __init__(self, cluster: Cluster, rules: Rulebook, ignored: Collection[str]) -> None:
-        self._ignored = ignored
+        self._ignored, self.is_opaque = ignored, rules.is_opaque
         self.cluster, self.servers, self._rules = cluster, cluster.server_ids, rules
         self.random = Random(f"named scenario {cluster.scenario.seed}")
         self._submitted: list[SubmittedCommand] = []
@@ -200,6 +200,9 @@ class Script:
 
     def expect_leader_stays(self, duration_ms: float, among: Group = ()) -> None:
         """Expect a leader of these servers, or of all, and then no other term."""
+        if self.is_opaque:  # a server in the leader's term may not have heard from it yet
+            self.leader(among)
+            self.run(self.cluster.config.election_timeout_ms[1])
         leader = self.leader(among)
         term = self.cluster.view.servers[leader].current_term
         if self.run(duration_ms, lambda view: self.cluster.totals.term > term or not view.leader):
@@ -218,7 +221,7 @@ class Script:
 
         def is_told(view: ClusterView) -> bool:
             return any(
-                type(sent.message) is AppendEntriesReply
+                isinstance(sent.message, AppendEntriesReply | Opaque)
                 and sent.target == leader
                 and sent.message.term > term
                 for sent in view.messages.values()
@@ -226,7 +229,7 @@ class Script:
 
         def asks(view: ClusterView) -> bool:
             return any(
-                sent.source == leader and isinstance(sent.message, RequestVote | PreVote)
+                sent.source == leader and isinstance(sent.message, RequestVote | PreVote | Opaque)
                 for sent in view.messages.values()
             )
 
@@ -240,6 +243,8 @@ class Script:
 
     def expect_saved_terms(self) -> None:
         """Expect each server to have its term on its disk. Call it only after an idle time."""
+        if self.is_opaque:  # the lab can't read its bytes
+            return
         saved = {
             event.server: event.current_term
             for event in self.cluster.trace
@@ -264,11 +269,11 @@ class Script:
             command = Get(key) if is_read else Append(key, f"{number};{'.' * padding}")
             self._submitted.append(self.cluster.submit(f"C{client}", command, through))
 
-    def add_clients(self, clients: int) -> list[ClientId]:
+    def add_clients(self, clients: int, through: ServerId | None = None) -> list[ClientId]:
         """Give new clients one command each, for which nothing waits. Returns their names."""
         names = [f"C{next(self._client_numbers)}" for _ in range(clients)]
         for name in names:
-            self.cluster.submit(name, "SET x 1")
+            self.cluster.submit(name, "SET x 1", through)
         return names
 
     def commit(self, rounds: int = 1, among: Group = (), clients: int = 1) -> None:
@@ -284,12 +289,17 @@ class Script:
             if all(operation.answer for operation in self._submitted):
                 return ""
             leader = view.latest_leader
-            return "a client still has no answer, although a majority is connected: " + (
-                f"the log of leader {leader.id} ends at index {leader.log.last_index}, and it has "
-                f"committed up to {leader.commit_index} and applied up to {leader.last_applied}"
-                if leader
-                else "no server leads"
-            )
+            if leader is None:
+                state = "no server leads"
+            elif leader.is_opaque:
+                state = f"leader {leader.id} has applied up to index {leader.last_applied}"
+            else:
+                state = (
+                    f"the log of leader {leader.id} ends at index {leader.log.last_index}, and it "
+                    f"has committed up to {leader.commit_index} and applied up to "
+                    f"{leader.last_applied}"
+                )
+            return f"a client still has no answer, although a majority is connected: {state}"
 
         self._wait(NO_ANSWER, why_not)
 
@@ -352,6 +362,8 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
     leader = view.servers[name]
     followers = view.followers_of(leader)
     for server in group:
+        if server not in followers and leader.is_opaque:
+            return f"{server} is not in term {leader.current_term}, which {name} leads"
         if server not in followers:
             return f"{server} does not report {name} as the leader of term {leader.current_term}"
     return ""
@@ -360,9 +372,10 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
 def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
     for server in map(view.servers.__getitem__, group):
         if server.last_applied < index:
+            log = "" if server.is_opaque else f"its log ends at {server.log.last_index}, and "
             return (
-                f"{server.id} has not caught up: index {index} is committed, but its log ends at "
-                f"{server.log.last_index}, and it has applied up to {server.last_applied}"
+                f"{server.id} has not caught up: index {index} is committed, but {log}it has "
+                f"applied up to {server.last_applied}"
             )
     return ""
 
@@ -372,7 +385,7 @@ def _why_not_compacted(group: Group, view: ClusterView) -> str:
     for server in map(view.servers.__getitem__, group):
         if (kept := server.last_applied - server.log.base_index) > 2 * every:
             return (
-                f"{server.id} still has {kept} applied entries in its log, although the store "
-                f"offers a snapshot after every {every} (§7)"
+                f"{server.id} has {kept} applied entries that are not in a snapshot, although the "
+                f"store offers a snapshot after every {every} (§7)"
             )
     return ""

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import Cluster, repeat_run
-from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS
+from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
 from raftcore.custom_rules.python_node import NodeType, is_node_type
@@ -87,7 +87,8 @@ class ScenarioResult(Struct, frozen=True):
     def cluster(self) -> Cluster:
         """The run up to its failure, or up to its end; `Lab(result.cluster())` shows it.
 
-        Close it if the node is a program. Raises RuleError if the node does not start in it.
+        Close it if the node is a program. Raises RuleError if the node does not start in it, and
+        ConfigError if it needs logs that the lab can't write.
         """
         if self.found:
             return self.found.cluster()
@@ -158,10 +159,20 @@ def _planned(
 ) -> ScenarioResult:
     """The result before the run: a pass, unless the scenario is not applicable."""
     result = ScenarioResult(part, name, seed, rules, left_out)
-    if part == RANDOM or SCENARIOS[name].size >= left_out.min_size:
+    if part != RANDOM and SCENARIOS[name].size < left_out.min_size:
+        why = f"it has fewer than {left_out.min_size} servers"
+    elif part != RANDOM and _named(result).logs and rules.is_opaque:
+        why = "the lab can't write a log for an opaque node"
+    else:
         return result
-    sentence = f"not applicable: it has fewer than {left_out.min_size} servers"
-    return replace(result, sentence=sentence, was_run=False, is_applicable=False)
+    return replace(result, sentence=f"not applicable: {why}", was_run=False, is_applicable=False)
+
+
+def _named(job: ScenarioResult) -> NamedScenario:
+    named = SCENARIOS[job.name]
+    if job.rules.is_opaque and named.without_logs:
+        return named._replace(logs={}, play=named.without_logs)
+    return named
 
 
 def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, str, int]]:
@@ -231,7 +242,7 @@ def _begin(job: ScenarioResult) -> tuple[Cluster, Callable[[Callable[[], object]
     if job.part == RANDOM:
         run = RandomRun(job.seed, job.rules, min_size=job.left_out.min_size)
         return run.cluster, run.run
-    named = SCENARIOS[job.name]
+    named = _named(job)
     config = replace(CONFIG, snapshot_every=SNAPSHOT_EVERY if named.part == SNAPSHOTS else 0)
     cluster = Cluster(named.size, job.seed, config, job.rules, logs=named.logs)
     return cluster, lambda _stop: named.play(Script(cluster, job.rules, job.left_out.ignored))

@@ -296,7 +296,7 @@ def _append_in_minority(script: Script, minority: list[ServerId], count: int) ->
     Returns these clients. They are cut off too, since their retries would lengthen other logs.
     """
     script.cluster.partition(minority)
-    clients = script.add_clients(count)
+    clients = script.add_clients(count, minority[0])
     script.run(130)
     script.cluster.partition(minority, clients)
     return clients
@@ -573,7 +573,7 @@ def snapshot_within_log(script: Script) -> None:
             script.cluster.set_link(follower, leader, delay_ms=(delay_ms, delay_ms))
         script.submit(12, leader)
         script.run(40)
-        script.add_clients(3)
+        script.add_clients(3, leader)
         script.run(300)
         script.recover()
     # a new leader's snapshot ends just before, or at, the first entry of its term; another follows

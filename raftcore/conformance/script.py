@@ -269,11 +269,14 @@ class Script:
             command = Get(key) if is_read else Append(key, f"{number};{'.' * padding}")
             self._submitted.append(self.cluster.submit(f"C{client}", command, through))
 
-    def add_clients(self, clients: int, through: ServerId | None = None) -> list[ClientId]:
+    def add_clients(self, clients: int, leader: ServerId) -> list[ClientId]:
         """Give new clients one command each, for which nothing waits. Returns their names."""
         names = [f"C{next(self._client_numbers)}" for _ in range(clients)]
         for name in names:
-            self.cluster.submit(name, "SET x 1", through)
+            if self.is_opaque:  # it can't redirect a client, and a session is opened at a guess
+                self.cluster.submit(name, "GET x", leader)
+            else:
+                self.cluster.submit(name, "SET x 1")
         return names
 
     def commit(self, rounds: int = 1, among: Group = (), clients: int = 1) -> None:

@@ -99,6 +99,7 @@ def test_what_was_left_out_is_reported_and_is_not_a_failure(command):
         ("--node pathlib:Path", "subclass of raftcore.nodes.Node"),
         ("--node helpers.plain_raft:PlainRaft --pre-vote", "set has_pre_vote = True"),
         ("--node helpers.plain_raft:PlainRaft --cores 0", "1 or more"),
+        ("--node helpers.plain_raft:PlainRaft --opaque", "set is_opaque = True"),
         ("--program ./missing", "can't be started"),
     ],
 )

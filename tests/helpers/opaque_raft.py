@@ -6,6 +6,7 @@ import msgspec
 from msgspec.structs import asdict, replace
 
 import raftcore.nodes
+from helpers.plain_raft import PlainRaft
 from raftcore.nodes import (
     AppendEntries,
     AppendEntriesReply,
@@ -16,7 +17,6 @@ from raftcore.nodes import (
     Saved,
 )
 from raftcore.nodes.protocol import NODE_FIELDS
-from tests.helpers.plain_raft import PlainRaft
 
 
 class OpaqueRaft(PlainRaft):

@@ -1,0 +1,40 @@
+"""The sentences that differ for an opaque node, which shows only its term, whether it leads, and
+what it applies.
+"""
+
+from collections.abc import Callable
+from typing import Any
+
+from raftcore.vocabulary import events
+from widgets.text.events import event_text
+from widgets.text.narration import elections, faults, replication
+from widgets.text.narration.moment import EventContext, Narration, entries_text
+
+
+def applied(event: events.Committed, context: EventContext) -> Narration:
+    """A server has given entries to its store. Each has an event; this is the last one."""
+    name, trace = event.server, context.moment.trace
+    before = trace.view_after(context.moment.first).servers[name].last_applied
+    what = entries_text(min(before + 1, event.index), event.index)
+    return Narration(f"{name} applies {what}.", (name,), entry=event.index)
+
+
+def term_entered(event: events.RoleChanged, _: EventContext) -> Narration:
+    """The server may have started an election, or learned of one."""
+    return Narration(f"{event.server} enters term {event.term}. §5.1", (event.server,))
+
+
+def as_in_feed(event: Any, _: EventContext) -> Narration:
+    """There is no more to tell than the event feed does."""
+    return Narration(f"{event_text(event, is_opaque=True)}.", (event.server,))
+
+
+REPLACEMENTS: dict[object, Callable[[Any, EventContext], Narration | None]] = {
+    elections.term_entered: term_entered,
+    faults.restarted: as_in_feed,
+    replication.committed: applied,
+    replication.appended: as_in_feed,
+    replication.snapshot_installed: as_in_feed,
+    replication.snapshot_taken: as_in_feed,
+    replication.synced: as_in_feed,
+}

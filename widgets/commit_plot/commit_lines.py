@@ -26,6 +26,7 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
     """The lines and the faults between two moments, in simulated milliseconds."""
     return {
         "span_ms": SPAN_MS,
+        "is_opaque": series.is_opaque,
         "lines": [
             server_line(name, server, begin_ms, end_ms) for name, server in series.servers.items()
         ],

@@ -3,7 +3,7 @@
 
 import { clockText, html, reconcile, setAttributes, svg } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
-import { COMMIT_PLOT } from "../text/views.js";
+import { APPLIED, COMMIT_PLOT } from "../text/views.js";
 import { roomFor, roundNumbers, TimeWindow } from "../timeline/time_window.js";
 import {
   indexRange,
@@ -42,6 +42,7 @@ class CommitPlot {
     this.axes = svg("g");
     this.lines = svg("g");
     this.restarts = svg("g");
+    this.title = html("b");
     this.legend = html("small");
     this.later = svg("rect", { class: "rl-later", y: FAULTS_PX });
     this.cursor = svg("line", { class: "rl-cursor", y1: FAULTS_PX });
@@ -62,7 +63,6 @@ class CommitPlot {
       {
         class: "rl-commit-track",
         role: "img",
-        "aria-label": "commit index",
         onclick: (/** @type {MouseEvent} */ event) =>
           send({ type: "GoToTime", at_ms: this.momentOf(event) }),
         onpointermove: (/** @type {MouseEvent} */ event) => this.showTitle(this.momentOf(event)),
@@ -70,7 +70,7 @@ class CommitPlot {
       svg("svg", {}, this.plot),
     );
     root.append(
-      html("div", { class: "rl-heading" }, html("b", {}, COMMIT_PLOT.title), this.legend),
+      html("div", { class: "rl-heading" }, this.title, this.legend),
       this.track,
     );
     this.resizes = new ResizeObserver(([{ contentRect }]) => {
@@ -88,6 +88,9 @@ class CommitPlot {
   /** @param {CommitPlotState} state */
   update(state) {
     this.state = state;
+    const title = this.drawing.is_opaque ? APPLIED.plot : COMMIT_PLOT.title;
+    setAttributes(this.title, { text: title });
+    setAttributes(this.track, { "aria-label": title.toLowerCase() });
     const { time } = this;
     time.span = Math.min(roomFor(Math.max(state.end_ms, SHORTEST_MS)), this.drawing.span_ms);
     if (state.end_ms <= time.span) time.begin = 0;
@@ -240,7 +243,8 @@ class CommitPlot {
       (node, { at, index }) => setAttributes(node, { cx: this.x(at), cy: y(index) }),
     );
     const { legend, restart } = COMMIT_PLOT;
-    setAttributes(this.legend, { text: marks.length ? `${legend} · ${restart}` : legend });
+    const parts = [!this.drawing.is_opaque && legend, marks.length > 0 && restart];
+    setAttributes(this.legend, { text: parts.filter(Boolean).join(" · ") });
   }
 
   /**
@@ -283,7 +287,8 @@ class CommitPlot {
     const { lines, faults } = this.drawing;
     const indexIn = (/** @type {Step[]} */ steps) => stepsBetween(steps, ms, ms).at(-1)?.[1];
     const commits = lines.flatMap(({ server, commits, log_ends }) => {
-      const gap = indexIn(log_ends) === null ? "down" : COMMIT_PLOT.restarted;
+      const { restarted } = this.drawing.is_opaque ? APPLIED : COMMIT_PLOT;
+      const gap = indexIn(log_ends) === null ? "down" : restarted;
       return stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? gap]);
     });
     const wrong = faults

@@ -35,7 +35,12 @@ class CommitPlot(View):
         self._window: Window | None = None
         self._drawn: object = None
         self._drawings = 0
-        self._lines: CommitLinesState = {"span_ms": SPAN_MS, "lines": [], "faults": []}
+        self._lines: CommitLinesState = {
+            "span_ms": SPAN_MS,
+            "lines": [],
+            "faults": [],
+            "is_opaque": False,
+        }
         super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:

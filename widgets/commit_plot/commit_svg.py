@@ -48,9 +48,19 @@ class StaticPlot:
 
     def svg(self) -> str:
         """The whole picture."""
-        title = text(8, 18, "Commit index", size=13, bold=True, anchor="start")
+        is_opaque = self._view.is_opaque
+        title = text(
+            8,
+            18,
+            "Last applied" if is_opaque else "Commit index",
+            size=13,
+            bold=True,
+            anchor="start",
+        )
         restarts = list(self._restarts())
-        explained = "dotted: end of the log" + " · ○ restart" * bool(restarts)
+        explained = " · ".join(
+            ["dotted: end of the log"] * (not is_opaque) + ["○ restart"] * bool(restarts)
+        )
         legend = text(RIGHT, 18, explained, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,

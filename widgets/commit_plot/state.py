@@ -40,6 +40,7 @@ class CommitLinesState(TypedDict):
     span_ms: float
     lines: list[CommitLineState]
     faults: list[FaultState]
+    is_opaque: bool
 
 
 class CommitPlotState(TypedDict):

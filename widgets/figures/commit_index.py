@@ -31,7 +31,7 @@ LANE_PX, PADDING_PX = 16, 8
 MOST_BANDS = 30
 """Of leaders, and of faults: more could not be told apart, and would be slow to draw."""
 
-HOVER = "%{fullData.name}: commit index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
+HOVER = "%{fullData.name}: index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
 
 
@@ -82,8 +82,9 @@ class CommitIndexes(Lines):
             for band in lane
         ]
         restarts = restart_rings(sampled)
+        title = "Last applied" if frame.view.is_opaque else "Commit index"
         return Drawing(
-            title="<b>Commit index</b>" + "   ○ restart" * bool(restarts.data["x"]),
+            title=f"<b>{title}</b>" + "   ○ restart" * bool(restarts.data["x"]),
             height_px=self._lines_px + LANE_PX * len(lanes),
             right_px=SERVERS_PX,
             traces=[

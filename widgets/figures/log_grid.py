@@ -92,7 +92,7 @@ class Logs(Panel):
         terms = {
             "x": [cell.index for _, cell in cells],
             "y": [row - 0.2 for row, _ in cells],
-            "text": [str(cell.term) for _, cell in cells],
+            "text": [str(cell.term or "?") for _, cell in cells],
             "textfont.color": [box.ink for box in entries],
         }
         # Plotly keeps a margin around a text, so these invisible boxes are larger than the cells.
@@ -109,7 +109,9 @@ class Logs(Panel):
         notes = [box for row, server in enumerate(servers) for box in _notes(row, server, columns)]
         ticks = columns[:: 1 if columns.stop <= 1_000 else 3]
         return Drawing(
-            title="<b>Logs</b>   dashed: not known to be committed",
+            title="<b>Applied entries</b>"
+            if view.is_opaque
+            else "<b>Logs</b>   dashed: not known to be committed",
             height_px=ROW_PX * len(rows),
             traces=[
                 boxes("entries", entries, 2 * HALF_HEIGHT),
@@ -170,7 +172,7 @@ def _entry(row: int, cell: LogCell) -> Box:
         cell.index - HALF_WIDTH,
         cell.index + HALF_WIDTH,
         "",
-        f"{cell.server}, index {cell.index:,}, term {cell.term}<br>"
+        f"{cell.server}, index {cell.index:,}, term {cell.term or 'unknown'}<br>"
         f"{plain(cell.command)}<br>{STATES[cell.committed]}",
         *((fill, ink) if cell.committed else (pale(fill, 0.16), GREY)),
     )
@@ -199,4 +201,4 @@ def _notes(row: int, server: ServerView, columns: range) -> Iterator[Box]:
         yield Box(row, left, right, "snapshot" if right - left > 1 else "…", hover, SHADE)
     elif columns.start > max(1, log.last_index):
         text = f"← ends at index {log.last_index:,}" if log.last_index else "empty"
-        yield Box(row, left, left + len(columns) / 2, text, f"{server.id}'s log: {text}", SHADE)
+        yield Box(row, left, left + len(columns) / 2, text, f"{server.id}: {text}", SHADE)

@@ -61,7 +61,10 @@ def timeline(run: Run) -> Figure:
     # a panel replaces the lab's lane of the clients, which is too low for a busy run
     lanes_end = drawing.height - CLIENTS
     names, middles = zip(*(lane for lane in drawing.lanes if lane[1] < lanes_end), strict=True)
-    panels = ["commit index", *["client's wait, ms"] * bool(operations)]
+    panels = [
+        "last applied" if series.is_opaque else "commit index",
+        *["client's wait, ms"] * bool(operations),
+    ]
     height = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)
     bars = [
         replace(bar, height=height / STRETCH) if bar.look == "fault" else bar

@@ -3,11 +3,11 @@
 type AnswerKind = "choice" | "several" | "number" | "order";
 type VerdictName = "holds" | "broken" | "idle" | "skipped" | "ahead" | "unknown" | "waits";
 type EntryState = [number, string, string, string];
-type RoleName = "follower" | "candidate" | "leader";
+type RoleName = "follower" | "candidate" | "leader" | "non-leader";
 type ServerPlace = "voter" | "learner" | "outsider";
 type VoteStatus = "held" | "flying" | "refused" | "none";
 type QuorumName = "old" | "new";
-type MessageKind = "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client";
+type MessageKind = "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | "opaque";
 
 type KernelCommand =
   | { type: "Crash"; server: string; power_loss?: boolean }
@@ -97,6 +97,7 @@ interface CommitLinesState {
   span_ms: number;
   lines: CommitLineState[];
   faults: FaultState[];
+  is_opaque: boolean;
 }
 
 /** The moment shown, the run's end, and the running servers' commit indexes at that moment.
@@ -347,7 +348,7 @@ interface LogRowState {
   halted: string;
   paused: boolean;
   place: "voter" | "learner" | "outsider";
-  role: "follower" | "candidate" | "leader";
+  role: "follower" | "candidate" | "leader" | "non-leader";
   term: number;
   commit: number;
   synced: number;
@@ -376,13 +377,15 @@ interface CopiesState {
 
 begin, end: the first and last index of any. commit: the highest one.
 
-copies: for each index in the window that is not known to be committed. */
+copies: for each index in the window that is not known to be committed.
+is_opaque: whether the rows show what opaque nodes have applied, instead of their logs. */
 interface LogState {
   begin: number;
   first: number;
   last: number;
   end: number;
   commit: number;
+  is_opaque: boolean;
   copies: CopiesState[];
   servers: LogRowState[];
   entries: [number, string, string, string][];
@@ -470,7 +473,7 @@ interface ServerState {
   alive: boolean;
   paused: boolean;
   halted: string;
-  role: "follower" | "candidate" | "leader";
+  role: "follower" | "candidate" | "leader" | "non-leader";
   term: number;
   leader: string | null;
   voted_for: string | null;
@@ -535,7 +538,7 @@ interface FlightState {
   id: number;
   source: string;
   target: string;
-  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client";
+  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | "opaque";
   reply: boolean;
   ok: boolean;
   hollow: boolean;
@@ -551,7 +554,7 @@ interface DropState {
   id: number;
   source: string;
   target: string;
-  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client";
+  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | "opaque";
   reply: boolean;
   ok: boolean;
   hollow: boolean;
@@ -575,6 +578,7 @@ interface ClusterState {
   pre_vote: boolean;
   leader_guard: boolean;
   has_snapshots: boolean;
+  is_opaque: boolean;
   servers: ServerState[];
   sides: string[][];
   membership: MembershipState;
@@ -592,6 +596,7 @@ interface RingState {
   pre_vote: boolean;
   leader_guard: boolean;
   has_snapshots: boolean;
+  is_opaque: boolean;
   servers: ServerState[];
   sides: string[][];
   membership: MembershipState;

@@ -8,7 +8,7 @@ from raftcore.trace.run import Run
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
-from widgets.text.narration import BEGINNING
+from widgets.text.narration import beginning
 from widgets.views.narration.narration import narration_of
 
 MAX_SENTENCES = 1_000
@@ -28,7 +28,7 @@ def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> lis
     narrated = [(frame.view.at_ms, narration_of(frame)) for frame in frames]
     return [
         {"at_ms": at_ms, "text": one.text, "servers": list(one.servers), "entry": one.entry}
-        for at_ms, one in [(0.0, BEGINNING), *narrated]
+        for at_ms, one in [(0.0, beginning(run.trace.view_at(0))), *narrated]
     ]
 
 

@@ -33,8 +33,8 @@ from widgets.text.format import clip
 from widgets.text.messages import message_text
 from widgets.views.base import ViewState
 from widgets.views.event_feed.event_feed import (
-    HIDDEN_EVENTS,
     MAX_LINES_PER_KIND,
+    hidden_events,
     shown_kinds,
 )
 from widgets.views.event_feed.line_kinds import KINDS, LineKinds
@@ -293,10 +293,12 @@ def feed_lines_of(
 
     replay_data.js makes the lines of messages itself.
     """
+    view = run.trace.view()
+    hidden, is_opaque = (*hidden_events(view), *TRAFFIC), view.is_opaque
     told = [
         (n, cast("AnyEvent", event))
         for n, event in enumerate(run.trace)
-        if not isinstance(event, (*HIDDEN_EVENTS, *TRAFFIC))
+        if not isinstance(event, hidden)
     ]
     shown = thinned(told, MAX_LINES, lambda one: event_kind(one[1]) not in ("log", "clients"))
     lines = {
@@ -304,6 +306,6 @@ def feed_lines_of(
         "at": deltas([microseconds(event.at_ms) for _, event in shown]),
         "kind": [KINDS.index(event_kind(event)) for _, event in shown],
         "who": [[names[name] for name in event_participants(event)] for _, event in shown],
-        "text": [texts[clip(event_text(event), LONGEST_LINE)] for _, event in shown],
+        "text": [texts[clip(event_text(event, is_opaque), LONGEST_LINE)] for _, event in shown],
     }
     return lines, len(told) - len(shown)

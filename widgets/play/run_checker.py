@@ -13,7 +13,7 @@ from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
-from raftcore.checks.vacuity import lacking_reports
+from raftcore.checks.vacuity import NOT_CHECKED_IN_OPAQUE, lacking_reports
 from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
@@ -76,7 +76,8 @@ class CheckReport(Struct, frozen=True):
     operation_count, result: the length of the clients' history, and whether it is linearizable; 0
     and None while the run plays, and None for a history that is too long. A linearizable result may
     be that of a later position. unchecked_lease_reads: those that are exempt. has_nodes: whether
-    some servers run another Raft. failure: that of the test or hunt that the run repeats.
+    some servers run another Raft. is_opaque: whether that is an opaque node. failure: that of the
+    test or hunt that the run repeats.
     """
 
     has_invariants: bool = True
@@ -90,11 +91,14 @@ class CheckReport(Struct, frozen=True):
     situations: frozenset[str] = frozenset()
     overdue: NotConverged | None = None
     has_nodes: bool = False
+    is_opaque: bool = False
     failure: Diagnosis | None = None
 
     @property
     def not_checked(self) -> list[str]:
         """The invariants whose input the nodes do not report."""
+        if self.is_opaque:
+            return list(NOT_CHECKED_IN_OPAQUE)
         return lacking_reports(self.situations) if self.has_nodes else []
 
     @property
@@ -149,6 +153,7 @@ class RunChecker:
         self.run = run
         self._adapter = adapt_run(run)
         self._has_nodes = any(custom.rule == NODE for custom in run.scenario.rules)
+        self._is_opaque = self._has_nodes and run.trace.view().is_opaque
         self._violations: list[ViolationReport] = []  # of invariants
         self._first_violations: dict[str, ViolationReport] = {}  # by property
         self._situations: Mapping[str, int] = {}
@@ -209,6 +214,7 @@ class RunChecker:
             ),
             overdue=self._liveness.overdue_at(view) if view else None,
             has_nodes=self._has_nodes,
+            is_opaque=self._is_opaque,
             failure=self._adapter.failure,
         )
 

@@ -132,6 +132,8 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
     following = true_followers(view, leader)
+    if leader.is_opaque:  # no server reports whom it follows
+        return f"{leads}{_absent_text(view, leader, following)}."
     is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
     if is_new and not is_quorum(leader.configuration, following):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
@@ -180,7 +182,7 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     ]
     return (
         f"{text} {join_with_and(unaware)} still follow{'s' * (len(unaware) == 1)} it."
-        if unaware
+        if unaware and not leader.is_opaque
         else text
     )
 

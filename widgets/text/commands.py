@@ -127,6 +127,8 @@ def entry_text(entry: Entry) -> str:
         if isinstance(command, Configuration)
         else command_label(command, LONGEST)
     )
+    if not entry.term:  # of an opaque node
+        return "an entry without a command — its term is unknown"
     return f"{what} — term {entry.term}{whose}"
 
 

@@ -17,7 +17,7 @@ export const CONTROL_TEXTS = {
       "Cut its power: it loses its memory and what its disk has not synced (Figure 2, " +
       "persistent state).",
   },
-  restart: { label: "Restart", about: "Start it again from its disk, as a follower (§5.2)." },
+  restart: { label: "Restart", about: "Start it again from what its disk has kept (Figure 2)." },
   pause_server: {
     label: "Pause server",
     about:

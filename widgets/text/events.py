@@ -17,7 +17,7 @@ from widgets.text.commands import (
     timing_text,
 )
 from widgets.text.faults import disk_fault_texts, link_fault_texts
-from widgets.text.format import clip, span
+from widgets.text.format import clip, printable, span
 from widgets.text.messages import message_text
 from widgets.text.reasons import reason_text
 
@@ -131,14 +131,6 @@ def timer_set(event: events.TimerSet) -> str:
     if event.deadline_ms == inf:
         return f"{event.server}'s timer is no longer known"
     return f"{event.server}'s timer runs until {event.deadline_ms:,.0f} ms"
-
-
-def printed(event: events.Printed) -> str:
-    """Control characters become spaces, since an SVG picture can't hold them."""
-    text = "".join(
-        character if character.isprintable() else " " for character in clip(event.text, 200)
-    )
-    return f"{event.server} prints: {text}"
 
 
 PRINTED = "printed"
@@ -261,7 +253,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.DiskChanged: ("faults", disk_changed),
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
     events.NodeStarted: ("membership", lambda e: f"{e.server} runs {e.node}"),
-    events.Printed: (PRINTED, printed),
+    events.Printed: (PRINTED, lambda e: f"{e.server} prints: {printable(clip(e.text))}"),
     events.UnsafeStep: (STEPS, lambda e: e.sentence),
     events.Departed: (STEPS, lambda e: e.sentence),
     events.Paused: ("faults", lambda e: f"{e.server} is paused"),
@@ -288,9 +280,30 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
 }
 """For each type of event: its kind and its text."""
 
+OPAQUE_TEXTS: dict[type, EventText] = {
+    events.RoleChanged: lambda e: (
+        role_changed(e)
+        if e.role is Role.LEADER
+        else f"{e.server} is in term {e.term}, and does not lead"
+    ),
+    events.EntriesAppended: lambda e: (
+        f"{e.server} gives entry {e.first_index} to its store: "
+        f"{command_label(e.entries[0].command, 40)}"
+    ),
+    events.Committed: lambda e: f"{e.server} treats entry {e.index} as committed",
+    events.Synced: lambda e: f"{e.server} stored its state on disk",
+    events.Restarted: lambda e: f"{e.server} restarted from its disk, with an empty store",
+    events.SnapshotInstalled: lambda e: (
+        f"{e.server} loaded a snapshot up to entry {e.last_included_index}"
+    ),
+}
+"""The texts that differ for an opaque node, of which the lab sees only what it applies."""
 
-def event_text(event: AnyEvent) -> str:
-    """An event as one line."""
+
+def event_text(event: AnyEvent, is_opaque: bool = False) -> str:
+    """An event as one line. is_opaque: whether the servers run an opaque node."""
+    if is_opaque and type(event) in OPAQUE_TEXTS:
+        return OPAQUE_TEXTS[type(event)](event)
     return EVENT_TEXTS[type(event)][1](event)
 
 

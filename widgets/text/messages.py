@@ -1,5 +1,7 @@
 """Messages in words."""
 
+import json
+from collections.abc import Mapping
 from typing import assert_never
 
 from raftcore.checks.format import counted
@@ -22,8 +24,10 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from widgets.text.commands import command_label, command_text
-from widgets.text.format import clip
+from widgets.text.format import clip, printable
 from widgets.text.reasons import reason_suffix, reason_text
+
+LONGEST_VALUE, MOST_FIELDS = 120, 12
 
 NAMES: dict[type, str] = {
     RequestVoteReply: "vote",
@@ -49,6 +53,8 @@ def message_name(message: Message) -> str:
     """
     if isinstance(message, AppendEntries) and not message.entries:
         return "heartbeat"
+    if isinstance(message, Opaque):
+        return _printable(message.label)
     return NAMES.get(type(message), type(message).__name__)
 
 
@@ -100,14 +106,32 @@ def message_text(message: Message) -> str:
             return f"InstallSnapshot reply: up to entry {message.last_included_index}, {got}"
         case TimeoutNow():
             return f"TimeoutNow: start an election, term {message.term}"
-        case Opaque():
-            return message.label
         case ClientRequest():
             return f"sends {command_text(message.command)}"
         case ClientReply():
             return client_reply(message)
+        case Opaque():
+            term = f", term {message.term}" if message.term else ""
+            return f"{message_name(message)}{term}{fields_text(message.fields)}"
         case _:
             assert_never(message)
+
+
+def fields_text(fields: Mapping[str, object]) -> str:
+    """A node's own fields, each after a comma, with their values as JSON.
+
+    >>> fields_text({"Success": False, "Entries": [1, 2]})
+    ', Success false, Entries [1, 2]'
+    """
+    texts = [
+        f", {_printable(name)} {clip(json.dumps(value, default=repr), LONGEST_VALUE)}"
+        for name, value in list(fields.items())[:MOST_FIELDS]
+    ]
+    return "".join(texts) + ", …" * (len(fields) > MOST_FIELDS)
+
+
+def _printable(name: str) -> str:
+    return printable(clip(name, 40))
 
 
 def _log_end(message: RequestVote | PreVote) -> str:

@@ -16,6 +16,7 @@ export const LEGEND = {
 /** What each shape of the legend means. */
 export const SHAPES = {
   follower: "follower; colour: its term",
+  nonLeader: "does not lead; colour: its term",
   asking: "asks for pre-votes",
   candidate: "candidate",
   leader: "leader",
@@ -38,6 +39,8 @@ export const SHAPES = {
   prevote: "PreVote",
   snapshot: "InstallSnapshot",
   timeout: "TimeoutNow",
+  opaque: "message; point at it for its label",
+  opaqueReply: "reply",
   client: "of a client",
   reply: "reply: + yes, − no",
   onHold: "held",

@@ -25,6 +25,14 @@ export const LOG = {
   atLast: "the last entry is visible",
 };
 
+/** What logs and commit indexes are called for an opaque node, which does not show them. */
+export const APPLIED = {
+  title: "Applied entries",
+  legend: "last applied · this Raft does not show its log",
+  plot: "Last applied",
+  restarted: "restarted, and has not applied an entry yet",
+};
+
 export const ENTRY = {
   committed: "committed",
   uncommitted: "not known to be committed",

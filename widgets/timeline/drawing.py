@@ -135,7 +135,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
         bars=[
             *fault_bars(series, len(rows) * lane, height),
             *(
-                role_bar(name, band, rows[name], lane)
+                role_bar(name, band, rows[name], lane, series.is_opaque)
                 for name, server in series.servers.items()
                 for band in server.bands
             ),
@@ -240,13 +240,10 @@ def fault_bars(series: TimelineSeries, lanes: float, height: float) -> Iterator[
         yield Bar("fault label", fault.begin_ms, label_end_ms, 0, FAULTS, title, (fault.label,))
 
 
-def role_bar(server: ServerId, band: Band, middle: float, lane: float) -> Bar:
+def role_bar(server: ServerId, band: Band, middle: float, lane: float, is_opaque: bool) -> Bar:
     """What a server was: its colour is the term, its height and outline the role."""
-    state = (
-        "crashed"
-        if band.condition is Condition.CRASHED
-        else f"{band.role.value} · term {band.term}"
-    )
+    role = "non-leader" if is_opaque and band.role is Role.FOLLOWER else band.role.value
+    state = "crashed" if band.condition is Condition.CRASHED else f"{role} · term {band.term}"
     look, height = band.role.value, lane - 1
     labels: tuple[str, ...] = (state, str(band.term))
     if band.condition is not Condition.RUNNING:

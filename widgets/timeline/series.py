@@ -35,6 +35,7 @@ from raftcore.vocabulary.events import (
     Invoked,
     LinkChanged,
     LogTruncated,
+    NodeStarted,
     Paused,
     Restarted,
     Resumed,
@@ -286,6 +287,7 @@ class TimelineSeries:
     """The data of a run's timeline.
 
     It must absorb every event, in order. changes: how many of them changed the timeline.
+    is_opaque: whether the servers run an opaque node; its commit index is the last applied one.
     """
 
     def __init__(
@@ -304,12 +306,13 @@ class TimelineSeries:
         self.memberships = Memberships()
         self.markers: deque[TimelineMarker] = deque(maxlen=MAX_KEPT)
         self.begin_ms = self.latest_ms = begin_ms
-        self.changes = 0
+        self.changes, self.is_opaque = 0, False
         self._fold: dict[type[Event], Callable[[Any], None]] = {
             RoleChanged: self._role_changed,
             Committed: self._committed,
             EntriesAppended: self._entries_appended,
             LogTruncated: self._log_truncated,
+            NodeStarted: self._node_started,
             Created: self._created,
             Crashed: self._crashed,
             Halted: self._crashed,
@@ -357,6 +360,9 @@ class TimelineSeries:
     def operations(self) -> Iterator[Operation]:
         yield from self.completed
         yield from self.pending.values()
+
+    def _node_started(self, event: NodeStarted) -> None:
+        self.is_opaque = event.is_opaque
 
     def _role_changed(self, event: RoleChanged) -> None:
         server = self.servers[event.server]

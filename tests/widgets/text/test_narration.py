@@ -14,7 +14,7 @@ from raftcore import Cluster, Config
 from raftcore.staging import by_hand
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
-from widgets.text.narration import BEGINNING, SENTENCES, Narration, narrate
+from widgets.text.narration import SENTENCES, Narration, beginning, narrate
 
 MOMENTS = 250
 """Moments of each random run: to compute the views around them takes most of the time."""
@@ -232,8 +232,8 @@ def test_each_kind_of_event_is_told_or_silent():
 
 def test_a_run_begins_with_an_explanation():
     cluster = Cluster(size=3, seed=1)
-    assert narrate(cluster.trace, len(cluster.trace)) == BEGINNING
-    assert narrate(cluster.trace, 0) == BEGINNING
+    assert narrate(cluster.trace, len(cluster.trace)) == beginning(cluster.view)
+    assert narrate(cluster.trace, 0) == beginning(cluster.view)
 
 
 def test_an_action_is_told_although_something_else_happened_at_the_same_time():

@@ -14,7 +14,7 @@ from widgets.play.frame import LabState
 from widgets.play.pane import Pane
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
-from widgets.text.narration import BEGINNING
+from widgets.text.narration import beginning
 from widgets.views.narration.narration import NarrationLine
 
 
@@ -95,7 +95,7 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
         assert (line.state["text"], line.state["has_previous"], line.state["has_next"]) == (
-            BEGINNING.text,
+            beginning(led.view).text,
             False,
             True,
         )

@@ -13,17 +13,14 @@ from msgspec.structs import replace
 
 from raftcore.checks.format import counted
 from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import Action, CreateServer, SetLink, Submit
 from widgets.text.commands import command_text, done_text
-from widgets.text.narration import clients, deliveries, elections, faults, replication
+from widgets.text.narration import clients, deliveries, elections, faults, opaque, replication
 from widgets.text.narration.moment import EventContext, Moment, Narration
 
-__all__ = ["BEGINNING", "Narration", "narrate"]
-
-BEGINNING = Narration(
-    "All servers start as followers. The first whose timer runs out asks for votes. §5.2"
-)
+__all__ = ["Narration", "beginning", "narrate"]
 
 MAX_MOMENTS = 50
 """Moments before the one asked about that may have nothing worth telling, such as a new timer."""
@@ -73,6 +70,15 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
 """What matters most first: the first of these that returns a sentence narrates the whole moment."""
 
 
+def beginning(view: ClusterView) -> Narration:
+    """What to tell while nothing has happened yet."""
+    return Narration(
+        "These servers report only their term, whether they lead, and what they apply."
+        if view.is_opaque
+        else "All servers start as followers. The first whose timer runs out asks for votes. §5.2"
+    )
+
+
 def narrate(trace: Trace, position: int) -> Narration:
     """The latest thing worth telling among the first `position` events.
 
@@ -87,7 +93,7 @@ def narrate(trace: Trace, position: int) -> Narration:
         if narration is not None:
             return replace(narration, text=f"{narration.text}{_other_actions_text(moment)}")
         end = moment.first
-    return BEGINNING
+    return beginning(trace.view_after(position))
 
 
 def _other_actions_text(moment: Moment) -> str:
@@ -120,8 +126,9 @@ def _done_text(action: Action) -> str:
 
 def _narrate_moment(moment: Moment) -> Narration | None:
     kinds = set(map(type, moment.events))
-    for kind, sentence_of in SENTENCES:
+    for kind, usual in SENTENCES:
         if kind in kinds:
+            sentence_of = opaque.REPLACEMENTS.get(usual, usual) if moment.after.is_opaque else usual
             for place in range(len(moment.events) - 1, -1, -1):
                 event = moment.events[place]
                 if (

@@ -20,6 +20,7 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Message,
+    Opaque,
     RequestVote,
     RequestVoteReply,
 )
@@ -47,6 +48,7 @@ SECTIONS: dict[type[Message], str] = {
     TimeoutNow: "Thesis 3.10",
     ClientRequest: "§8",
     ClientReply: "§8",
+    Opaque: "",
 }
 """Where each message is described."""
 
@@ -69,7 +71,9 @@ def delivered(event: events.MessageDelivered, context: EventContext) -> Narratio
         if is_waiting
         else _arrival(event, context)
     )
-    return Narration(f"{text} {section(event.message)}", (event.target, event.source), event.id)
+    return Narration(
+        f"{text} {section(event.message)}".rstrip(), (event.target, event.source), event.id
+    )
 
 
 def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
@@ -223,5 +227,5 @@ def sent(event: events.MessageSent, context: EventContext) -> Narration:
     text = (
         f"{event.source} sends {event.target} its {message_name(event.message)}. "
         f"{section(event.message)}"
-    )
+    ).rstrip()
     return Narration(text, (event.source, event.target), event.id)

@@ -30,6 +30,8 @@ from widgets.views.checks.state import (
 
 MAX_SHOWN = 3
 
+NOT_REPORTED = "An opaque node does not report what this check needs."
+
 PRIVATE_STATE: InvariantState = {
     "name": "Private state",
     "about": "The state invariants read variables of the built-in Raft, which no node reports.",
@@ -58,7 +60,8 @@ class ChecksPanel(View):
             + ([steps_row(broken, checked), PRIVATE_STATE] if checked.has_nodes else []),
             "history": with_later_violation(linearizability_row(checked), ahead.get(LINEARIZABLE)),
             "broken": [
-                violation_state(visible) for visible in checked.visible_violations[:MAX_SHOWN]
+                violation_state(visible, checked.is_opaque)
+                for visible in checked.visible_violations[:MAX_SHOWN]
             ],
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
             "unchecked": unchecked_reads_state(checked.unchecked_lease_reads)
@@ -85,8 +88,8 @@ def invariant_row(
     if invariant.name in broken:
         return {"name": invariant.name, "about": about, "state": "broken"}
     if invariant.name in checked.not_checked:
-        about = f"{about} No leader has reported its matchIndex."
-        return {"name": invariant.name, "about": about, "state": "skipped"}
+        why = NOT_REPORTED if checked.is_opaque else "No leader has reported its matchIndex."
+        return {"name": invariant.name, "about": f"{about} {why}", "state": "skipped"}
     return with_premise(
         {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked
     )
@@ -98,6 +101,8 @@ def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
     state: VerdictName = "holds" if broken.isdisjoint(SafetyRule) else "broken"
     later = [at_ms for name, at_ms in checked.later_violations.items() if name in set(SafetyRule)]
     row: InvariantState = {"name": "Figures 2 and 13", "about": about, "state": state}
+    if checked.is_opaque:
+        return {**row, "about": f"{about} {NOT_REPORTED}", "state": "skipped"}
     is_ahead = len(later) == len(broken.intersection(SafetyRule))
     return with_later_violation(row, min(later, default=None) if is_ahead else None)
 
@@ -156,21 +161,25 @@ def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
     )
 
 
-def violation_state(broken: ViolationReport) -> ViolationState:
+def violation_state(broken: ViolationReport, is_opaque: bool) -> ViolationState:
     violation = broken.violation
     return {
         "property": violation.property,
         "at_ms": violation.at_ms,
         "sentence": clip(violation.sentence, 400),
-        "events": evidence_events(broken),
+        "events": evidence_events(broken, is_opaque),
     }
 
 
-def evidence_events(broken: ViolationReport) -> list[EvidenceState]:
+def evidence_events(broken: ViolationReport, is_opaque: bool = False) -> list[EvidenceState]:
     """The events that show a violation."""
     # every event is one of AnyEvent
     return [
-        {"position": position, "at_ms": event.at_ms, "text": clip(event_text(event), 100)}  # type: ignore[arg-type]
+        {
+            "position": position,
+            "at_ms": event.at_ms,
+            "text": clip(event_text(event, is_opaque), 100),
+        }  # type: ignore[arg-type]
         for position, event in broken.events
     ]
 

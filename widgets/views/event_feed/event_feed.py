@@ -7,6 +7,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import (
     AnyEvent,
     AppendRefused,
+    Committed,
     MessageDelivered,
     MessageDropped,
     ProgressChanged,
@@ -66,11 +67,14 @@ class EventFeed(View):
         latest: dict[str, deque[tuple[int, AnyEvent]]] = {
             kind: deque(maxlen=MAX_LINES_PER_KIND) for kind in KINDS
         }
+        hidden, is_opaque = hidden_events(frame.view), frame.view.is_opaque
         for number, event in enumerate(frame.events, start=frame.position - len(frame.events)):
-            if type(event) not in HIDDEN_EVENTS:
+            if type(event) not in hidden:
                 latest[self._kinds.of(event)].append((number, event))
         for kind, events in latest.items():
-            self._lines[kind].extend(event_line(number, event, kind) for number, event in events)
+            self._lines[kind].extend(
+                event_line(number, event, kind, is_opaque) for number, event in events
+            )
 
     def view_state(self, frame: Frame) -> EventFeedState:
         return {
@@ -102,8 +106,13 @@ def shown_kinds(view: ClusterView) -> list[str]:
     return [kind for kind in KINDS if kind not in (STEPS, PRINTED) or view.has_nodes]
 
 
-def event_line(number: int, event: AnyEvent, kind: str) -> EventLine:
-    text, refused = clip(event_text(event), 120), isinstance(event, REFUSALS)
+def hidden_events(view: ClusterView) -> tuple[type, ...]:
+    """The events without a line. An opaque node shows a commit only by applying the entry."""
+    return (*HIDDEN_EVENTS, Committed) if view.is_opaque else HIDDEN_EVENTS
+
+
+def event_line(number: int, event: AnyEvent, kind: str, is_opaque: bool) -> EventLine:
+    text, refused = clip(event_text(event, is_opaque), 120), isinstance(event, REFUSALS)
     return {
         "position": number,
         "at_ms": event.at_ms,

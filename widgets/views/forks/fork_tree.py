@@ -40,7 +40,7 @@ class ForkTree(View):
             "compared": lab.compared_run,
             "branches": [branch_state(one) for one in tree_order(lab.branches, None)],
             "first_difference": difference_state(
-                lab.first_difference, lab.selected_run < lab.compared_run
+                lab.first_difference, lab.selected_run < lab.compared_run, frame.view.is_opaque
             )
             if lab.compared_run
             else None,
@@ -68,7 +68,9 @@ def branch_state(one: BranchInfo) -> BranchState:
     }
 
 
-def difference_state(difference: Difference | None, is_selected_left: bool) -> DifferenceState:
+def difference_state(
+    difference: Difference | None, is_selected_left: bool, is_opaque: bool
+) -> DifferenceState:
     """Where the two runs that are shown first differ."""
     if difference is None:
         return {
@@ -79,7 +81,7 @@ def difference_state(difference: Difference | None, is_selected_left: bool) -> D
     events = [cast("AnyEvent", difference.event_a), cast("AnyEvent", difference.event_b)]
     sides = zip(("Left", "Right"), events if is_selected_left else reversed(events), strict=True)
     texts = [
-        f"{side}, {event.at_ms:,.0f} ms: {clip(event_text(event), MAX_EVENT_LENGTH)}"
+        f"{side}, {event.at_ms:,.0f} ms: {clip(event_text(event, is_opaque), MAX_EVENT_LENGTH)}"
         for side, event in sides
     ]
     return {

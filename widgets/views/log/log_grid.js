@@ -12,7 +12,7 @@ import {
 } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { LOG } from "../../text/views.js";
+import { APPLIED, LOG } from "../../text/views.js";
 import { fitColumns, followCommit } from "./log_columns.js";
 import { makeLogRow, updateLogRow } from "./log_row.js";
 
@@ -83,16 +83,12 @@ class LogGrid {
       icon("end"),
     );
     const node = html("span", { class: "rl-look" }, earlier, later, follow);
-    const whose = html("span");
-    this.controls = { node, earlier, later, follow, whose, refresh: shareTabStop(node, "button") };
-    const legend = html(
-      "small",
-      { title: LOG.boxShapes },
-      html("i", { class: "rl-commit-mark" }),
-      LOG.legend,
-      whose,
-    );
-    return html("div", { class: "rl-heading" }, html("b", {}, LOG.title), legend, node);
+    const [title, explanation] = [html("b"), html("span")];
+    const refresh = shareTabStop(node, "button");
+    this.controls = { node, earlier, later, follow, title, explanation, refresh };
+    const mark = html("i", { class: "rl-commit-mark" });
+    const legend = html("small", { title: LOG.boxShapes }, mark, explanation);
+    return html("div", { class: "rl-heading" }, title, legend, node);
   }
 
   /** @param {number} columns */
@@ -199,7 +195,10 @@ class LogGrid {
     const [begin, end] = state.can_ask
       ? [state.begin, state.end]
       : [state.first, Math.min(state.last, state.end)];
-    setAttributes(controls.whose, { text: whoseProgress(state.servers) });
+    setAttributes(controls.title, { text: state.is_opaque ? APPLIED.title : LOG.title });
+    setAttributes(controls.explanation, {
+      text: state.is_opaque ? APPLIED.legend : LOG.legend + whoseProgress(state.servers),
+    });
     setAttributes(controls.node, { hidden: first <= begin && last >= end && this.from === null });
     setAttributes(controls.follow, { "aria-pressed": String(this.from === null) });
     setAvailability(controls.earlier, first <= begin ? LOG.atFirst : "", LOG.earlier);

@@ -32,7 +32,7 @@ from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
 from widgets.views.log.log_svg import log_svg
 from widgets.views.log.state import CopiesState, EntryState, LogRowState, LogState, SnapshotState
-from widgets.views.ring.servers import place
+from widgets.views.ring.servers import place, role_name
 
 COLUMNS = 40
 FRAMES_PER_UPDATE = 2
@@ -104,6 +104,7 @@ def log_state(
         "last": last,
         "end": end,
         "commit": commit,
+        "is_opaque": view.is_opaque,
         "copies": copies(view, max(first, commit + 1), last),
         "servers": [row(view, server, first, last, numbers) for server in view.servers.values()],
         "entries": [draw_entry(entry) for entry in numbers],
@@ -201,7 +202,7 @@ def row(
     sending, sent = "", ""
     if leader and progress:
         sending, sent = progress.state.value, sent_text(leader.id, server.id, progress)
-    elif leader and leader.node and leader.id != server.id:
+    elif leader and leader.node and not leader.is_opaque and leader.id != server.id:
         sending = FollowerState.UNKNOWN.value
         sent = f"{leader.id} does not report its matchIndex and nextIndex for {server.id}."
     return {
@@ -210,7 +211,7 @@ def row(
         "halted": server.halted,
         "paused": server.paused,
         "place": place(server.id, view.configuration),
-        "role": server.role.value,
+        "role": role_name(server),
         "term": server.current_term,
         "commit": server.known_committed,
         "synced": server.synced_index,
@@ -247,7 +248,7 @@ def snapshot_state(server: ServerView) -> SnapshotState | None:
         f"{size(snapshot.size_bytes)}, {counted(len(snapshot.kv_store), 'key')}, "
         f"{counted(len(snapshot.sessions), 'session')}"
     )
-    text = f"{server.id}'s snapshot to {index:,}, term {term}: {amount}. {SNAPSHOT}"
+    text = f"{server.id}'s snapshot to {index:,}, term {term or 'unknown'}: {amount}. {SNAPSHOT}"
     return {"index": index, "term": term, "text": text}
 
 

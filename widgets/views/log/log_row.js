@@ -99,7 +99,7 @@ function updateBlock(block, { snapshot }, first) {
     "data-snapshot": snapshot.index,
   });
   const [term, range] = block.children;
-  setAttributes(term, { text: `t${snapshot.term}` });
+  setAttributes(term, { text: `t${snapshot.term || "?"}` });
   setAttributes(range, { text: `to ${snapshot.index}`, "data-long": true });
 }
 
@@ -152,7 +152,7 @@ function updateEntry(cell, index, server, state, first) {
   const beginsTerm =
     entry && (index === first || entryAt(index - 1, server, state)?.[0] !== entry[0]);
   setAttributes(box, { "data-term": beginsTerm ? entry[0] : null });
-  setAttributes(term, { text: beginsTerm ? `t${entry[0]}` : "" });
+  setAttributes(term, { text: beginsTerm ? `t${entry[0] || "?"}` : "" });
   // what others have and it lacks
   const isNext = !entry && index === server.next && index <= state.end;
   const text = entry ? entry[1] : isNext ? "next" : "";

@@ -3,6 +3,7 @@
 from raftcore.trace.view import ClusterView, ServerView
 from widgets.palette import term_colours
 from widgets.text.commands import command_label
+from widgets.views.ring.servers import role_name
 from widgets.views.svg import INK, SOFT, box, faded, picture, text
 
 COLUMNS = 10
@@ -17,6 +18,8 @@ def log_svg(view: ClusterView, columns: int = COLUMNS) -> str:
         text(105 + 62 * place, 14, str(first + place), size=11, fill=SOFT)
         for place in range(min(columns, end))
     ]
+    if view.is_opaque:
+        heads.append(text(4, 14, "applied", size=11, fill=SOFT, anchor="start"))
     rows = [
         log_row(server, first, columns, HEAD_PX + ROW_PX * place)
         for place, server in enumerate(view.servers.values())
@@ -30,7 +33,8 @@ def rows_height(view: ClusterView) -> int:
 
 
 def log_row(server: ServerView, first: int, columns: int, y: float) -> str:
-    role = server.role.value[0].upper() if server.alive else "crashed"
+    letter = "–" if role_name(server) == "non-leader" else server.role.value[0].upper()
+    role = letter if server.alive else "crashed"
     drawn = [text(4, y + 16, server.id, bold=True, anchor="start")]
     drawn += [
         text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")
@@ -46,7 +50,14 @@ def log_row(server: ServerView, first: int, columns: int, y: float) -> str:
         )
         drawn.append(box(x + 1, y + 1, 56, 33, rx=6, fill=fill, stroke_width=2, **edge))
         drawn += [
-            text(x + 29, y + 15, str(entry.term), size=11, bold=True, fill=ink if solid else INK)
+            text(
+                x + 29,
+                y + 15,
+                str(entry.term or "?"),
+                size=11,
+                bold=True,
+                fill=ink if solid else INK,
+            )
         ]
         drawn += [
             text(

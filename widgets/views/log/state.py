@@ -70,6 +70,7 @@ class LogState(TypedDict):
     begin, end: the first and last index of any. commit: the highest one.
 
     copies: for each index in the window that is not known to be committed.
+    is_opaque: whether the rows show what opaque nodes have applied, instead of their logs.
     """
 
     begin: Index
@@ -77,6 +78,7 @@ class LogState(TypedDict):
     last: Index
     end: Index
     commit: Index
+    is_opaque: bool
     copies: list[CopiesState]
     servers: list[LogRowState]
     entries: list[EntryState]

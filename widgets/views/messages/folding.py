@@ -16,6 +16,7 @@ from raftcore.vocabulary.messages import (
     AppendEntries,
     ClientReply,
     ClientRequest,
+    Opaque,
     RequestVote,
     RequestVoteReply,
 )
@@ -56,7 +57,7 @@ def why_outdated(view: ClusterView, sent: MessageSent) -> str:
         message, ClientRequest | ClientReply | PreVote | PreVoteReply
     ):
         return ""
-    if message.term < receiver.current_term:
+    if 0 < message.term < receiver.current_term:
         return OLDER_TERM
     if isinstance(message, RequestVote):
         candidate = view.servers.get(sent.source)
@@ -87,6 +88,8 @@ def content_of(sent: MessageSent) -> Hashable:
     in each heartbeat round.
     """
     message = sent.message
+    if isinstance(message, Opaque):
+        return sent.source, sent.target, message.label, message.term, repr(message.fields)
     return (
         sent.source,
         sent.target,

@@ -8,7 +8,7 @@ from widgets.play.frame import Frame
 from widgets.play.run_checker import ViolationReport
 from widgets.text.error_text import violation_text
 from widgets.text.format import clip
-from widgets.text.narration import BEGINNING, Narration, narrate
+from widgets.text.narration import Narration, beginning, narrate
 from widgets.views.base import View
 from widgets.views.narration.state import NarrationState
 
@@ -64,7 +64,7 @@ def narration_of(frame: Frame) -> Narration:
     """
     position = narrated_position(frame)
     if not position:
-        return BEGINNING
+        return beginning(frame.view)
     at_ms, failure = frame.trace[position - 1].at_ms, frame.check_report.failure
     if failure and (cause := failure.cause) and cause.servers and cause.at_ms == at_ms:
         return Narration(clip(f"{cause.sentence}.", LONGEST), cause.servers)

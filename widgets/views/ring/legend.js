@@ -45,13 +45,18 @@ function flies(state, kind) {
   return state.flights.some((flight) => flight.kind === kind);
 }
 
+const isOpaque = (/** @type {RingState} */ state) => state.is_opaque;
+const hasFigure2 = (/** @type {RingState} */ state) => !state.is_opaque;
+
 /** @param {RingState} state */
 function hasPreVotes(state) {
+  if (state.is_opaque) return false;
   return state.pre_vote || flies(state, "prevote") || state.servers.some((server) => server.asking);
 }
 
 /** @param {RingState} state */
 function hasTransfers(state) {
+  if (state.is_opaque) return false;
   return (
     isAvailable(state, "TransferLeadership") ||
     flies(state, "timeout") ||
@@ -66,9 +71,10 @@ function hasPlace(state, place) {
 
 /** @type {Entry[]} */
 const SERVERS = [
-  { name: "follower", draw: () => [disc("")] },
+  { name: "follower", draw: () => [disc("")], canOccur: hasFigure2 },
+  { name: "nonLeader", draw: () => [disc("")], canOccur: isOpaque },
   { name: "asking", draw: () => withBadge("asking", letter("?")), canOccur: hasPreVotes },
-  { name: "candidate", draw: () => withBadge("candidate", letter("C")) },
+  { name: "candidate", draw: () => withBadge("candidate", letter("C")), canOccur: hasFigure2 },
   { name: "leader", draw: () => withBadge("leader", letter("L")) },
   { name: "crashed", draw: () => withBadge("crashed", path("", CROSS_MARK)) },
   { name: "paused", draw: () => withBadge("paused", path("", PAUSE_MARK)) },
@@ -97,22 +103,25 @@ const SERVERS = [
 const VOTES = /** @type {const} */ (["held", "flying", "refused", "none"]).map((name) => ({
   name,
   draw: () => [makeVote(name)],
+  canOccur: hasFigure2,
 }));
 
 /** @type {Entry[]} */
 const MESSAGES = [
-  { name: "append", draw: () => message({}) },
-  { name: "heartbeat", draw: () => message({ hollow: true }) },
-  { name: "vote", draw: () => message({ kind: "vote" }) },
+  { name: "append", draw: () => message({}), canOccur: hasFigure2 },
+  { name: "heartbeat", draw: () => message({ hollow: true }), canOccur: hasFigure2 },
+  { name: "vote", draw: () => message({ kind: "vote" }), canOccur: hasFigure2 },
   { name: "prevote", draw: () => message({ kind: "prevote" }), canOccur: hasPreVotes },
   {
     name: "snapshot",
     draw: () => message({ kind: "snapshot" }),
-    canOccur: (state) => state.has_snapshots,
+    canOccur: (state) => state.has_snapshots && !state.is_opaque,
   },
   { name: "timeout", draw: () => message({ kind: "timeout" }), canOccur: hasTransfers },
+  { name: "opaque", draw: () => message({ kind: "opaque" }), canOccur: isOpaque },
+  { name: "opaqueReply", draw: () => message({ kind: "opaque", reply: true }), canOccur: isOpaque },
   { name: "client", draw: () => message({ kind: "client" }) },
-  { name: "reply", draw: () => message({ reply: true }) },
+  { name: "reply", draw: () => message({ reply: true }), canOccur: hasFigure2 },
   { name: "onHold", draw: () => [path("hold", HOLD_MARK)] },
   { name: "bundle", draw: () => [group("flight", svg("text", { class: "count", y: 4 }, "×2"))] },
   { name: "lost", draw: () => [path("lost", CROSS_MARK)] },
@@ -150,7 +159,7 @@ export function legendOf(state) {
   return SECTIONS.map(({ title, entries }) => ({
     title,
     entries: entries.filter(({ canOccur }) => canOccur?.(state) ?? true),
-  }));
+  })).filter(({ entries }) => entries.length > 0);
 }
 
 export function makeLegend() {

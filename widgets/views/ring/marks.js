@@ -5,7 +5,7 @@ import { svg } from "../../js/nodes.js";
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow">} Mark */
 
 /**
- * The shapes of messages; AppendEntries is a circle.
+ * The shapes of messages; AppendEntries and those of opaque nodes are circles.
  * @type {Partial<Record<FlightState["kind"], string>>}
  */
 const OUTLINES = {
@@ -29,7 +29,8 @@ export function makeMark(mark, heading, client = "") {
   if (heading !== null)
     node.prepend(makeHead(heading, isClient ? clientRadius(mark, heading) : SHAPE_PX));
   if (isClient) node.append(svg("text", { x: mark.reply ? -5 : 0, y: 4 }, client));
-  if (mark.reply) {
+  // the lab can't tell whether an opaque reply is positive
+  if (mark.reply && mark.kind !== "opaque") {
     const d = mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6";
     node.append(svg("path", { class: "sign", d, transform: isClient ? "translate(9,0)" : null }));
   }

@@ -26,6 +26,7 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Message,
+    Opaque,
     RequestVoteReply,
 )
 from raftcore.vocabulary.scenario import MAX_SERVERS
@@ -168,6 +169,7 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "pre_vote": config.pre_vote,
         "leader_guard": config.leader_guard,
         "has_snapshots": any(one.snapshots for one in view.servers.values()),
+        "is_opaque": view.is_opaque,
         "sides": sides(view),
         "servers": [
             server_state(view, one, configuration, config.sync_ms, one.id in syncing)
@@ -216,7 +218,7 @@ def flight(sent: MessageSent) -> FlightState:
         "source": sent.source,
         "target": sent.target,
         "kind": message_kind(message),
-        "reply": isinstance(message, REPLIES),
+        "reply": message.is_reply if isinstance(message, Opaque) else isinstance(message, REPLIES),
         "ok": is_success(message),
         "hollow": isinstance(message, AppendEntries) and not message.entries,
         "term": term_of(message),
@@ -246,6 +248,8 @@ def message_kind(message: Message) -> MessageKind:
             return "timeout"
         case PreVote() | PreVoteReply():
             return "prevote"
+        case Opaque():
+            return "opaque"
         case _:
             return "vote"
 

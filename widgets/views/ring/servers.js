@@ -132,7 +132,7 @@ export function termLabel(server, disc) {
 /** @param {ServerState} server */
 function roleLetter(server) {
   if (server.asking) return "?";
-  return server.alive && server.role !== "follower" ? server.role[0].toUpperCase() : "";
+  return server.alive && ["candidate", "leader"].includes(server.role) ? server.role[0].toUpperCase() : "";
 }
 
 /**

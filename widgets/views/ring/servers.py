@@ -16,6 +16,7 @@ from widgets.views.ring.state import (
     QuorumMember,
     QuorumName,
     QuorumState,
+    RoleName,
     ServerPlace,
     ServerState,
     VoteState,
@@ -39,7 +40,7 @@ def server_state(
         "alive": server.alive,
         "paused": server.paused,
         "halted": server.halted,
-        "role": server.role.value,
+        "role": role_name(server),
         "term": server.current_term,
         "leader": server.leader,
         "voted_for": server.voted_for,
@@ -59,6 +60,13 @@ def server_state(
         "disk": disk_state(server, healthy_sync_ms, syncs),
         "uncompacted": server.last_applied > server.log.base_index,
     }
+
+
+def role_name(server: ServerView) -> RoleName:
+    """An opaque node does not report whether it is a follower or a candidate."""
+    return (
+        "non-leader" if server.is_opaque and server.role is not Role.LEADER else server.role.value
+    )
 
 
 def is_asking(server: ServerView) -> bool:

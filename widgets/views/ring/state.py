@@ -7,11 +7,13 @@ from typing import Literal, NotRequired, TypeAlias, TypedDict
 
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 
-RoleName: TypeAlias = Literal["follower", "candidate", "leader"]
+RoleName: TypeAlias = Literal["follower", "candidate", "leader", "non-leader"]
 ServerPlace: TypeAlias = Literal["voter", "learner", "outsider"]
 VoteStatus: TypeAlias = Literal["held", "flying", "refused", "none"]
 QuorumName: TypeAlias = Literal["old", "new"]
-MessageKind: TypeAlias = Literal["append", "vote", "prevote", "snapshot", "timeout", "client"]
+MessageKind: TypeAlias = Literal[
+    "append", "vote", "prevote", "snapshot", "timeout", "client", "opaque"
+]
 
 
 class VoteState(TypedDict):
@@ -162,6 +164,7 @@ class ClusterState(TypedDict):
     pre_vote: bool
     leader_guard: bool
     has_snapshots: bool
+    is_opaque: bool
     servers: list[ServerState]
     sides: list[list[ServerId]]
     membership: MembershipState

@@ -20,7 +20,7 @@ from raftcore.vocabulary.events import (
 )
 from widgets.text.events import event_participants, event_text
 from widgets.text.messages import message_text
-from widgets.views.event_feed.event_feed import HIDDEN_EVENTS
+from widgets.views.event_feed.event_feed import hidden_events
 
 BEFORE = -1
 """The position of messages that were sent before the window."""
@@ -79,7 +79,9 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     It ends early after MAX_MESSAGES, and has the first MAX_EVENT_POINTS other events.
     """
     start, end = trace.position_at(from_ms), trace.position_at(to_ms)
-    sent = {number: (BEFORE, event) for number, event in trace.view_after(start).messages.items()}
+    view = trace.view_after(start)
+    hidden = hidden_events(view)
+    sent = {number: (BEFORE, event) for number, event in view.messages.items()}
     ended: dict[int, tuple[int, Event, str]] = {}
     points: list[EventPoint] = []
     for position, event in enumerate(trace[start:end], start):
@@ -97,12 +99,10 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
                 event,
                 event.reason.value if type(event) is MessageDropped else "",
             )
-        elif not isinstance(event, HIDDEN_EVENTS) and len(points) < MAX_EVENT_POINTS:
+        elif not isinstance(event, hidden) and len(points) < MAX_EVENT_POINTS:
             places = event_participants(cast("AnyEvent", event))[:1]
-            points += [
-                EventPoint(position, event.at_ms, place, event_text(cast("AnyEvent", event)))
-                for place in places
-            ]
+            text = event_text(cast("AnyEvent", event), view.is_opaque)
+            points += [EventPoint(position, event.at_ms, place, text) for place in places]
     flights = tuple(
         flight_of(position, event, ended.get(number)) for number, (position, event) in sent.items()
     )

@@ -186,7 +186,11 @@ def overview_state(
         ],
         "marks": [
             *(
-                (fault.at_ms, "fault", event_text(cast("AnyEvent", trace[fault.position])))
+                (
+                    fault.at_ms,
+                    "fault",
+                    event_text(cast("AnyEvent", trace[fault.position]), checked.is_opaque),
+                )
                 for fault in faults
             ),
             *(

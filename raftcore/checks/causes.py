@@ -156,6 +156,10 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     if not view.has_nodes:
         return None
     events, group = trace[: trace.position_at(at_ms)], _largest_group(view)
+    if view.is_opaque:  # the lab can count its messages, but does not know what they mean
+        recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
+        seen = repeated_exchange(recent, view.servers) if kind != DEPOSED else ""
+        return Cause(at_ms, f"unknown, since the node is opaque. Lately {seen}") if seen else None
     if kind == DEPOSED:
         step, seen = _why_deposed(trace, events), ""
     elif kind in STUCK:

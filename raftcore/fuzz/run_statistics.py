@@ -13,6 +13,7 @@ from raftcore.checks.vacuity import (
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
+from raftcore.vocabulary.step_rules import SafetyRule
 
 ALL_PROPERTIES = (
     *(one.name for one in INVARIANTS),
@@ -76,7 +77,7 @@ class RunStatistics:
         skipped = self.not_checked
         if self.failed:
             return "\n".join([f"{runs}{unknown}: {len(self.failed):,} failed", *self._violated()])
-        if wanted in skipped:
+        if wanted in skipped or (self.is_opaque and wanted in tuple(SafetyRule)):
             return (
                 f"{runs}: {wanted} was not checked, because the nodes do not report the data it "
                 "needs"

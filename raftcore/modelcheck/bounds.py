@@ -85,6 +85,10 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             raise ConfigError(
                 f"config={short_repr(self.config)} must be a Config, for example raftcore.FIGURE_2"
             )
+        if self.rulebook.nodes:
+            raise ConfigError(
+                "a model checks only the built-in Raft; test a node with hunt(node=…)"
+            )
         if self.rulebook.by_server:
             names = ", ".join(self.rulebook.by_server)
             raise ConfigError(

@@ -21,11 +21,13 @@ from raftcore.nodes.protocol import ELECTION, HEARTBEAT, NODE_FIELDS, Input, Out
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, PreVote
+from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
     Message,
+    Opaque,
     RequestVote,
     RequestVoteReply,
     Rpc,
@@ -61,6 +63,10 @@ class Before(Struct, gc=False):
 
 def quoted(message: Message) -> str:
     """A message with the fields that a node sees, leaving out optional ones that are 0."""
+    if type(message) is Opaque:
+        shown = ({"term": message.term} if message.term else {}) | message.fields
+        pairs = (f"{name}={short_repr(value)}" for name, value in shown.items())
+        return f"{message.label}({', '.join(pairs)})"
     optional = ("conflict_term", "conflict_index", "round")
     fields = (
         f"{len(value)} {'entry' if len(value) == 1 else 'entries'}"

@@ -275,6 +275,9 @@ class EventEncoder:
                 columns["term"].put(positions[rows], map(attrgetter(term), ours))
             if index:
                 columns["index"].put(positions[rows], map(attrgetter(index), ours))
+            if kind is msg.Opaque:
+                terms = np.array([message.term for message in ours])
+                columns["term"].put(positions[rows][terms > 0], terms[terms > 0])
             if kind is msg.AppendEntries:
                 columns["entries"].put(positions[rows], map(len, map(attrgetter("entries"), ours)))
         return encoded

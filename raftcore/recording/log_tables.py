@@ -54,7 +54,8 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
     """
     table = _Table()
     servers = rows.words("server")
-    logs = [_Log(table, number, server) for number, server in enumerate(servers)]
+    is_opaque = any(event.is_opaque for _, event in rows.events(ev.NodeStarted))
+    logs = [_Log(table, number, server, is_opaque) for number, server in enumerate(servers)]
     rare = dict(rows.events(*_RARE))
     kinds = {kind.__name__: kind for kind in (*_SIMPLE, *_RARE)}
     kind_of = [kinds.get(name) for name in rows.words("kind")]
@@ -194,10 +195,12 @@ class _Log:
     """One server's log as row numbers of the table: `rows[i - 1]` is that of the entry at index i,
     or NO_ROW.
 
-    base: the last index in the server's snapshot.
+    base: the last index in the server's snapshot. is_opaque: whether the rows are only what the
+    server has applied, so that a restart says nothing about its log.
     """
 
-    def __init__(self, table: _Table, number: int, server: ServerId) -> None:
+    def __init__(self, table: _Table, number: int, server: ServerId, is_opaque: bool) -> None:
+        self.is_opaque = is_opaque
         self.table = table
         self.number = number
         self.server = server
@@ -259,7 +262,8 @@ class _Log:
                 self.rows.append(row)
             else:
                 self.rows += self.table.add(self.number, at_ms, kept + offset + 1, [fields])
-        self._remove(at_ms, "crash", before)
+        if not self.is_opaque:
+            self._remove(at_ms, "crash", before)
         self.commit_index = self.base = event.snapshot_index
 
     def empty(self, at_ms: float) -> None:

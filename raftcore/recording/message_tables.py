@@ -2,10 +2,11 @@
 
 from typing import Any
 
+import msgspec
 import numpy as np
 import pandas as pd
 
-from raftcore.recording.event_columns import STRING_COLUMNS
+from raftcore.recording.event_columns import STRING_COLUMNS, column_to_list
 from raftcore.recording.event_rows import Array, EventRows
 from raftcore.recording.table_schemas import (
     EVENTS,
@@ -14,9 +15,11 @@ from raftcore.recording.table_schemas import (
     TIME,
     CategoryValues,
     NullableIntegers,
+    encode_categories,
     to_frame,
 )
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.messages import Opaque
 
 
 def events_frame(rows: EventRows) -> pd.DataFrame:
@@ -56,7 +59,25 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     data["sent_at_ms"] = at_ms[sent]
     data["ended_at_ms"] = np.where(happened, at_ms[ends], np.nan)
     data["flight_ms"] = data["ended_at_ms"] - data["sent_at_ms"]
-    return to_frame(MESSAGES, data)
+    return to_frame(MESSAGES, data | _opaque_columns(rows, sent))
+
+
+def _opaque_columns(rows: EventRows, sent: Array) -> dict[str, CategoryValues]:
+    """The labels and fields of the messages that were sent at these positions."""
+    kinds = rows.words("what")
+    is_opaque = rows.codes("what")[sent] == (kinds.index("Opaque") if "Opaque" in kinds else -1)
+    encoded = column_to_list(rows.table.column("rest").take(sent[is_opaque]))
+    messages = [msgspec.msgpack.decode(rest, type=Opaque) for rest in encoded]
+    texts = {
+        "label": [message.label for message in messages],
+        "fields": [msgspec.json.encode(message.fields).decode() for message in messages],
+    }
+    columns = {}
+    for name, values in texts.items():
+        codes, found = np.full(len(sent), -1, dtype=np.int32), encode_categories(values)
+        codes[is_opaque] = found.codes
+        columns[name] = CategoryValues(codes, found.words)
+    return columns
 
 
 def ends_of(rows: EventRows, sent: Array) -> Array:

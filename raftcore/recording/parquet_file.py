@@ -29,7 +29,7 @@ from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"
-VERSION = 3
+VERSION = 4
 
 PARQUET = b"PAR1"
 _HEADER, _CHECKSUM = b"raftlab", b"raftlab_checksum"

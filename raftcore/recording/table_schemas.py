@@ -103,6 +103,8 @@ MESSAGES: Columns = {
     "flight_ms": Column(TIME, "the time from sending to delivery or loss"),
     "reason": category("why it was dropped", _values([Reason])),
     "copy_of": Column(COUNT, "the id of the message that the network duplicated"),
+    "label": Column(TEXT, "the label of an opaque node's message"),
+    "fields": Column(TEXT, "the fields of an opaque node's message, as a JSON object"),
 }
 
 SERVERS: Columns = {

@@ -167,13 +167,13 @@ def test_other_parquet_files_are_refused(tmp_path):
 
 
 def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
-    error = refused(tmp_path / "run.parquet", forged(good, version=4, new_field="?"))
-    assert error == Mentions("version 4 … version 3 … newer lab")
+    error = refused(tmp_path / "run.parquet", forged(good, version=5, new_field="?"))
+    assert error == Mentions("version 5 … version 4 … newer lab")
 
 
 def test_a_file_of_version_1_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, version=1))
-    assert error == Mentions("version 1 … version 3")
+    assert error == Mentions("version 1 … version 4")
     assert error == Mentions("scenario … metadata")
 
 

@@ -41,6 +41,8 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
 
 def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None) -> str:
     holder = _holder(view, index, server)
+    if holder.is_opaque:
+        return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     if holder.alive and holder.commit_index >= index:
         return f"Entry {index} is committed, and {holder.id} knows it. §5.3"
     informed = next(
@@ -90,8 +92,9 @@ def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerV
     holders = [other for other in asked if index <= other.log.last_index]
     if not holders:
         longest = max(asked, key=lambda other: other.log.last_index)
+        what = "what is known of the log" if longest.is_opaque else "the log"
         raise ConfigError(
-            f"there is no entry {short_repr(index)}: the log of {longest.id} ends at "
+            f"there is no entry {short_repr(index)}: {what} of {longest.id} ends at "
             f"{longest.log.last_index}"
         )
     leader = view.latest_leader

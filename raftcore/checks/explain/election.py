@@ -38,6 +38,8 @@ def why_no_leader(view: ClusterView) -> str:
         return _has_leader(view, view.servers[view.leader])
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
+    if view.is_opaque:
+        return _too_few_run(view) or _links_forbid(view) or _no_opaque_leader(view)
     impossible = "" if somebody_can_win(view) else _too_few_run(view) or _links_forbid(view)
     if impossible:
         return impossible
@@ -47,6 +49,15 @@ def why_no_leader(view: ClusterView) -> str:
     # a node may ignore check_quorum
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
     return f"{timing_problem(config)} {now}{recent_departure(view, ABOUT_ELECTIONS)}".lstrip()
+
+
+def _no_opaque_leader(view: ClusterView) -> str:
+    if leader := view.latest_leader:
+        return (
+            f"{leader.id} reports that it leads term {leader.current_term}, but no majority of "
+            "running servers is in that term. §5.2"
+        )
+    return "No server reports that it leads. An opaque node does not show its elections. §5.2"
 
 
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
@@ -84,15 +95,17 @@ def _may_stand(view: ClusterView) -> list[ServerView]:
 
 
 def _has_leader(view: ClusterView, leader: ServerView) -> str:
+    follows = "is in that term" if leader.is_opaque else "follows it"
     if is_running(leader):
         followed = (
             f"There is a leader: {leader.id} leads term {leader.current_term}, "
-            "and a majority follows it"
+            f"and a majority {follows}"
         )
         return f"{followed}{_unreachable_followers(view, leader)}. §5.2"
     return (
         f"{leader.id} leads term {leader.current_term} but is paused. "
-        f"A majority still follows it{_first_timeout(view)}. §5.2"
+        f"A majority {'is still in that term' if leader.is_opaque else 'still follows it'}"
+        f"{_first_timeout(view)}. §5.2"
     )
 
 

@@ -229,6 +229,8 @@ def _unanswered(view: ClusterView, operation: OperationView) -> str:
 def _why_not_answered(server: ServerView) -> str:
     if why_stopped(server):
         return why_stopped(server)
+    if server.is_opaque:
+        return "has not answered; an opaque node does not show what it has not applied"
     return (
         "is waiting for its disk"
         if server.synced_index < server.log.last_index

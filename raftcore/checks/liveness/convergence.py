@@ -163,7 +163,7 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
     for server in map(view.servers.__getitem__, leader.configuration.members):
         if not server.alive:
             continue
-        if not server.follows(leader) if server.is_opaque else server.leader != name:
+        if not server.follows(leader):
             return NotConverged(
                 "not following",
                 f"{server.id} does not follow {name}, the leader of term {leader.current_term}",

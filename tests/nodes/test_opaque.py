@@ -51,7 +51,7 @@ def test_snapshots_and_commands_survive_restarts_and_reach_a_follower():
     cluster.restart(leader)
     cluster.run_for(20)
     assert stores(cluster) == [{"x": "1", "y": "2"}] * 3
-    assert cluster.client("C1").get("y") == "2"
+    assert cluster.client("C1").get("y").value == "2"
     assert cluster.view.is_opaque
     assert not cluster.violations
     assert cluster.fork(cluster.now_ms).trace.to_bytes() == cluster.trace.to_bytes()
@@ -125,7 +125,7 @@ def test_a_correct_one_raises_no_alarm_and_the_rest_is_not_checked():
 
 
 @pytest.mark.parametrize(
-    ("node", "wanted"),
+    "node, wanted",
     [(VotesTwice, "Election Safety"), (CommitsAlone, "State Machine Safety")],
 )
 def test_a_hunt_finds_and_shrinks_a_mistake(node, wanted):
@@ -166,7 +166,7 @@ def test_a_command_that_no_client_gave_is_found():
 
 
 @pytest.mark.parametrize(
-    ("mistake", "said"),
+    "mistake, said",
     [
         (lambda node: node.apply_command(2, None), "applied index 2 … expected index 1"),
         (lambda node: node.apply_snapshot(Snapshot(1, 1, data=b"?")), "snapshot … store"),
@@ -201,7 +201,7 @@ def test_explanations_claim_no_more_than_the_node_shows():
 
 
 @pytest.mark.parametrize(
-    ("make", "said"),
+    "make, said",
     [
         (lambda: Cluster(size=3, node={"S1": OpaqueRaft}), "opaque … every server"),
         (lambda: Cluster(size=3, node=OpaqueRaft, logs={"S1": "1"}), "opaque … logs"),

@@ -274,7 +274,7 @@ class Script:
         names = [f"C{next(self._client_numbers)}" for _ in range(clients)]
         for name in names:
             if self.is_opaque:  # it can't redirect a client, and a session is opened at a guess
-                self.cluster.submit(name, "GET x", leader)
+                self.cluster.submit(name, Get(name.lower()), leader)
             else:
                 self.cluster.submit(name, "SET x 1")
         return names

@@ -7,6 +7,7 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 from helpers.mentions import Mentions
+from helpers.opaque_raft import OpaqueRaft
 from helpers.plain_raft import PlainRaft
 from helpers.random_runs import random_runs
 from msgspec.structs import replace
@@ -21,7 +22,7 @@ from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.messages import AppendEntriesReply, RequestVoteReply
+from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVoteReply
 from widgets import Lab, to_html
 from widgets.page.html_export import invariants_text, page_html, run_facts
 from widgets.play.frame import Frame
@@ -29,6 +30,7 @@ from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import RunChecker
 from widgets.text.cluster_status import cluster_status
 from widgets.text.events import event_text
+from widgets.text.messages import message_text
 from widgets.text.narration import narrate
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.commands.command_bar import CommandBar
@@ -36,6 +38,7 @@ from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.lab_svg import lab_svg
 from widgets.views.links.links_panel import LinksPanel
 from widgets.views.log.log_grid import log_state
+from widgets.views.messages.messages_panel import MessagesPanel
 from widgets.views.ring.ring import ring_state
 from widgets.views.sessions.sessions import Sessions
 from widgets.views.stores.kv_table import KvTable
@@ -149,7 +152,7 @@ def frame_of(run) -> Frame:
 def all_texts(cluster: Cluster) -> str:
     """What the lab can say at any moment. The views are drawn too."""
     trace = cluster.trace
-    texts = set(map(event_text, trace))
+    texts = {event_text(event, cluster.view.is_opaque) for event in trace}
     texts |= {why_refused(it) for it in trace if isinstance(it, ev.VoteDenied | ev.AppendRefused)}
     for at_ms in sorted({event.at_ms for event in trace}):
         view = trace.view_at(at_ms)
@@ -356,3 +359,53 @@ def test_a_loaded_recording_plays_without_its_node(tmp_path):
     assert skipped(run) == skipped(eventful(Silent))
     to_html(run, tmp_path / "run.html")
     assert "node=…" in (tmp_path / "run.html").read_text(encoding="utf-8")
+
+
+# ---- opaque nodes
+
+
+@cache
+def opaque_run() -> Cluster:
+    cluster = Cluster(3, node=OpaqueRaft)
+    leader = cluster.run_until_elected()
+    cluster.isolate(next(name for name in cluster.server_ids if name != leader))
+    cluster.submit("C1", "set x 1")
+    cluster.run_for(600)
+    cluster.take_snapshot(leader)
+    cluster.heal()
+    cluster.run_for(600)
+    cluster.crash(leader)
+    cluster.restart(leader)
+    cluster.run_for(500)
+    return cluster
+
+
+def test_the_lab_says_nothing_that_an_opaque_node_has_not_reported():
+    invented = r".*(\bfollow(s|ers?)?\b|a candidate in|\bvotes?\b|append|its log|term 0|matchIndex|commitIndex).*"
+    assert re.findall(invented, all_texts(opaque_run())) == []
+    view = opaque_run().view
+    assert {server["role"] for server in ring_state(view)["servers"]} == {"leader", "non-leader"}
+    assert log_state(view, None)["is_opaque"]
+
+
+def test_an_opaque_message_shows_its_label_and_its_fields_but_not_those_for_transport():
+    message = Opaque("Append reply", {"Success": True, "_call": 77}, 3)
+    assert message_text(message) == Mentions("Append reply … term 3 … Success true")
+    assert "77" not in message_text(message)
+
+
+def test_what_an_opaque_node_hides_is_not_checked_in_the_panel_and_the_page():
+    cluster = opaque_run()
+    rows = ChecksPanel().view_state(frame_of(cluster))["invariants"]
+    verdicts = {row["name"]: row["state"] for row in rows}
+    assert verdicts["Election Safety"] == "holds"
+    assert verdicts["Log Matching"] == verdicts["Figures 2 and 13"] == "skipped"
+    assert re.search("[Nn]ot checked.*Log Matching", page_html(cluster))
+
+
+def test_every_view_of_the_lab_shows_messages_of_an_opaque_node():
+    cluster = Cluster(3, node=OpaqueRaft)
+    cluster.run_until(lambda view: len(view.messages) > 1)
+    rows = MessagesPanel().view_state(frame_of(cluster))["messages"]
+    assert rows[0]["text"] == Mentions("RequestVote … term 1 … last_log_index 0")
+    fromstring(lab_svg(opaque_run().view))

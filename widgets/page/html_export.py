@@ -146,11 +146,9 @@ def invariants_text(checked: CheckReport) -> str:
     if not checked.has_invariants:
         return "The invariants were not checked."
     broken = {first.violation.property for first in checked.first_violations}
-    whole = [invariant for invariant in INVARIANTS if invariant.name not in broken]
+    whole = [one for one in INVARIANTS if one.name not in (*broken, *checked.not_checked)]
     hold = exercised(whole, checked.situations)
-    idle = ", ".join(
-        invariant.name for invariant in whole if invariant.name not in (*hold, *checked.not_checked)
-    )
+    idle = ", ".join(invariant.name for invariant in whole if invariant.name not in hold)
     skipped = ", ".join(checked.not_checked)
     missing = overdue_state(checked.overdue) if checked.overdue else None
     late = f" {missing['title']}: {missing['sentence']}" if missing else ""

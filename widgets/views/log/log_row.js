@@ -80,6 +80,7 @@ function notesOf({ alive, halted, paused, place, role, sending, match, next }) {
   if (paused) return ["paused"];
   if (sending === "snapshot") return ["gets a", "snapshot"];
   if (sending && role !== "leader") return [`match ${match ?? "?"}`, `next ${next ?? "?"}`];
+  if (role === "non-leader") return ["does not", "lead"];
   return (PLACES[place] || role).split(/ (?=\S+$)/);
 }
 

@@ -39,7 +39,9 @@ def checks_note(frame: Frame) -> tuple[str, bool]:
         return f"{violated} violated", True
     properties = checked_properties(frame.check_report)
     exercised = sum(
-        invariant.premise.name in frame.check_report.situations for invariant in properties
+        invariant.premise.name in frame.check_report.situations
+        for invariant in properties
+        if invariant.name not in frame.check_report.not_checked
     )
     return f"✓ {exercised}" if properties else "", False
 

@@ -69,10 +69,7 @@ class CommitPlot {
       },
       svg("svg", {}, this.plot),
     );
-    root.append(
-      html("div", { class: "rl-heading" }, this.title, this.legend),
-      this.track,
-    );
+    root.append(html("div", { class: "rl-heading" }, this.title, this.legend), this.track);
     this.resizes = new ResizeObserver(([{ contentRect }]) => {
       this.size = contentRect;
       this.draw();

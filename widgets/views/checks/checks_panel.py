@@ -178,8 +178,8 @@ def evidence_events(broken: ViolationReport, is_opaque: bool = False) -> list[Ev
         {
             "position": position,
             "at_ms": event.at_ms,
-            "text": clip(event_text(event, is_opaque), 100),
-        }  # type: ignore[arg-type]
+            "text": clip(event_text(event, is_opaque), 100),  # type: ignore[arg-type]
+        }
         for position, event in broken.events
     ]
 

@@ -132,7 +132,9 @@ export function termLabel(server, disc) {
 /** @param {ServerState} server */
 function roleLetter(server) {
   if (server.asking) return "?";
-  return server.alive && ["candidate", "leader"].includes(server.role) ? server.role[0].toUpperCase() : "";
+  return server.alive && ["candidate", "leader"].includes(server.role)
+    ? server.role[0].toUpperCase()
+    : "";
 }
 
 /**

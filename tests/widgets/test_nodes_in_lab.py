@@ -381,7 +381,7 @@ def opaque_run() -> Cluster:
 
 
 def test_the_lab_says_nothing_that_an_opaque_node_has_not_reported():
-    invented = r"\bfollow(?:s|ers?)?\b|a candidate|\bvotes?\b|append|its log|term 0|commitIndex"
+    invented = r"\bfollow(?:s|ers?)?\b|a candidate|\bvotes?\b|append|its log|\bterm 0|commitIndex"
     assert re.findall(invented, all_texts(opaque_run())) == []
     view = opaque_run().view
     assert {server["role"] for server in ring_state(view)["servers"]} == {"leader", "non-leader"}

@@ -99,8 +99,8 @@ lab: $(READY)
 	    --log-level=WARN --LabApp.default_url=/lab/tree/labs/00_tour.ipynb
 
 go-nodes: $(READY)
-	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd; Etcd.build()'
-	@echo 'Etcd is built: Cluster(node=Etcd)'
+	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd, Hashicorp; Etcd.build(); Hashicorp.build()'
+	@echo 'They are built: Cluster(node=Etcd), Cluster(node=Hashicorp)'
 
 # If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait forever.
 PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0 --ignore=tests/test_tidy.py

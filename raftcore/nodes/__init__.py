@@ -5,7 +5,7 @@
 docs/nodes.md specifies both.
 """
 
-from raftcore.nodes.go_program import Etcd
+from raftcore.nodes.go_program import Etcd, Hashicorp
 from raftcore.nodes.node import Node
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import Message, OpaqueState, Saved, State
@@ -32,6 +32,7 @@ __all__ = [
     "AppendEntriesReply",
     "Entry",
     "Etcd",
+    "Hashicorp",
     "InstallSnapshot",
     "InstallSnapshotReply",
     "Message",

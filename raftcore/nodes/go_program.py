@@ -164,6 +164,9 @@ class GoLibrary(GoProgram):
 
 
 Etcd = GoLibrary("Etcd", "go.etcd.io/etcd/raft", "golang-etcd-server-dev", has_pre_vote=True)
+Hashicorp = GoLibrary(
+    "Hashicorp", "github.com/hashicorp/raft", "golang-github-hashicorp-raft-dev", has_pre_vote=False
+)
 
 
 def read_sources(folder: Path, as_path: str) -> dict[str, bytes]:

@@ -1,16 +1,18 @@
-"""What lab 14 says about two real Rafts, and about the mistakes of a tutorial's."""
+"""What lab 14 says about three real Rafts, and about the mistakes of a tutorial's."""
 
 import re
 from typing import Any
 
 import nbformat
 import pytest
+from helpers.go import needs
 from helpers.notebooks import code_cells, names_after
 
 from raftcore.course import Tutorial
 from raftcore.course.copy_labs import LABS
 from raftcore.fuzz import hunt
-from raftcore.nodes import Etcd
+from raftcore.nodes import Etcd, Hashicorp, InstallSnapshot
+from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Set
 
 LAB = "14_other_rafts.ipynb"
@@ -31,7 +33,7 @@ def answers() -> dict[str, Any]:
 
 @pytest.mark.slow
 def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
-    table = names_after(cells_with("why_missing", "play(cluster)"))["table"]
+    table = names_after(cells_with("Etcd.why_missing", "play(cluster)"))["table"]
     assert ("etcd" in table) == (not Etcd.why_missing)
     others = table.drop(columns="PySyncObj")
     assert set(others.loc["elections"]) == set(others.loc["leaders"]) == {2}
@@ -41,6 +43,31 @@ def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
     assert table["PySyncObj"]["command, ms"] > 75
     assert table.loc["failover, ms"].max() < 500
     assert not table.loc["violations"].any()
+
+
+@needs(Hashicorp)
+def test_hashicorp_sends_the_same_snapshot_again_and_again():
+    with names_after(cells_with("def come_back"))["cluster"] as cluster:
+        new = cluster.leader
+        snapshot_index = cluster.view.servers[new].log.base_index
+        cluster.run_for(2_000)
+        since = len(cluster.trace)
+        cluster.run_for(2_000)
+        sent = [event for event in list(cluster.trace)[since:] if type(event) is ev.MessageSent]
+        again = [event for event in sent if type(event.message) is InstallSnapshot]
+        assert len(again) > 20
+        (target,) = {event.target for event in again}
+        old = cluster.view.servers[target]
+        assert old.commit_index == snapshot_index < old.log.last_index
+        assert cluster.violations[0].property == "Log After a Snapshot"
+        assert cluster.client("C11").get("y").value == "1"
+
+
+def test_with_the_built_in_raft_the_old_leader_catches_up():
+    cluster = names_after(cells_with("def come_back").split("\nif ")[0])["come_back"](None)
+    cluster.run_for(2_000)
+    assert len({server.commit_index for server in cluster.view.servers.values()}) == 1
+    assert not cluster.violations
 
 
 def test_the_first_hunt_finds_the_wrong_entry_with_one_server_and_one_command(answers):

@@ -9,12 +9,12 @@ import pytest
 from helpers.go import needs, needs_go
 
 from raftcore import Cluster, RuleError
-from raftcore.nodes import Etcd, go_program
+from raftcore.nodes import Etcd, Hashicorp, go_program
 from raftcore.nodes.go_program import GoLibrary, GoProgram
 from raftcore.vocabulary import events as ev
 
 GOROUTINES = Path(__file__).with_name("goroutines.go")
-LIBRARIES = [pytest.param(node, marks=needs(node), id=node.title) for node in (Etcd,)]
+LIBRARIES = [pytest.param(node, marks=needs(node), id=node.title) for node in (Etcd, Hashicorp)]
 
 
 class Goroutines(GoProgram):
@@ -74,8 +74,9 @@ def test_an_endless_loop_is_reported(goroutines, monkeypatch):
         assert printed(cluster)[-1] == (pytest.approx(1_500), "looping")
 
 
-def test_a_worker_gets_the_same_object():
-    assert pickle.loads(pickle.dumps(Etcd)) is Etcd
+@pytest.mark.parametrize("node", [Etcd, Hashicorp], ids=repr)
+def test_a_worker_gets_the_same_object(node):
+    assert pickle.loads(pickle.dumps(node)) is node
 
 
 @pytest.mark.parametrize("version", [None, "1.19.8"])

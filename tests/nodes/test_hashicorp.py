@@ -1,0 +1,61 @@
+"""hashicorp/raft runs in the lab. tests/labs/test_other_rafts.py has its livelock."""
+
+import pytest
+from helpers.go import needs
+from helpers.random_runs import random_runs
+
+from raftcore import Cluster
+from raftcore.nodes import Hashicorp
+from raftcore.vocabulary import events as ev
+
+pytestmark = needs(Hashicorp)
+
+
+@pytest.mark.parametrize("size", [1, 3])
+def test_writes_survive_a_crash_of_all_servers(size):
+    with Cluster(size=size, node=Hashicorp) as cluster:
+        client = cluster.client("C1")
+        client.set("x", "1")
+        leader = cluster.leader
+        cluster.take_snapshot(leader)
+        client.set("y", "2")
+        assert cluster.view.servers[leader].log.base_index
+        for server in cluster.server_ids:
+            cluster.crash(server)
+            cluster.restart(server)
+        assert (client.get("x").value, client.get("y").value) == ("1", "2")
+        assert not cluster.violations
+
+
+@pytest.mark.parametrize("servers", [["S1", "S2", "S3"], ["S1"], ["S2", "S3"]], ids=" ".join)
+def test_a_follower_catches_up_from_a_snapshot_also_beside_the_built_in_raft(servers):
+    with Cluster(size=3, node=dict.fromkeys(servers, Hashicorp)) as cluster:
+        cluster.time_out("S1")
+        cluster.run_for(100)
+        assert cluster.leader == "S1"
+        cluster.crash("S3")
+        cluster.client("C1").set("x", "1")
+        cluster.take_snapshot("S1")
+        cluster.client("C1").set("x", "2")
+        cluster.restart("S3")
+        cluster.run_for(1_500)
+        assert len({server.commit_index for server in cluster.view.servers.values()}) == 1
+        assert ev.SnapshotInstalled in map(type, cluster.trace)
+        assert not cluster.violations
+
+
+def test_a_run_repeats_and_another_seed_gives_another_one():
+    def run(seed: int) -> list[ev.Event]:
+        with Cluster(size=5, seed=seed, node=Hashicorp) as cluster:
+            for _ in range(2):
+                cluster.client("C1").set("x", "1")
+                cluster.crash(cluster.leader)
+            cluster.run_for(1_000)
+            return list(cluster.trace)
+
+    assert run(1) == run(1) != run(2) == run(2)
+
+
+@pytest.mark.slow
+def test_the_first_random_runs_raise_no_alarm():
+    assert not random_runs(3, node=Hashicorp).failed

@@ -5,7 +5,8 @@ from helpers.go import needs
 from helpers.random_runs import random_runs
 
 from raftcore import Cluster
-from raftcore.nodes import Hashicorp
+from raftcore.nodes import AppendEntries, Entry, Hashicorp, Saved
+from raftcore.nodes.protocol import NodeConfig, OnMessage, OnStart, SaveEntries, SaveTermAndVote
 from raftcore.vocabulary import events as ev
 
 pytestmark = needs(Hashicorp)
@@ -42,6 +43,14 @@ def test_a_follower_catches_up_from_a_snapshot_also_beside_the_built_in_raft(ser
         assert len({server.commit_index for server in cluster.view.servers.values()}) == 1
         assert ev.SnapshotInstalled in map(type, cluster.trace)
         assert not cluster.violations
+
+
+def test_a_new_term_is_saved_before_its_entries():
+    process, config = Hashicorp(), NodeConfig((150, 300), 50, pre_vote=False, check_quorum=True)
+    process.step(OnStart(0, "S1", ["S2", "S3"], 1, config, Saved(0, None, None, [])))
+    output = process.step(OnMessage(1, "S2", AppendEntries(3, "S2", 0, 0, (Entry(3, None),), 0)))
+    process.close()
+    assert [type(record) for record in output.save] == [SaveTermAndVote, SaveEntries]
 
 
 def test_a_run_repeats_and_another_seed_gives_another_one():

@@ -30,7 +30,6 @@ type node struct {
 	snapshots *raft.InmemSnapshotStore
 	disk      disk
 	machine   machine
-	saved     wire.Saved // its term and vote are those on the lab's disk
 
 	snapshotIndex, applied uint64
 }
@@ -68,7 +67,7 @@ func settings(in wire.Input) *raft.Config {
 	it.CommitTimeout = time.Duration(heartbeat * float64(timeout))
 	it.TrailingLogs = 0                        // the lab's disk has no entries before a snapshot
 	it.SnapshotInterval = 100 * 24 * time.Hour // the store offers them
-	noTime := "raft" // a format without digits
+	noTime := "raft"                           // a format without digits
 	it.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, TimeFormat: noTime})
 	return it
 }
@@ -83,7 +82,8 @@ func (n *node) load(in wire.Input) {
 		n.members.Servers = append(n.members.Servers, server)
 	}
 	n.transport, n.snapshots = newTransport(in.ID), raft.NewInmemSnapshotStore()
-	n.saved, n.disk = in.Saved, disk{raft.NewInmemStore()}
+	store := raft.NewInmemStore()
+	n.disk = disk{store}
 	var snapshot wire.Snapshot
 	if in.Saved.Snapshot != nil {
 		snapshot = *in.Saved.Snapshot
@@ -92,11 +92,11 @@ func (n *node) load(in wire.Input) {
 	n.snapshotIndex, n.applied = index, index
 	sink := wire.Must(n.snapshots.Create(1, index, term, n.members, 1, n.transport))
 	wire.Must(sink.Write(snapshot.Data))
-	wire.Check(n.disk.InmemStore.StoreLogs(logsOf(index, in.Saved.Entries)))
-	wire.Check(n.disk.SetUint64([]byte("CurrentTerm"), in.Saved.CurrentTerm))
+	wire.Check(store.StoreLogs(logsOf(index, in.Saved.Entries)))
+	wire.Check(store.SetUint64([]byte("CurrentTerm"), in.Saved.CurrentTerm))
 	if in.Saved.VotedFor != "" {
-		wire.Check(n.disk.SetUint64([]byte("LastVoteTerm"), in.Saved.CurrentTerm))
-		wire.Check(n.disk.Set([]byte("LastVoteCand"), []byte(in.Saved.VotedFor)))
+		wire.Check(store.SetUint64([]byte("LastVoteTerm"), in.Saved.CurrentTerm))
+		wire.Check(store.Set([]byte("LastVoteCand"), []byte(in.Saved.VotedFor)))
 	}
 }
 
@@ -112,10 +112,6 @@ func (n *node) saveSnapshot(it wire.Snapshot) {
 
 func (n *node) Report() any {
 	term, vote := n.disk.termAndVote()
-	if term != n.saved.CurrentTerm || vote != n.saved.VotedFor {
-		n.saved.CurrentTerm, n.saved.VotedFor = term, vote
-		lockstep.Save(wire.Object{"type": "term_and_vote", "current_term": term, "voted_for": vote})
-	}
 	// The state machine sees no no-ops, so these come from the log.
 	for _, entry := range n.disk.entries(n.applied+1, n.raft.AppliedIndex()) {
 		n.applied++
@@ -138,6 +134,25 @@ func (d disk) StoreLogs(logs []*raft.Log) error {
 	first := logs[0].Index
 	lockstep.Save(wire.Object{"type": "entries", "first_index": first, "entries": entriesOf(logs)})
 	return d.InmemStore.StoreLogs(logs)
+}
+
+// SetUint64 saves a new term at once, since a crash must not leave its entries without it.
+func (d disk) SetUint64(key []byte, value uint64) error {
+	if string(key) == "CurrentTerm" {
+		defer d.saveTermAndVote()
+	}
+	return d.InmemStore.SetUint64(key, value)
+}
+
+// Set completes a vote: the library writes its term first, and then its candidate.
+func (d disk) Set(key, value []byte) error {
+	defer d.saveTermAndVote()
+	return d.InmemStore.Set(key, value)
+}
+
+func (d disk) saveTermAndVote() {
+	term, vote := d.termAndVote()
+	lockstep.Save(wire.Object{"type": "term_and_vote", "current_term": term, "voted_for": vote})
 }
 
 func (d disk) entries(first, last uint64) []wire.Entry {

@@ -43,6 +43,7 @@ SIMPLE: dict[Any, st.SearchStrategy[Any]] = {
     int: st.integers(-(2**63), 2**63 - 1),
     float: times,
     type(None): st.none(),
+    Any: st.integers(0, 9) | tricky,  # in the body of an opaque message
     UnsetType: st.just(UNSET),
     Link: st.builds(Link, st.just((1.0, 2.5)), st.booleans(), st.floats(0, 1)),
     CustomRule: st.builds(

@@ -141,7 +141,10 @@ def test_each_message_has_its_end(seed: int) -> None:
                     sent.copy_of or None,
                 )
             )
-    assert plain(run_of(seed).recording.messages.drop(columns="size_bytes")) == expected
+    assert (
+        plain(run_of(seed).recording.messages.drop(columns=["size_bytes", "label", "fields"]))
+        == expected
+    )
 
 
 # ---- servers and logs

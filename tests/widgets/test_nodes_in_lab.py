@@ -34,6 +34,7 @@ from widgets.text.messages import message_text
 from widgets.text.narration import narrate
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.commands.command_bar import CommandBar
+from widgets.views.drawer.drawer import checks_note
 from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.lab_svg import lab_svg
 from widgets.views.links.links_panel import LinksPanel
@@ -401,6 +402,9 @@ def test_what_an_opaque_node_hides_is_not_checked_in_the_panel_and_the_page():
     assert verdicts["Election Safety"] == "holds"
     assert verdicts["Log Matching"] == verdicts["Figures 2 and 13"] == "skipped"
     assert re.search("[Nn]ot checked.*Log Matching", page_html(cluster))
+    holding = list(verdicts.values()).count("holds")
+    assert checks_note(frame_of(cluster))[0] == f"✓ {holding}"
+    assert f" {holding} hold" in invariants_text(frame_of(cluster).check_report)
 
 
 def test_every_view_of_the_lab_shows_messages_of_an_opaque_node():

@@ -1,0 +1,144 @@
+// A solution of MIT's Raft lab as a node. This is the service above it, and uses only the course's
+// interface. mit.py puts the student's package at mit/raft.
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"log"
+	"reflect"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"lab/lockstep"
+	"lab/wire"
+	"mit/labrpc"
+	raft "mit/raft"
+	"mit/tester1"
+)
+
+const (
+	// A solution's timeouts are constants. Its clock runs so fast that this is the lab's shortest.
+	usualTimeoutMs = 450
+	deadlockAfter  = 10 * time.Second
+)
+
+type courseRaft interface {
+	Start(command any) (int, int, bool)
+	GetState() (int, bool)
+}
+
+// These two depend on the year of the course.
+type (
+	compacting interface{ Snapshot(int, []byte) }
+	installing interface{ CondInstallSnapshot(int, int, []byte) bool }
+)
+
+type service struct {
+	raft          courseRaft // nil until Make has returned
+	snapshotIndex uint64
+	term          int
+	leads         bool
+	watchdog      *time.Timer // runs while GetState has not returned
+}
+
+func main() {
+	log.SetFlags(0) // the lab shows the time
+	lockstep.Run(&service{}, usualTimeoutMs/lockstep.Start.Config.ElectionTimeoutMs[0])
+}
+
+func (s *service) Handle(in wire.Input) {
+	switch in.Type {
+	case "start":
+		start(s, raft.Make, in)
+	case "message":
+		labrpc.Receive(in.Source, in.Message.Label, in.Message.Body)
+	case "command":
+		s.raft.Start(string(in.Command))
+	case "snapshot":
+		if rf, ok := s.raft.(compacting); ok && in.Snapshot.LastIncludedIndex > s.snapshotIndex {
+			s.snapshotIndex = in.Snapshot.LastIncludedIndex
+			rf.Snapshot(int(s.snapshotIndex), wire.Must(json.Marshal(in.Snapshot)))
+		}
+	}
+}
+
+// start is generic, since ApplyMsg and the result of Make differ between the two layouts.
+func start[M any, R courseRaft](s *service, makeRaft func([]*labrpc.ClientEnd, int, *tester.Persister, chan M) R, in wire.Input) {
+	servers := append(in.Peers, in.ID)
+	slices.Sort(servers)
+	var peers []*labrpc.ClientEnd
+	for _, server := range servers {
+		peers = append(peers, &labrpc.ClientEnd{Server: server})
+	}
+	if saved := in.Saved.Bytes.Snapshot; len(saved) > 0 {
+		s.load(saved, "the persister")
+	}
+	applyCh := make(chan M)
+	go func() {
+		for message := range applyCh {
+			s.apply(reflect.ValueOf(message))
+		}
+	}()
+	s.raft = makeRaft(peers, slices.Index(servers, in.ID), &tester.Persister{}, applyCh)
+	labrpc.Service = s.raft
+}
+
+func (s *service) apply(message reflect.Value) {
+	if !message.FieldByName("CommandValid").IsValid() {
+		panic("ApplyMsg has no field CommandValid; the lab supports the course from 2018 on")
+	}
+	if field[bool](message, "SnapshotValid") {
+		data, index := field[[]byte](message, "Snapshot"), field[int](message, "SnapshotIndex")
+		rf, mustAsk := s.raft.(installing)
+		if mustAsk && !rf.CondInstallSnapshot(field[int](message, "SnapshotTerm"), index, data) {
+			return
+		}
+		if s.load(data, "applyCh"); s.snapshotIndex != uint64(index) {
+			panic(fmt.Sprintf("applyCh has SnapshotIndex %d with the snapshot of index %d", index, s.snapshotIndex))
+		}
+	} else if field[bool](message, "CommandValid") {
+		index, command := field[int](message, "CommandIndex"), field[string](message, "Command")
+		if strings.HasPrefix(command, "[") {
+			lockstep.Apply(wire.Object{"index": index, "command": json.RawMessage(command)})
+		} else if index != 0 { // the course lets a Raft apply the placeholder before its log
+			lockstep.Apply(wire.Object{"index": index, "command": nil})
+		}
+	}
+}
+
+// field returns a field of an ApplyMsg, or the zero value if it has none of that name and type.
+func field[T any](message reflect.Value, name string) (value T) {
+	if found := message.FieldByName(name); found.IsValid() {
+		value, _ = found.Interface().(T)
+	}
+	return value
+}
+
+func (s *service) load(data []byte, source string) {
+	var snapshot wire.Snapshot
+	if json.Unmarshal(data, &snapshot) != nil {
+		panic(fmt.Sprintf("%s has a snapshot of %d bytes that was never given to Snapshot", source, len(data)))
+	}
+	s.snapshotIndex = snapshot.LastIncludedIndex
+	lockstep.Apply(wire.Object{"snapshot": snapshot})
+}
+
+// Report repeats the last answer of GetState while a goroutine keeps the Raft's lock.
+func (s *service) Report() any {
+	if s.raft != nil && s.watchdog == nil {
+		s.watchdog = time.AfterFunc(deadlockAfter, func() {
+			debug.SetTraceback("all")
+			panic(fmt.Sprintf("deadlock: GetState has not returned for %v", deadlockAfter))
+		})
+		go func() {
+			s.term, s.leads = s.raft.GetState()
+			s.watchdog.Stop()
+			s.watchdog = nil
+		}()
+		lockstep.Wait()
+	}
+	return wire.Object{"current_term": s.term, "leads": s.leads}
+}

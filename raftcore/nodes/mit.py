@@ -1,0 +1,175 @@
+"""A solution of the Raft lab of MIT's course 6.5840 (formerly 6.824) as a node.
+
+A copy of the student's package is built with the stand-ins in go/mit. Only its imports change.
+"""
+
+import os
+import re
+import shutil
+import signal
+import tempfile
+import weakref
+from pathlib import Path
+
+from raftcore.nodes.errors import node_error
+from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
+from raftcore.nodes.program import ProgramProcess
+from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
+from raftcore.vocabulary.keywords import short_repr
+
+STAND_INS = ("labrpc", "labgob", "tester1")
+PLACES = ("", "raft1", "raft", "src/raft1", "src/raft")
+"""Where raft.go may be, below the given folder."""
+
+OLDEST_GO = 21
+"""The minor version that the stand-ins need. Loops share their variables in it, as before it."""
+
+_PERSISTER = b'package raft\n\nimport "mit/tester1"\n\ntype Persister = tester.Persister\n'
+_IMPORTS = re.compile(rb"^import\s*\((?s:.*?)^\)|^import\b.*", re.MULTILINE)
+_LABRPC = re.compile(rb'^[^/\n]*"([^"\n]*)labrpc"', re.MULTILINE)
+
+
+class MitRaft(GoProgram):
+    """Your unchanged Raft of MIT's 6.5840 or 6.824: `Cluster(node=MitRaft("~/6.5840"))`.
+
+    path: the repository, its folder src, the folder raft or raft1, or raft.go.
+
+    This builds the code as it is now, so call it again after an edit. The code runs with your
+    privileges, in a temporary folder. Raises ConfigError for a wrong path, and RuleError if Go is
+    missing or the code does not compile. See docs/mit.md.
+    """
+
+    def __init__(self, path: str | Path) -> None:
+        self.package = _find_package(path)
+        super().__init__(f"{self.package.name}/raft.go", "mit/node")
+        self.is_opaque = True
+        self.own_paths: dict[str, Path] = {}
+        """The student's files, by their paths in the module that is built."""
+        self.folder = Path(tempfile.mkdtemp(prefix="raft-lab-"))
+        weakref.finalize(self, shutil.rmtree, self.folder, ignore_errors=True)
+        self.command = [str(self.folder / "node")]  # not in the cache, which each edit would grow
+        try:
+            self.build()
+        except RuleError as error:
+            message = re.sub(r"(?m)(?<!\S)\S+\.go(?=:)", self._own_path, str(error))
+            raise RuleError(message) from None
+
+    def __repr__(self) -> str:
+        return f"MitRaft({str(self.package)!r})"
+
+    def __call__(self) -> ProgramProcess:
+        """Start one process."""
+        return _MitProcess(self)
+
+    def _own_path(self, found: re.Match[str]) -> str:
+        return str(self.own_paths.get(found[0], found[0]))
+
+    def sources(self) -> dict[str, bytes]:
+        """The stand-ins, the student's package, and the student's packages that it imports."""
+        files = read_sources(SOURCE / "mit", "mit") | {"mit/go.mod": _go_mod(self.package)}
+        code = b"\n".join(file.read_bytes() for file in sorted(self.package.glob("*.go")))
+        if not (labrpc := _LABRPC.search(code)):
+            raise ConfigError(f"{self.package} is not the course's Raft: it does not import labrpc")
+        if b'tester1"' in code:
+            testers = ["server.go", "test.go", "proxy.go"]
+        else:
+            testers = ["config.go", "persister.go"]
+            files["mit/raft/persister.go"] = _PERSISTER
+        own = self._read_package("raft", self.package, labrpc[1].decode(), testers)
+        if not any(b'"crypto/rand"' in text for text in own.values()):
+            del files["mit/labrpc/crypto.go"]
+        return files | own
+
+    def _read_package(
+        self, name: str, folder: Path, prefix: str, left_out: list[str]
+    ) -> dict[str, bytes]:
+        """The files of a package and of those it imports. prefix: as in "6.824/labrpc"."""
+        files: dict[str, bytes] = {}
+
+        def redirect(quoted: re.Match[bytes]) -> bytes:
+            path = os.fsdecode(quoted[1])
+            imported = path.removeprefix(prefix)
+            if imported not in STAND_INS:
+                helper = self.package.parent / imported
+                if not path.startswith(prefix) or not helper.is_dir():
+                    return quoted[0]
+                if all(file.parent != helper for file in self.own_paths.values()):
+                    files.update(self._read_package(imported, helper, prefix, []))
+            return f'"mit/{imported}"'.encode()
+
+        for file in sorted(folder.glob("*.go")):
+            if file.is_file() and file.name not in left_out and not file.stem.endswith("_test"):
+                self.own_paths[f"{name}/{file.name}"] = file
+                files[f"mit/{name}/{file.name}"] = _IMPORTS.sub(
+                    lambda imports: re.sub(rb'"([^"\n]+)"', redirect, imports[0]), file.read_bytes()
+                )
+        return files
+
+
+class _MitProcess(ProgramProcess):
+    """Says where in the student's code it has panicked or loops."""
+
+    def __init__(self, raft: MitRaft) -> None:
+        super().__init__(raft.command, raft.folder, raft.title, raft.timeout_s)
+        self._raft = raft  # its folder must outlive the process
+
+    def _timeout_error(self, answer: bytearray) -> RuleError:  # noqa: ARG002
+        self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits
+        places = next(iter(self._stacks(self._last_printed())), ["an unknown line"])
+        return node_error(
+            f"{self.title} has run for {self._timeout_s:g} s without waiting, at {places[0]}. "
+            "Simulated time passes only while all goroutines wait, so each loop must sleep, or "
+            "wait for a channel or a sync.Cond",
+            f"{self.title} {NEVER_RETURNS}",
+        )
+
+    def _exit_error(self) -> RuleError:
+        printed = self._last_printed()
+        if panic := re.search(r"(?m)^(?:panic|fatal error): (.*)", printed):
+            stacks = self._stacks(printed[panic.start() :])
+            problem = f"panicked: {panic[1]}"
+            if panic[1].startswith("deadlock: GetState"):
+                waits = dict.fromkeys(stack[0] for stack in stacks)
+                problem += f"; its goroutines wait at {', '.join(waits)}"
+            elif stacks:
+                problem += f", at {', called from '.join(stacks[0][:3])}"
+        else:  # as after log.Fatal
+            last_line = printed.strip().rpartition("\n")[2]
+            problem = f"exited after it printed `{last_line}`" if last_line else "exited"
+        return node_error(f"{self.title} {problem}", f"{self.title} exits")
+
+    def _stacks(self, printed: str) -> list[list[str]]:
+        """The student's files and lines in the stack of each goroutine that has some."""
+        paths = self._raft.own_paths
+        stacks = [
+            [
+                f"{paths[file]}:{line}"
+                for file, line in re.findall(r"\tmit/(.+\.go):(\d+)", stack)
+                if file in paths
+            ]
+            for stack in printed.split("\n\n")
+        ]
+        return [stack for stack in stacks if stack]
+
+
+def _find_package(path: object) -> Path:
+    if not isinstance(path, str | Path):
+        raise ConfigError(f"{short_repr(path)} must be the path of your repository or of raft.go")
+    given = Path(path).expanduser().resolve()
+    folder = given.parent if given.suffix == ".go" and given.is_file() else given
+    for place in PLACES:
+        if (folder / place / "raft.go").is_file():
+            return folder / place
+    problem = "has no raft.go" if given.is_dir() else "is neither a folder nor a Go file"
+    raise ConfigError(
+        f"{given} {problem}; give your repository, its folder src, the folder raft or raft1, or "
+        "raft.go"
+    )
+
+
+def _go_mod(package: Path) -> bytes:
+    """It has the student's version of the language, on which the meaning of loops depends."""
+    own = next((file for folder in package.parents if (file := folder / "go.mod").is_file()), None)
+    found = own and re.search(rb"(?m)^go 1\.(\d+)", own.read_bytes())
+    version = max(int(found[1]) if found else 0, OLDEST_GO)
+    return f"module mit\ngo 1.{version}\nrequire lab v0.0.0\nreplace lab => ../lab\n".encode()

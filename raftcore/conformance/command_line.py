@@ -14,11 +14,17 @@ from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
 from raftcore.custom_rules.python_node import NodeType, is_node_type
 from raftcore.fuzz.progress_line import ProgressLine
-from raftcore.nodes import Program
+from raftcore.nodes import MitRaft, Program
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
 NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 """A sentence may quote whatever a program wrote."""
+
+MIT_PARTS = {lab + letter: part for lab in "23" for letter, part in zip("ABCD", PARTS, strict=False)}
+"""The course's names of the parts. Raft was its lab 2 until 2023."""
+
+MIT_MIN_SIZE = 3
+"""The course has no smaller clusters, and most solutions elect nobody in a cluster of one."""
 
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -30,6 +36,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
         "--node", metavar="MODULE:CLASS", help="a Node subclass; FILE.py:CLASS works too"
     )
     node.add_argument("--program", metavar="COMMAND", help="a program, such as ./raft")
+    node.add_argument("--mit", metavar="PATH", help="your Raft of MIT's 6.5840 or 6.824")
     add("--pre-vote", action="store_true", help="the program supports PreVote")
     add("--opaque", action="store_true", help="the program has its own messages and disk format")
     parts = f"parts or scenarios (all: {', '.join(PARTS)})"
@@ -43,7 +50,8 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
     add("--runs", type=int, default=RUNS, metavar="N", help=f"number of random runs ({RUNS})")
     ignore = "properties whose violations do not count"
     add("--ignore", nargs="+", action="extend", default=[], metavar="PROPERTY", help=ignore)
-    add("--min-size", type=int, default=1, metavar="N", help="the fewest servers of any run (1)")
+    fewest = f"the fewest servers of any run (1; with --mit, {MIT_MIN_SIZE})"
+    add("--min-size", type=int, metavar="N", help=fewest)
     add("--cores", type=int, metavar="N", help="worker processes (all cores)")
     pages = "folder for the pages that replay failures (raft-failures)"
     add("--pages", type=Path, default="raft-failures", metavar="FOLDER", help=pages)
@@ -52,25 +60,23 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
 
 def run(wanted: argparse.Namespace) -> int:
     """Run the command. Returns 0 if all that is applicable passed, and 1 otherwise."""
-    if wanted.node is not None and wanted.pre_vote:
-        raise ConfigError("--pre-vote is for a program; in a class, set has_pre_vote = True")
-    if wanted.node is not None and wanted.opaque:
-        raise ConfigError("--opaque is for a program; in a class, set is_opaque = True")
-    node = (
-        Program(wanted.program, has_pre_vote=wanted.pre_vote, is_opaque=wanted.opaque)
-        if wanted.node is None
-        else load_node(wanted.node)
-    )
-    progress = ProgressLine(sys.stderr)
+    node, progress = _chosen_node(wanted), ProgressLine(sys.stderr)
+    usual_min_size = 1 if wanted.mit is None else MIT_MIN_SIZE
+
+    def show_early(result: ScenarioResult) -> None:
+        progress.clear()
+        sys.stderr.write(f"first failure, not yet shrunk: {result.title}: {result.sentence}\n\n")
+
     results = check_node(
         node,
-        wanted.only,
+        [MIT_PARTS.get(name, name) for name in wanted.only],
         wanted.seed,
         wanted.runs,
         ignore=wanted.ignore,
-        min_size=wanted.min_size,
+        min_size=usual_min_size if wanted.min_size is None else wanted.min_size,
         cores=wanted.cores,
         on_progress=progress,
+        on_first_failure=show_early,
     )
     progress.clear()
     for line in _table(results):
@@ -87,6 +93,16 @@ def run(wanted: argparse.Namespace) -> int:
     if left_out := str(results[0].left_out):
         _print_line(left_out)
     return 1 if any(result.failed for result in results) else 0
+
+
+def _chosen_node(wanted: argparse.Namespace) -> NodeType:
+    if wanted.program is not None:
+        return Program(wanted.program, has_pre_vote=wanted.pre_vote, is_opaque=wanted.opaque)
+    if wanted.pre_vote:
+        raise ConfigError("--pre-vote is for a program; in a class, set has_pre_vote = True")
+    if wanted.opaque:
+        raise ConfigError("--opaque is for a program; in a class, set is_opaque = True")
+    return load_node(wanted.node) if wanted.mit is None else MitRaft(wanted.mit)
 
 
 def _score(results: Sequence[ScenarioResult]) -> str:

@@ -116,6 +116,7 @@ def check_node(
     shrink: bool = True,
     cores: int | None = None,
     on_progress: Callable[[str], object] | None = None,
+    on_first_failure: Callable[[ScenarioResult], object] = bool,
 ) -> list[ScenarioResult]:
     """Test a subclass of Node or a Program, and return a result for each scenario and random run.
 
@@ -126,6 +127,7 @@ def check_node(
     - min_size: the fewest servers of any run; scenarios with fewer are not applicable
     - shrink: whether the first failure of each property is shrunk
     - cores, on_progress: as for `hunt`
+    - on_first_failure: gets the first result that has failed, at once and not yet shrunk
 
     Raises ConfigError, and RuleError if the node does not even start with an empty disk.
     """
@@ -136,7 +138,7 @@ def check_node(
     jobs, count = [job for job in planned if job.is_applicable], count_cores(cores)
     Cluster(3, rules=rules).close()
     with progress_callback(on_progress) as show:
-        outcomes = _run_all(jobs, count, show)
+        outcomes = _run_all(jobs, count, show, on_first_failure)
         results = _results(jobs, outcomes)
         failures = {
             place: outcome
@@ -208,7 +210,7 @@ Outcome = Failure | str | None
 
 
 def _run_all(
-    jobs: Sequence[ScenarioResult], cores: int, show: Callable[[str], object]
+    jobs: Sequence[ScenarioResult], cores: int, show: Callable[[str], object], on_first_failure: Callable[[ScenarioResult], object],
 ) -> list[Outcome]:
     """The outcomes of all jobs, or until the node has hung in MAX_HANGS in a row."""
     outcomes: list[Outcome] = []
@@ -217,6 +219,8 @@ def _run_all(
         for place, outcome in finished:
             outcomes.append(outcome)
             failed = len(outcomes) - outcomes.count(None)
+            if failed == 1 and outcome is not None:
+                on_first_failure(_results(jobs, outcomes)[place])
             show(f"{place + 1} of {len(jobs)} run, {failed} failed: {jobs[place].name}")
             hangs = hangs + 1 if isinstance(outcome, Failure) and outcome.is_timeout else 0
             if hangs == MAX_HANGS:

@@ -6,6 +6,7 @@ docs/nodes.md specifies both.
 """
 
 from raftcore.nodes.go_program import Etcd, Hashicorp
+from raftcore.nodes.mit import MitRaft
 from raftcore.nodes.node import Node
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import Message, OpaqueState, Saved, State
@@ -36,6 +37,7 @@ __all__ = [
     "InstallSnapshot",
     "InstallSnapshotReply",
     "Message",
+    "MitRaft",
     "Node",
     "Opaque",
     "OpaqueState",

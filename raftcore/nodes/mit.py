@@ -138,6 +138,10 @@ class _MitProcess(ProgramProcess):
             problem = f"exited after it printed `{last_line}`" if last_line else "exited"
         return node_error(f"{self.title} {problem}", f"{self.title} exits")
 
+    def _last_printed(self) -> str:
+        self._wait_for_exit()
+        return self._printed.decode(errors="replace")
+
     def _stacks(self, printed: str) -> list[list[str]]:
         """The student's files and lines in the stack of each goroutine that has some."""
         paths = self._raft.own_paths

@@ -191,8 +191,11 @@ class ProgramProcess:
                 answer += chunk
                 if b"\n" in chunk or len(answer) > MAX_LINE_BYTES:
                     return bytes(answer)
+        raise self._timeout_error(answer)
+
+    def _timeout_error(self, answer: bytearray) -> RuleError:
         wrote = f"wrote {_quoted(answer)} without a newline" if answer else "wrote nothing"
-        raise node_error(
+        return node_error(
             f"{self.title} {wrote} in {self._timeout_s:g} s, where one line was expected; it must "
             "not wait or loop, and must flush its standard output",
             f"{self.title} {NEVER_RETURNS}",
@@ -210,10 +213,13 @@ class ProgramProcess:
         printed, first = self._printed + chunk, 4 * MAX_PRINTED
         self._printed = printed[:first] + printed[first:][-_LAST_BYTES:]
 
-    def _exit_error(self) -> RuleError:
+    def _wait_for_exit(self) -> None:
         with suppress(subprocess.TimeoutExpired):
             self._process.wait(1)
         self._read_printed()
+
+    def _exit_error(self) -> RuleError:
+        self._wait_for_exit()
         code = self._process.returncode
         ended = (
             "closed its standard output"

@@ -52,7 +52,7 @@ func main() {
 func (s *service) Handle(in wire.Input) {
 	switch in.Type {
 	case "start":
-		start(s, raft.Make, in)
+		s.start(in)
 	case "message":
 		labrpc.Receive(in.Source, in.Message.Label, in.Message.Body)
 	case "command":
@@ -65,8 +65,8 @@ func (s *service) Handle(in wire.Input) {
 	}
 }
 
-// start is generic, since ApplyMsg and the result of Make differ between the two layouts.
-func start[M any, R courseRaft](s *service, makeRaft func([]*labrpc.ClientEnd, int, *tester.Persister, chan M) R, in wire.Input) {
+// start calls Make by reflection, since its types differ between the years of the course.
+func (s *service) start(in wire.Input) {
 	servers := append(in.Peers, in.ID)
 	slices.Sort(servers)
 	var peers []*labrpc.ClientEnd
@@ -76,13 +76,15 @@ func start[M any, R courseRaft](s *service, makeRaft func([]*labrpc.ClientEnd, i
 	if saved := in.Saved.Bytes.Snapshot; len(saved) > 0 {
 		s.load(saved, "the persister")
 	}
-	applyCh := make(chan M)
+	of := reflect.ValueOf
+	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, reflect.TypeOf(raft.Make).In(3).Elem()), 0)
 	go func() {
-		for message := range applyCh {
-			s.apply(reflect.ValueOf(message))
+		for message, isOpen := applyCh.Recv(); isOpen; message, isOpen = applyCh.Recv() {
+			s.apply(message)
 		}
 	}()
-	s.raft = makeRaft(peers, slices.Index(servers, in.ID), &tester.Persister{}, applyCh)
+	arguments := []reflect.Value{of(peers), of(slices.Index(servers, in.ID)), of(&tester.Persister{}), applyCh}
+	s.raft = of(raft.Make).Call(arguments)[0].Interface().(courseRaft)
 	labrpc.Service = s.raft
 }
 

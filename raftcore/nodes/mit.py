@@ -110,7 +110,7 @@ class _MitProcess(ProgramProcess):
     """Says where in the student's code it has panicked or loops."""
 
     def __init__(self, raft: MitRaft) -> None:
-        super().__init__(raft.command, raft.folder, raft.title, raft.timeout_s)
+        super().__init__(raft.command, raft.folder, raft.title, raft.timeout_s, is_opaque=True)
         self._raft = raft  # its folder must outlive the process
 
     def _timeout_error(self, answer: bytearray) -> RuleError:  # noqa: ARG002

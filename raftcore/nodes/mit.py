@@ -115,9 +115,9 @@ class _MitProcess(ProgramProcess):
 
     def _timeout_error(self, answer: bytearray) -> RuleError:  # noqa: ARG002
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits
-        places = next(iter(self._stacks(self._last_printed())), ["an unknown line"])
+        place = next(iter(self._stacks(self._last_printed())), "an unknown line")
         return node_error(
-            f"{self.title} has run for {self._timeout_s:g} s without waiting, at {places[0]}. "
+            f"{self.title} has run for {self._timeout_s:g} s without waiting, at {place}. "
             "Simulated time passes only while all goroutines wait, so each loop must sleep, or "
             "wait for a channel or a sync.Cond",
             f"{self.title} {NEVER_RETURNS}",
@@ -129,10 +129,9 @@ class _MitProcess(ProgramProcess):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
             if panic[1].startswith("deadlock: GetState"):
-                waits = dict.fromkeys(stack[0] for stack in stacks)
-                problem += f"; its goroutines wait at {', '.join(waits)}"
+                problem = f"is in a {panic[1]}; goroutines wait at {'; at '.join(sorted(set(stacks)))}"
             elif stacks:
-                problem += f", at {', called from '.join(stacks[0][:3])}"
+                problem += f", at {stacks[0]}"
         else:  # as after log.Fatal
             last_line = printed.strip().rpartition("\n")[2]
             problem = f"exited after it printed `{last_line}`" if last_line else "exited"
@@ -142,8 +141,8 @@ class _MitProcess(ProgramProcess):
         self._wait_for_exit()
         return self._printed.decode(errors="replace")
 
-    def _stacks(self, printed: str) -> list[list[str]]:
-        """The student's files and lines in the stack of each goroutine that has some."""
+    def _stacks(self, printed: str) -> list[str]:
+        """For each goroutine in the student's code, its innermost files and lines there."""
         paths = self._raft.own_paths
         stacks = [
             [
@@ -153,7 +152,7 @@ class _MitProcess(ProgramProcess):
             ]
             for stack in printed.split("\n\n")
         ]
-        return [stack for stack in stacks if stack]
+        return [", called from ".join(stack[:2]) for stack in stacks if stack]
 
 
 def _find_package(path: object) -> Path:

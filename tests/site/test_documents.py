@@ -93,5 +93,5 @@ def test_the_reference_has_each_public_name():
 
 
 def test_the_site_has_no_model_solution():
-    solutions = ("tests/helpers", "tests/nodes/go_raft")
+    solutions = ("tests/helpers", "tests/nodes/go_raft", "tests/nodes/article")
     assert [name for name in solutions if (SITE / name).exists()] == []

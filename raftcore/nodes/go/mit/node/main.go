@@ -37,7 +37,8 @@ type (
 )
 
 type service struct {
-	raft          courseRaft // nil until Make has returned
+	raft          courseRaft       // nil until Make has returned
+	promised      map[string][]int // what Start has returned; a client may repeat its command
 	snapshotIndex uint64
 	term          int
 	leads         bool
@@ -46,7 +47,7 @@ type service struct {
 
 func main() {
 	log.SetFlags(0) // the lab shows the time
-	lockstep.Run(&service{}, usualTimeoutMs/lockstep.Start.Config.ElectionTimeoutMs[0])
+	lockstep.Run(&service{promised: map[string][]int{}}, usualTimeoutMs/lockstep.Start.Config.ElectionTimeoutMs[0])
 }
 
 func (s *service) Handle(in wire.Input) {
@@ -56,7 +57,10 @@ func (s *service) Handle(in wire.Input) {
 	case "message":
 		labrpc.Receive(in.Source, in.Message.Label, in.Message.Body)
 	case "command":
-		s.raft.Start(string(in.Command))
+		command := string(in.Command)
+		if index, _, leads := s.raft.Start(command); leads {
+			s.promised[command] = append(s.promised[command], index)
+		}
 	case "snapshot":
 		if rf, ok := s.raft.(compacting); ok && in.Snapshot.LastIncludedIndex > s.snapshotIndex {
 			s.snapshotIndex = in.Snapshot.LastIncludedIndex
@@ -103,6 +107,9 @@ func (s *service) apply(message reflect.Value) {
 		}
 	} else if field[bool](message, "CommandValid") {
 		index, command := field[int](message, "CommandIndex"), field[string](message, "Command")
+		if promised := s.promised[command]; promised != nil && !slices.Contains(promised, index) {
+			panic(fmt.Sprintf("applyCh has a command at index %d, for which Start returned %d", index, promised[0]))
+		}
 		if strings.HasPrefix(command, "[") {
 			lockstep.Apply(wire.Object{"index": index, "command": json.RawMessage(command)})
 		} else if index != 0 { // the course lets a Raft apply the placeholder before its log

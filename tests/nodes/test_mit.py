@@ -1,0 +1,164 @@
+"""Rafts in the interface of MIT's course run as they are, and their mistakes are explained."""
+
+import gc
+from pathlib import Path
+
+import pytest
+from helpers import article_raft as mistakes
+from helpers.article_raft import ARTICLE, changed_article
+from helpers.go import needs_go
+
+from raftcore import Cluster, ConfigError, RuleError
+from raftcore.__main__ import main
+from raftcore.conformance import ScenarioResult, check_node
+from raftcore.nodes import MitRaft
+from raftcore.vocabulary.messages import Opaque
+
+ELECTED = 'log.Printf("elected in term %d", rn.currentTerm)'
+
+
+def with_go(test):
+    return pytest.mark.slow(needs_go(test))
+
+
+def failures(node: MitRaft, *only: str, **options) -> list[ScenarioResult]:
+    results = check_node(node, only, min_size=3, cores=1, on_progress=bool, **options)
+    return [result for result in results if result.failed]
+
+
+def place_of(text: str, file: Path) -> str:
+    return f"{file}:{file.read_text().partition(text)[0].count(chr(10)) + 1}"
+
+
+def error_of(node: MitRaft) -> str:
+    with Cluster(size=3, node=node) as cluster, pytest.raises(RuleError) as raised:
+        cluster.run_for(5_000)
+    return str(raised.value)
+
+
+@pytest.fixture(scope="module")
+def article() -> MitRaft:
+    return MitRaft(ARTICLE)
+
+
+@with_go
+def test_the_articles_raft_passes(article: MitRaft):
+    only = "same-replay", "late-replies", "restarts", "snapshot-over-conflict", "random"
+    assert failures(article, *only, runs=2) == []
+
+
+@with_go
+def test_messages_are_readable_and_prints_have_their_moment(article: MitRaft):
+    with Cluster(size=3, node=article) as cluster:
+        leader = cluster.run_until_elected()
+        [printed] = cluster.recording.printed.itertuples()
+        assert (printed.server, printed.at_ms) == (leader, cluster.now_ms)
+        cluster.client("C1").set("x", "1")
+        sent = [getattr(event, "message", None) for event in cluster.trace]
+    shown = [(each.label, each.term, each.body.get("Entries")) for each in sent if type(each) is Opaque]
+    assert {("RequestVote reply", 1, None), ("AppendEntries", 1, "1 entry")} <= set(shown)
+
+
+@with_go
+def test_the_older_layout_with_a_helper_that_writes_files(tmp_path):
+    package, helper = tmp_path / "src/raft", tmp_path / "src/notes"
+    text = (ARTICLE / "raft1/raft.go").read_text().replace(ELECTED, "notes.Write()")
+    for old, new in {
+        '"6.5840/raftapi"': '"../notes"',
+        '"6.5840/tester1"': "",
+        '"log"': "",
+        "6.5840/": "../",
+        "raftapi.Raft": "*RaftNode",
+        "raftapi.": "",
+        "tester.": "",
+        "\t\t\tgo func": "peer := peer; go func",  # without a go.mod, loops share their variables
+    }.items():
+        text = text.replace(old, new)
+    files = {
+        package / "raft.go": text,
+        package / "api.go": (ARTICLE / "raftapi/api.go").read_text().replace("raftapi", "raft"),
+        package / "config.go": "the course's tester",
+        package / "persister.go": "the course's persister",
+        helper / "notes.go": """package notes
+import ("crypto/rand"; "fmt"; "os")
+func Write() { fmt.Println(rand.Text(), os.WriteFile("raft.log", nil, 0o600)) }""",
+    }
+    for file, content in files.items():
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(content)
+    node = MitRaft(tmp_path)
+    assert failures(node, "same-replay", "restart-from-snapshot") == []
+    assert {file: file.read_text() for file in tmp_path.rglob("*.*")} == files
+    folder = node.folder
+    assert (folder / "raft.log").exists()
+    del node
+    gc.collect()
+    assert not folder.exists()
+
+
+@with_go
+@pytest.mark.parametrize(
+    ("mistake", "scenario"),
+    [(mistakes.MISREADS_REPLIES, "overtaken-messages"), (mistakes.COUNTS_FROM_TWO_BASES, "agreement")],
+)
+def test_the_articles_harmful_mistakes_are_caught(tmp_path, mistake, scenario: str):
+    assert failures(MitRaft(changed_article(tmp_path, mistake)), scenario, shrink=False)
+
+
+@with_go
+def test_the_articles_other_mistakes_change_no_outcome(tmp_path):
+    """docs/article_names.md says why."""
+    both = mistakes.CLEARS_ITS_VOTE | mistakes.LOWERS_COMMIT_INDEX
+    node = MitRaft(changed_article(tmp_path, both))
+    assert failures(node, "unreliable-elections", "overtaken-messages") == []
+
+
+@with_go
+def test_the_command_shows_a_panic_with_its_line_and_a_replay(tmp_path, capsys):
+    file = changed_article(tmp_path, {ELECTED: "log.Print(rn.log[7])"})
+    pages = tmp_path / "pages"
+    assert main(["test", f"--mit={file}", "--only=3A", "--cores=1", f"--pages={pages}"]) == 1
+    output, early = capsys.readouterr()
+    for text in output, early:
+        assert "index out of range [7]" in text
+        assert place_of("rn.log[7]", file) in text
+    assert "fewer than 3 servers" in output
+    assert list(pages.glob("*.html"))
+
+
+@with_go
+def test_an_edit_is_built_and_a_compile_error_has_the_students_path(tmp_path):
+    file = changed_article(tmp_path, {"rn.mu.Unlock()\n\t\trn.applyCh <- message": "rn.applyCh <- message; rn.mu.Unlock()"})
+    assert failures(MitRaft(file.parent), "agreement") == []  # it applies under the lock
+    changed_article(tmp_path, {ELECTED: "log.Print(tpyo)"})
+    with pytest.raises(RuleError, match=f"{place_of('tpyo', file)}:.*undefined: tpyo"):
+        MitRaft(file.parent)
+
+
+@with_go
+def test_a_busy_loop_is_named(tmp_path):
+    file = changed_article(tmp_path, {ELECTED: "for rn.state != Leader { log.Flags() }"})
+    node = MitRaft(file)
+    node.timeout_s = 2
+    assert place_of("log.Flags()", file) in error_of(node)
+
+
+@with_go
+def test_a_deadlock_is_named(tmp_path):
+    file = changed_article(tmp_path, {ELECTED: "log.Print(rn.GetState())"})
+    error = error_of(MitRaft(file))
+    assert "deadlock" in error
+    assert place_of("log.Print(rn.GetState())", file) in error
+
+
+@pytest.mark.parametrize("name", ["", "missing", "notes.txt"])
+def test_a_wrong_path_is_refused(tmp_path, name: str):
+    (tmp_path / "notes.txt").touch()
+    with pytest.raises(ConfigError, match="raft1"):
+        MitRaft(tmp_path / name)
+
+
+def test_without_go_it_says_what_to_install(monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    with pytest.raises(RuleError, match="Install Go"):
+        MitRaft(ARTICLE)

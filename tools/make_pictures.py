@@ -28,6 +28,7 @@ from browser.notebook_page import (  # noqa: E402
     run_cell,
     use_theme,
 )
+from helpers.article_raft import COMMITS_EARLIER_TERMS, changed_article  # noqa: E402
 
 STORY = [
     *["cluster.run_for(3)"] * 33,
@@ -129,6 +130,20 @@ def photograph_dashboard(page: Page) -> None:
     dashboard.screenshot(path=PICTURES / "dashboard.png")
 
 
+def photograph_mit(page: Page) -> None:
+    """The shrunk failure of a Raft with goroutines, as docs/mit.md opens it. It needs Go."""
+    with tempfile.TemporaryDirectory() as folder:
+        changed_article(Path(folder), COMMITS_EARLIER_TERMS)
+        code = f"""
+from raftcore.conformance import check_node
+from raftcore.nodes import MitRaft
+[result] = check_node(MitRaft({folder!r}), "figure-8", min_size=3, on_progress=bool)
+lab.close(); lab = Lab(result.cluster()).dock()"""
+        assert page.evaluate(EXECUTE, [code, 600_000]) == "ok"
+    execute(page, "lab.pause()", 5_000)
+    page.locator(".rl-lab").screenshot(path=PICTURES / "mit.png")
+
+
 def main() -> None:
     PICTURES.mkdir(exist_ok=True)
     with jupyterlab() as (server, browser):
@@ -137,6 +152,7 @@ def main() -> None:
         animate(page)
         photograph_partition(page)
         use_theme(page, LIGHT)
+        photograph_mit(page)
         photograph_dashboard(page)
 
 

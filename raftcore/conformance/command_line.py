@@ -20,7 +20,9 @@ from raftcore.vocabulary.errors import ConfigError, RaftLabError
 NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 """A sentence may quote whatever a program wrote."""
 
-MIT_PARTS = {lab + letter: part for lab in "23" for letter, part in zip("ABCD", PARTS, strict=False)}
+MIT_PARTS = {
+    lab + letter: part for lab in "23" for letter, part in zip("ABCD", PARTS, strict=False)
+}
 """The course's names of the parts. Raft was its lab 2 until 2023."""
 
 MIT_MIN_SIZE = 3

@@ -210,7 +210,10 @@ Outcome = Failure | str | None
 
 
 def _run_all(
-    jobs: Sequence[ScenarioResult], cores: int, show: Callable[[str], object], on_first_failure: Callable[[ScenarioResult], object],
+    jobs: Sequence[ScenarioResult],
+    cores: int,
+    show: Callable[[str], object],
+    on_first_failure: Callable[[ScenarioResult], object],
 ) -> list[Outcome]:
     """The outcomes of all jobs, or until the node has hung in MAX_HANGS in a row."""
     outcomes: list[Outcome] = []

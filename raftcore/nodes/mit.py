@@ -14,6 +14,7 @@ from pathlib import Path
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.program import ProgramProcess
+from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 
@@ -113,7 +114,11 @@ class _MitProcess(ProgramProcess):
         super().__init__(raft.command, raft.folder, raft.title, raft.timeout_s, is_opaque=True)
         self._raft = raft  # its folder must outlive the process
 
-    def _timeout_error(self, answer: bytearray) -> RuleError:  # noqa: ARG002
+    def describe(self, value: Input | AnyOutput) -> str:
+        """The value as a line of JSON, without the encoded copy of a message's fields."""
+        return re.sub(r',?"_(call|gob)":[^,}]*', "", super().describe(value))
+
+    def _timeout_error(self, answer: bytearray) -> RuleError:
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits
         place = next(iter(self._stacks(self._last_printed())), "an unknown line")
         return node_error(
@@ -129,7 +134,9 @@ class _MitProcess(ProgramProcess):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
             if panic[1].startswith("deadlock: GetState"):
-                problem = f"is in a {panic[1]}; goroutines wait at {'; at '.join(sorted(set(stacks)))}"
+                problem = (
+                    f"is in a {panic[1]}; goroutines wait at {'; at '.join(sorted(set(stacks)))}"
+                )
             elif stacks:
                 problem += f", at {stacks[0]}"
         else:  # as after log.Fatal

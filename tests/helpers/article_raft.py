@@ -24,6 +24,9 @@ MISREADS_REPLIES = {
 }
 COUNTS_FROM_TWO_BASES = {"rn.entry(rn.lastApplied).Command": "rn.entry(rn.lastApplied-1).Command"}
 
+COMMITS_EARLIER_TERMS = {" && rn.entry(onMajority).Term == rn.currentTerm": ""}
+"""Figure 8. The article does not make this mistake; the picture in docs/mit.md shows it."""
+
 
 def changed_article(folder: Path, changes: Changes) -> Path:
     """Copy the repository to the folder, and return its raft.go."""

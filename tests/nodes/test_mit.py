@@ -55,7 +55,9 @@ def test_messages_are_readable_and_prints_have_their_moment(article: MitRaft):
         assert (printed.server, printed.at_ms) == (leader, cluster.now_ms)
         cluster.client("C1").set("x", "1")
         sent = [getattr(event, "message", None) for event in cluster.trace]
-    shown = [(each.label, each.term, each.body.get("Entries")) for each in sent if type(each) is Opaque]
+    shown = [
+        (each.label, each.term, each.body.get("Entries")) for each in sent if type(each) is Opaque
+    ]
     assert {("RequestVote reply", 1, None), ("AppendEntries", 1, "1 entry")} <= set(shown)
 
 
@@ -98,8 +100,11 @@ func Write() { fmt.Println(rand.Text(), os.WriteFile("raft.log", nil, 0o600)) }"
 
 @with_go
 @pytest.mark.parametrize(
-    ("mistake", "scenario"),
-    [(mistakes.MISREADS_REPLIES, "overtaken-messages"), (mistakes.COUNTS_FROM_TWO_BASES, "agreement")],
+    "mistake, scenario",
+    [
+        (mistakes.MISREADS_REPLIES, "overtaken-messages"),
+        (mistakes.COUNTS_FROM_TWO_BASES, "agreement"),
+    ],
 )
 def test_the_articles_harmful_mistakes_are_caught(tmp_path, mistake, scenario: str):
     assert failures(MitRaft(changed_article(tmp_path, mistake)), scenario, shrink=False)
@@ -128,7 +133,10 @@ def test_the_command_shows_a_panic_with_its_line_and_a_replay(tmp_path, capsys):
 
 @with_go
 def test_an_edit_is_built_and_a_compile_error_has_the_students_path(tmp_path):
-    file = changed_article(tmp_path, {"rn.mu.Unlock()\n\t\trn.applyCh <- message": "rn.applyCh <- message; rn.mu.Unlock()"})
+    file = changed_article(
+        tmp_path,
+        {"rn.mu.Unlock()\n\t\trn.applyCh <- message": "rn.applyCh <- message; rn.mu.Unlock()"},
+    )
     assert failures(MitRaft(file.parent), "agreement") == []  # it applies under the lock
     changed_article(tmp_path, {ELECTED: "log.Print(tpyo)"})
     with pytest.raises(RuleError, match=f"{place_of('tpyo', file)}:.*undefined: tpyo"):

@@ -330,3 +330,13 @@ def test_random_runs_raise_no_alarm_and_claim_no_state_invariant(node):
     assert not result.failed
     assert result.properties["Linearizability"]
     assert not result.properties["Deadlines In Bounds"]
+
+
+def test_a_node_may_send_as_it_starts():
+    class Eager(PlainRaft):
+        def on_start(self, saved):
+            super().on_start(saved)
+            for peer in self.peers:
+                self.send(peer, AppendEntriesReply(0, self.id, False))
+
+    assert elected(Eager, config=Config(sync_ms=0)).leader

@@ -129,6 +129,8 @@ class SimWorld:
                 "an opaque node has its own format on disk, so the lab can't write a log or a term "
                 "for it; leave out logs=… and term=…"
             )
+        for name in self.server_ids:  # a node may send as it starts, before the others have started
+            self.network.join(name, None)
         try:
             for name in self.server_ids:
                 self.add_server(name, scenario.logs.get(name, ""), scenario.term)

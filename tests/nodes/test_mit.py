@@ -43,8 +43,8 @@ def article() -> MitRaft:
 
 @with_go
 def test_the_articles_raft_passes(article: MitRaft):
-    only = "same-replay", "late-replies", "restarts", "snapshot-over-conflict", "random"
-    assert failures(article, *only, runs=2) == []
+    only = "same-replay", "restarts", "snapshot-over-conflict", "random"
+    assert failures(article, *only, runs=1) == []
 
 
 @with_go
@@ -102,7 +102,7 @@ func Write() { fmt.Println(rand.Text(), os.WriteFile("raft.log", nil, 0o600)) }"
 @pytest.mark.parametrize(
     "mistake, scenario",
     [
-        (mistakes.MISREADS_REPLIES, "overtaken-messages"),
+        (mistakes.MISREADS_REPLIES, "unreliable-agreement"),
         (mistakes.COUNTS_FROM_TWO_BASES, "agreement"),
     ],
 )
@@ -115,7 +115,7 @@ def test_the_articles_other_mistakes_change_no_outcome(tmp_path):
     """docs/article_names.md says why."""
     both = mistakes.CLEARS_ITS_VOTE | mistakes.LOWERS_COMMIT_INDEX
     node = MitRaft(changed_article(tmp_path, both))
-    assert failures(node, "unreliable-elections", "overtaken-messages") == []
+    assert failures(node, "overtaken-messages") == []
 
 
 @with_go

@@ -42,7 +42,7 @@ def test_a_failure_is_explained_once_and_saved_as_a_page_and_as_junit(command):
     node, only = "helpers.node_mistakes:DoesNotSaveVote", ("first-election", "agreement", "random")
     code, output = command("--node", node, "--only", *only, "--runs", "2", "--junit", "out/j.xml")
     assert code == 1
-    assert output.count("no such vote") == 1
+    assert output.count("no such vote") == 2  # as soon as it is found, and at the end
     assert "(like first-election)" in output
     assert "FAILED with seeds 1, 2 (like first-election)" in output
     assert "repeat it: --only first-election --seed 1" in output

@@ -47,7 +47,7 @@ def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
 
 @needs(Hashicorp)
 def test_hashicorp_sends_the_same_snapshot_again_and_again():
-    with names_after(cells_with("def come_back"))["cluster"] as cluster:
+    with names_after(cells_with("def come_back"))["come_back"](Hashicorp) as cluster:
         new = cluster.leader
         snapshot_index = cluster.view.servers[new].log.base_index
         cluster.run_for(2_000)
@@ -64,7 +64,7 @@ def test_hashicorp_sends_the_same_snapshot_again_and_again():
 
 
 def test_with_the_built_in_raft_the_old_leader_catches_up():
-    cluster = names_after(cells_with("def come_back").split("\nif ")[0])["come_back"](None)
+    cluster = names_after(cells_with("def come_back"))["come_back"](None)
     cluster.run_for(2_000)
     assert len({server.commit_index for server in cluster.view.servers.values()}) == 1
     assert not cluster.violations

@@ -100,8 +100,8 @@ Message: TypeAlias = (
 NODE_FIELDS: dict[type, list[str]] = {
     Entry: ["term", "command"],
     Snapshot: ["last_included_index", "last_included_term", "data"],
-    RequestVote: ["term", "candidate_id", "last_log_index", "last_log_term"],
-    RequestVoteReply: ["term", "voter_id", "vote_granted"],
+    RequestVote: ["term", "candidate_id", "last_log_index", "last_log_term", "extra"],
+    RequestVoteReply: ["term", "voter_id", "vote_granted", "extra"],
     AppendEntries: [
         "term",
         "leader_id",
@@ -110,6 +110,7 @@ NODE_FIELDS: dict[type, list[str]] = {
         "entries",
         "leader_commit",
         "round",
+        "extra",
     ],
     AppendEntriesReply: [
         "term",
@@ -120,6 +121,7 @@ NODE_FIELDS: dict[type, list[str]] = {
         "conflict_term",
         "conflict_index",
         "round",
+        "extra",
     ],
     InstallSnapshot: ["term", "leader_id", "last_included_index", "last_included_term", "data"],
     InstallSnapshotReply: ["term", "follower_id", "last_included_index"],

@@ -67,7 +67,7 @@ def quoted(message: Message) -> str:
         shown = ({"term": message.term} if message.term else {}) | message.fields
         pairs = (f"{name}={short_repr(value)}" for name, value in shown.items())
         return f"{message.label}({', '.join(pairs)})"
-    optional = ("conflict_term", "conflict_index", "round")
+    optional = ("conflict_term", "conflict_index", "round", "extra")
     fields = (
         f"{len(value)} {'entry' if len(value) == 1 else 'entries'}"
         if name == "entries"

@@ -24,6 +24,9 @@ from raftcore.vocabulary.extension_messages import ExtensionRpc
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 
+Extra: TypeAlias = dict[str, int | float | bool | str] | None
+"""Fields that another Raft adds to a message (docs/nodes.md). The built-in one has none."""
+
 
 class Entry(Struct, frozen=True, gc=False, array_like=True):
     """A log entry: the term in which a leader received it, and the command (§5.3).
@@ -54,6 +57,7 @@ class RequestVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
     last_log_index: Index
     last_log_term: Term
     transferred: bool = False
+    extra: Extra = None
 
 
 class RequestVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
@@ -63,6 +67,7 @@ class RequestVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True)
     voter_id: ServerId
     vote_granted: bool
     reason: Reason | None = None
+    extra: Extra = None
 
 
 @final
@@ -80,6 +85,7 @@ class AppendEntries(Struct, frozen=True, gc=False, array_like=True, tag=True):
     entries: tuple[Entry, ...]
     leader_commit: Index
     round: int = 0
+    extra: Extra = None
 
 
 @final
@@ -104,6 +110,7 @@ class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=Tru
     conflict_index: Index = 0
     reason: Reason | None = None
     round: int = 0
+    extra: Extra = None
 
 
 @final

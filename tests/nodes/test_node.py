@@ -6,6 +6,7 @@ import threading
 import pytest
 from helpers.plain_raft import PlainRaft
 from helpers.random_runs import random_runs
+from msgspec.structs import replace
 
 from raftcore import (
     Cluster,
@@ -23,6 +24,7 @@ from raftcore import (
 from raftcore.nodes import AppendEntriesReply, InstallSnapshotReply, Snapshot
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import UnknownRulesError
+from widgets.text.messages import message_text
 
 MIXED = {"S1": PlainRaft, "S2": PlainRaft}
 
@@ -340,3 +342,25 @@ def test_a_node_may_send_as_it_starts():
                 self.send(peer, AppendEntriesReply(0, self.id, False))
 
     assert elected(Eager, config=Config(sync_ms=0)).leader
+
+
+def test_extra_fields_arrive_unchanged_and_are_recorded_and_shown(tmp_path):
+    arrived = []
+
+    class Numbering(PlainRaft):
+        def send(self, target, message):
+            super().send(target, replace(message, extra={"to": target, "last": self.last_index}))
+
+        def on_message(self, source, message):
+            arrived.append((type(message), message.extra["to"] == self.id))
+            super().on_message(source, message)
+
+    cluster = Cluster(3, node=Numbering)
+    cluster.run_for(1_000)
+    assert len(set(arrived)) == 4  # each message of Figure 2
+    assert all(is_right for _, is_right in arrived)
+    cluster.recording.save(tmp_path / "run.parquet")
+    trace = Recording.load(tmp_path / "run.parquet").trace
+    sent = next(event for event in trace if type(event) is ev.MessageSent)
+    assert sent.message.extra == {"to": sent.target, "last": 0}
+    assert f'to "{sent.target}"' in message_text(sent.message)

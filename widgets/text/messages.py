@@ -60,6 +60,11 @@ def message_name(message: Message) -> str:
 
 def message_text(message: Message) -> str:
     """A message and its fields, without source and target."""
+    extra = getattr(message, "extra", None)
+    return _known_fields(message) + (fields_text(extra) if extra else "")
+
+
+def _known_fields(message: Message) -> str:
     match message:
         case RequestVote():
             return f"RequestVote, term {message.term}, {_log_end(message)}"

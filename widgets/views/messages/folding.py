@@ -90,6 +90,8 @@ def content_of(sent: MessageSent) -> Hashable:
     message = sent.message
     if isinstance(message, Opaque):
         return sent.source, sent.target, message.label, message.term, repr(message.fields)
+    if getattr(message, "extra", None) is not None:  # a dict has no hash
+        return sent.source, sent.target, repr(message)
     return (
         sent.source,
         sent.target,

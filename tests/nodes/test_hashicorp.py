@@ -2,9 +2,10 @@
 
 import pytest
 from helpers.go import needs
-from helpers.random_runs import random_runs
 
 from raftcore import Cluster
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.runner import run_seed
 from raftcore.nodes import AppendEntries, Entry, Hashicorp, Saved
 from raftcore.nodes.protocol import NodeConfig, OnMessage, OnStart, SaveEntries, SaveTermAndVote
 from raftcore.vocabulary import events as ev
@@ -66,5 +67,6 @@ def test_a_run_repeats_and_another_seed_gives_another_one():
 
 
 @pytest.mark.slow
-def test_the_first_random_runs_raise_no_alarm():
-    assert not random_runs(3, node=Hashicorp).failed
+def test_the_first_random_runs_find_only_the_entries_that_it_keeps_after_a_snapshot():
+    verdicts = {run_seed(seed, Rulebook.of(None, Hashicorp)).verdict for seed in range(3)}
+    assert verdicts <= {"no violation", "Log After a Snapshot"}

@@ -48,6 +48,11 @@ def test_the_articles_raft_passes(article: MitRaft):
 
 
 @with_go
+def test_go_vet_finds_nothing(article: MitRaft):
+    article.run_go("vet")
+
+
+@with_go
 def test_messages_are_readable_and_prints_have_their_moment(article: MitRaft):
     with Cluster(size=3, node=article) as cluster:
         leader = cluster.run_until_elected()

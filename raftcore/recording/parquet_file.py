@@ -30,6 +30,8 @@ from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"
 VERSION = 4
+OLDEST_VERSION = 3
+"""Version 4 only adds opaque nodes and the extra fields of messages."""
 
 PARQUET = b"PAR1"
 _HEADER, _CHECKSUM = b"raftlab", b"raftlab_checksum"
@@ -260,9 +262,9 @@ def _check_kind(kind: _Kind, name: str) -> None:
             f"{name} is a recording of version {short_repr(kind.version)}, "
             f"but this lab reads version {VERSION}; load it with a newer lab"
         )
-    if kind.version < VERSION:
+    if kind.version < OLDEST_VERSION:
         raise FileError(
-            f"{name} is a recording of version {kind.version}, "
-            f"but this lab reads version {VERSION}. Repeat the run: its scenario is in "
+            f"{name} is a recording of version {kind.version}, but this lab reads versions "
+            f"{OLDEST_VERSION} to {VERSION}. Repeat the run: its scenario is in "
             f"the metadata of the file, as JSON under {_HEADER.decode()!r}"
         )

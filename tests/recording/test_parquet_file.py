@@ -171,9 +171,15 @@ def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
     assert error == Mentions("version 5 … version 4 … newer lab")
 
 
+def test_a_file_of_version_3_is_read(good):
+    table, header = from_parquet(forged(good, version=3), "run.parquet")
+    assert header.version == 3
+    assert table == from_parquet(good, "run.parquet")[0]
+
+
 def test_a_file_of_version_1_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, version=1))
-    assert error == Mentions("version 1 … version 4")
+    assert error == Mentions("version 1 … versions 3 to 4")
     assert error == Mentions("scenario … metadata")
 
 

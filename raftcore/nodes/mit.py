@@ -68,7 +68,7 @@ class MitRaft(GoProgram):
     def sources(self) -> dict[str, bytes]:
         """The stand-ins, the student's package, and the student's packages that it imports."""
         files = read_sources(SOURCE / "mit", "mit") | {"mit/go.mod": _go_mod(self.package)}
-        code = b"\n".join(file.read_bytes() for file in sorted(self.package.glob("*.go")))
+        code = b"\n".join(file.read_bytes() for file in _go_files(self.package))
         if not (labrpc := _LABRPC.search(code)):
             raise ConfigError(f"{self.package} is not the course's Raft: it does not import labrpc")
         if b'tester1"' in code:
@@ -98,8 +98,8 @@ class MitRaft(GoProgram):
                     files.update(self._read_package(imported, helper, prefix, []))
             return f'"mit/{imported}"'.encode()
 
-        for file in sorted(folder.glob("*.go")):
-            if file.is_file() and file.name not in left_out and not file.stem.endswith("_test"):
+        for file in _go_files(folder):
+            if file.name not in left_out:
                 self.own_paths[f"{name}/{file.name}"] = file
                 files[f"mit/{name}/{file.name}"] = _IMPORTS.sub(
                     lambda imports: re.sub(rb'"([^"\n]+)"', redirect, imports[0]), file.read_bytes()
@@ -130,7 +130,7 @@ class _MitProcess(ProgramProcess):
 
     def _exit_error(self) -> RuleError:
         printed = self._last_printed()
-        if panic := re.search(r"(?m)^(?:panic|fatal error): (.*)", printed):
+        if panic := re.search(r"(?:panic|fatal error): (.*)", printed):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
             if panic[1].startswith("deadlock: GetState"):
@@ -175,6 +175,11 @@ def _find_package(path: object) -> Path:
         f"{given} {problem}; give your repository, its folder src, the folder raft or raft1, or "
         "raft.go"
     )
+
+
+def _go_files(folder: Path) -> list[Path]:
+    """Like Go, this skips tests and hidden files, such as an editor's locks."""
+    return sorted(file for file in folder.glob("[!._]*.go") if not file.stem.endswith("_test"))
 
 
 def _go_mod(package: Path) -> bytes:

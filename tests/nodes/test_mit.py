@@ -125,7 +125,7 @@ def test_the_articles_other_mistakes_change_no_outcome(tmp_path):
 
 @with_go
 def test_the_command_shows_a_panic_with_its_line_and_a_replay(tmp_path, capsys):
-    file = changed_article(tmp_path, {ELECTED: "log.Print(rn.log[7])"})
+    file = changed_article(tmp_path, {ELECTED: 'print("no newline"); log.Print(rn.log[7])'})
     pages = tmp_path / "pages"
     assert main(["test", f"--mit={file}", "--only=3A", "--cores=1", f"--pages={pages}"]) == 1
     output, early = capsys.readouterr()
@@ -142,6 +142,7 @@ def test_an_edit_is_built_and_a_compile_error_has_the_students_path(tmp_path):
         tmp_path,
         {"rn.mu.Unlock()\n\t\trn.applyCh <- message": "rn.applyCh <- message; rn.mu.Unlock()"},
     )
+    file.with_name(".#raft.go").symlink_to("me@host.123")  # how Emacs marks unsaved changes
     assert failures(MitRaft(file.parent), "agreement") == []  # it applies under the lock
     changed_article(tmp_path, {ELECTED: "log.Print(tpyo)"})
     with pytest.raises(RuleError, match=f"{place_of('tpyo', file)}:.*undefined: tpyo"):

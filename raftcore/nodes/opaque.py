@@ -40,7 +40,7 @@ class OpaqueAdapter(NodeAdapter):
 
     def _saved(self) -> protocol.Saved:
         saved = protocol.Bytes(self._disk.state, self._disk.snapshot) if self._disk else None
-        return protocol.Saved(0, None, None, [], saved)
+        return protocol.Saved(self.state.current_term, None, None, [], saved)
 
     def _command(self, request: ClientRequest) -> protocol.ClientCommand:
         plain = msgspec.structs.astuple(super()._command(request))

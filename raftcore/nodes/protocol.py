@@ -73,7 +73,7 @@ class Bytes(_Value, frozen=True):
 class Saved(_Value, frozen=True, omit_defaults=True, repr_omit_defaults=True):
     """What a node's disk holds. The entries follow the snapshot, or start at index 1.
 
-    An opaque node has only `bytes`, and only once it has saved some.
+    An opaque node has only `bytes`, once it has saved some, and the term that it reported then.
     """
 
     current_term: Number

@@ -150,6 +150,14 @@ def test_an_edit_is_built_and_a_compile_error_has_the_students_path(tmp_path):
 
 
 @with_go
+def test_the_term_does_not_fall_while_make_waits_after_a_restart(tmp_path):
+    file = changed_article(
+        tmp_path, {"\treturn rn\n": "time.Sleep(heartbeatInterval); return rn\n"}
+    )
+    assert failures(MitRaft(file), "restarts", shrink=False) == []
+
+
+@with_go
 def test_a_busy_loop_is_named(tmp_path):
     file = changed_article(tmp_path, {ELECTED: "for rn.state != Leader { log.Flags() }"})
     node = MitRaft(file)

@@ -71,6 +71,7 @@ func (s *service) Handle(in wire.Input) {
 
 // start calls Make by reflection, since its types differ between the years of the course.
 func (s *service) start(in wire.Input) {
+	s.term = int(in.Saved.CurrentTerm) // until GetState can be called, since Make may wait
 	servers := append(in.Peers, in.ID)
 	slices.Sort(servers)
 	var peers []*labrpc.ClientEnd

@@ -20,11 +20,6 @@ from raftcore.vocabulary.errors import ConfigError, RaftLabError
 NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 """A sentence may quote whatever a program wrote."""
 
-MIT_PARTS = {
-    lab + letter: part for lab in "23" for letter, part in zip("ABCD", PARTS, strict=False)
-}
-"""The course's names of the parts. Raft was its lab 2 until 2023."""
-
 MIT_MIN_SIZE = 3
 """The course has no smaller clusters, and most solutions elect nobody in a cluster of one."""
 
@@ -41,7 +36,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
     node.add_argument("--mit", metavar="PATH", help="your Raft of MIT's 6.5840 or 6.824")
     add("--pre-vote", action="store_true", help="the program supports PreVote")
     add("--opaque", action="store_true", help="the program has its own messages and disk format")
-    parts = f"parts or scenarios (all: {', '.join(PARTS)})"
+    parts = f"parts or scenarios (all: {', '.join(PARTS)}); MIT's 3A to 3D work too"
     add("--only", nargs="+", default=PARTS, metavar="NAME", help=parts)
     add(
         "--seed",
@@ -71,7 +66,7 @@ def run(wanted: argparse.Namespace) -> int:
 
     results = check_node(
         node,
-        [MIT_PARTS.get(name, name) for name in wanted.only],
+        wanted.only,
         wanted.seed,
         wanted.runs,
         ignore=wanted.ignore,
@@ -89,7 +84,7 @@ def run(wanted: argparse.Namespace) -> int:
     for result in results:
         if result.failed and not result.like:
             _print_line(f"\n{result.title}: {result.sentence}")
-            for line in _details(result, wanted.pages):
+            for line in _details(result, wanted):
                 _print_line(f"  {line}")
     _print_line(f"\n{_score(results)}")
     if left_out := str(results[0].left_out):
@@ -176,18 +171,20 @@ def _failed_seeds(results: Sequence[ScenarioResult]) -> Iterator[str]:
         yield f"  FAILED with seed{'s' if numbers[1:] else ''} {', '.join(numbers)}{like}"
 
 
-def _details(result: ScenarioResult, folder: Path) -> Iterator[str]:
+def _details(result: ScenarioResult, wanted: argparse.Namespace) -> Iterator[str]:
     """Save the page of a failure, and say how to see it again."""
     if found := result.found:
-        page = folder / f"{result.title}.html"
-        folder.mkdir(parents=True, exist_ok=True)
+        page = wanted.pages / f"{result.title}.html"
+        wanted.pages.mkdir(parents=True, exist_ok=True)
         with result.cluster() as cluster:
             viewer("html")(cluster, page)
         actions = len(found.scenario.actions)
         shrunk = f", shrunk from {found.actions}" if actions < found.actions else ""
         yield f"watch it: {page} (actions: {actions}{shrunk})"
     runs = " --runs 1" if result.part == RANDOM else ""
-    yield f"repeat it: --only {result.name} --seed {result.seed}{runs}"
+    size = "" if wanted.min_size is None else f" --min-size {wanted.min_size}"
+    ignored = "".join(f' --ignore "{name}"' for name in wanted.ignore)
+    yield f"repeat it: --only {result.name} --seed {result.seed}{runs}{size}{ignored}"
 
 
 def junit_xml(results: Sequence[ScenarioResult]) -> bytes:

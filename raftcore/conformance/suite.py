@@ -34,6 +34,11 @@ from raftcore.workers import count_cores
 RANDOM = "random"
 PARTS = (*dict.fromkeys(scenario.part for scenario in SCENARIOS.values()), RANDOM)
 
+MIT_PARTS = {
+    lab + letter: part for lab in "23" for letter, part in zip("ABCD", PARTS, strict=False)
+}
+"""What MIT's 6.5840 calls the parts. Raft was its lab 2 until 2023."""
+
 RUNS = 30
 """The default number of random runs."""
 
@@ -120,7 +125,7 @@ def check_node(
 ) -> list[ScenarioResult]:
     """Test a subclass of Node or a Program, and return a result for each scenario and random run.
 
-    - only: names of PARTS and of SCENARIOS
+    - only: names of PARTS and of SCENARIOS; MIT's "3A" to "3D" stand for the first four parts
     - seed: of each scenario, and of the first random run
     - runs: the number of runs in the part "random"
     - ignore: properties whose violations do not count
@@ -179,12 +184,14 @@ def _named(job: ScenarioResult) -> NamedScenario:
 
 def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, str, int]]:
     """The part, name and seed of each."""
-    names = [only] if isinstance(only, str) else as_list(only) or [only]
+    given = [only] if isinstance(only, str) else as_list(only) or [only]
+    names = [MIT_PARTS.get(one.upper(), one) if isinstance(one, str) else one for one in given]
     for name in names:
         if not isinstance(name, str) or name not in (*PARTS, *SCENARIOS):
             raise ConfigError(
                 f"{short_repr(name)} is neither a part nor a scenario; the parts are "
-                f"{', '.join(PARTS)}, and the scenarios are {', '.join(SCENARIOS)}"
+                f"{', '.join(PARTS)} (or MIT's 3A to 3D), and the scenarios are "
+                f"{', '.join(SCENARIOS)}"
             )
     first, count = as_int(seed), as_int(runs)
     if first is None:

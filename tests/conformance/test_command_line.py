@@ -117,3 +117,11 @@ def test_a_file_that_can_not_be_imported_is_bad_input(command, file, sentence):
     code, output = command("--node", f"{file}:Raft")
     assert code == 2
     assert sentence in output
+
+
+def test_the_options_that_repeat_a_failure_leave_out_the_same(command):
+    node = "--node", "helpers.node_mistakes:DoesNotSaveVote"
+    options = "--only", "first-election", "--min-size", "3", "--ignore", "Log Matching"
+    _, output = command(*node, *options)
+    [repeat] = re.findall("repeat it: (.*)", output)
+    assert set(options) <= set(shlex.split(repeat))

@@ -131,3 +131,8 @@ def test_the_results_are_the_same_on_two_cores():
 def test_bad_arguments_are_named(options, sentence):
     with pytest.raises(ConfigError, match=sentence):
         check_node(**{"node": PlainRaft} | options)
+
+
+def test_a_part_may_have_the_name_that_mit_gives_it():
+    results = results_of(PlainRaft, ["3a", "2B"], min_size=9)  # so that none is run
+    assert {result.part for result in results} == {"elections", "replication"}

@@ -83,7 +83,7 @@ CHALLENGES["New leader"] = ChallengeSpec(
 )
 
 
-# ---- an exercise: ../teaching.md explains it
+# ---- an exercise: ../grading_reference.md explains it
 
 
 def is_leader(call):

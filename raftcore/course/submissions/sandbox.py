@@ -1,6 +1,6 @@
 """Runs submitted code under bubblewrap, with its own processes, network and files.
 
-docs/teaching.md says what that protects, and what it does not. A caller limits the real time and
+docs/isolation.md says what that protects, and what it does not. A caller limits the real time and
 what it reads from the pipes. It lets the command greet it before any submitted code runs: a command
 that does not is a failure of the grader.
 """
@@ -44,7 +44,7 @@ UNPROTECTED = (
     "Without it, a submission can read and change your files and those of other students, use "
     "the network, kill your programs, and fill the memory or the disk. It needs Linux (on "
     "Windows: WSL 2) that allows user namespaces, and bubblewrap 0.8 or newer: `sudo apt install "
-    "bubblewrap` or `conda install -c conda-forge bubblewrap`; see docs/teaching.md. To grade "
+    "bubblewrap` or `conda install -c conda-forge bubblewrap`; see docs/isolation.md. To grade "
     "without this protection, add --no-isolation."
 )
 

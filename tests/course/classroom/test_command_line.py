@@ -20,7 +20,8 @@ from raftcore.course.classroom.course_file import load_course
 from raftcore.course.classroom.tasks import ExerciseTask
 from raftcore.course.copy_labs import LABS
 
-GUIDE = (ROOT / "docs/teaching.md").read_text(encoding="utf-8")
+PAGES = "docs/teaching.md", "docs/grading_reference.md"
+GUIDE = "".join((ROOT / page).read_text(encoding="utf-8") for page in PAGES)
 GIT = ["git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org"]
 
 GRANTS_TWICE = """
@@ -74,7 +75,7 @@ def test_a_teacher_can_follow_the_guide_with_its_example(tmp_path: Path) -> None
     lab, course = tmp_path / "lab", tmp_path / "course"
     shutil.copytree(ROOT / "docs/grading", lab / "docs/grading")
     commit(lab)
-    follow("### Describe the course", "### Collect and grade", lab)
+    follow("## Describe the course", "## Collect and grade", lab)
 
     homework, *_ = load_course(course / "course.toml").assignments
     work = tmp_path / "export" / "Leslie Lamport_7_assignsubmission_file_"
@@ -89,7 +90,7 @@ def test_a_teacher_can_follow_the_guide_with_its_example(tmp_path: Path) -> None
         "project-1/lovelaceada_1_2_raft.py": (course / "handout/project-1/raft.py").read_text(),
     }
     write_files(course / "submitted", files)
-    follow("### Collect and grade", "### How an exercise is graded", course)
+    follow("## Collect and grade", "## How an exercise is graded", course)
 
     assert [list(row.values()) for row in read_table(course / "grades/totals.csv").values()] == [
         ["ada", "Ada Lovelace", "0", "15", "0", "15", "homework-1: missing"],

@@ -41,12 +41,13 @@ class Cause(Struct, frozen=True):
     """What probably led to a failure.
 
     servers: the one whose step at `at_ms` it was. Without such a step there is none, and `at_ms` is
-    the time of the failure.
+    the time of the failure. rule: the one from which that step departed, or "".
     """
 
     at_ms: float
     sentence: str
     servers: tuple[ServerId, ...] = ()
+    rule: str = ""
 
     def __str__(self) -> str:
         when = f", at {self.at_ms:,.1f} ms" if self.servers else ""
@@ -63,6 +64,12 @@ class Diagnosis(Struct, frozen=True):
     def begin(self) -> Cause | Violation:
         """What to look at first."""
         return self.cause or self.violation
+
+    @property
+    def name(self) -> str:
+        """The mistake in a few words, without servers and times."""
+        rule = self.cause and self.cause.rule
+        return f"Does not {rule}" if rule else str(self.violation.property)
 
     def __str__(self) -> str:
         return f"{self.cause} Effect: {self.violation}" if self.cause else str(self.violation)
@@ -170,7 +177,7 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         seen = entry or repeated_exchange(events, view.servers)
     if step:
         sentence = f"{step.sentence}. {seen}" if seen and kind not in STUCK else step.sentence
-        return Cause(step.at_ms, sentence, (step.server,))
+        return Cause(step.at_ms, sentence, (step.server,), str(step.rule))
     return Cause(at_ms, seen) if seen else None
 
 

@@ -49,9 +49,6 @@ LIMIT_MS = 20_000
 SLICE_MS = 5
 """Shorter than the delay of a message, so that a scenario can act before the next one arrives."""
 
-MAX_MESSAGES = 50_000
-"""In one scenario. Messages that multiply would otherwise fill the memory."""
-
 MAX_BEFORE_COMMIT = 100
 """A leader with more entries, none of them committed, is not waited for. Each retry of a client
 adds an entry, and sending them all again and again would take minutes of real time.
@@ -94,8 +91,6 @@ class Script:
             for violation in cluster.violations:
                 if violation.property not in self._ignored:
                     raise node_error(violation.sentence, violation.property)
-            if len(cluster.trace) > MAX_MESSAGES:  # much cheaper than counting the messages
-                self.expect_messages(MAX_MESSAGES, 0, "in this scenario")
             if self._after_slice:
                 self._after_slice()
         return True

@@ -48,6 +48,9 @@ MAX_SHRUNK, MAX_REPLAYS = 4, 150
 MAX_HANGS = 3
 """After this many runs in a row in which the node hangs, the rest would probably take as long."""
 
+MAX_STEPS = 2_500
+"""Of a server in one simulated second of a named scenario. Correct Rafts take up to about 500."""
+
 CONFIG = Config(snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_000_000)
 """No client gives up, so each command must get an answer."""
 
@@ -122,6 +125,7 @@ def check_node(
     cores: int | None = None,
     on_progress: Callable[[str], object] | None = None,
     on_first_failure: Callable[[ScenarioResult], object] = bool,
+    until: Callable[[list[ScenarioResult]], object] | None = None,
 ) -> list[ScenarioResult]:
     """Test a subclass of Node or a Program, and return a result for each scenario and random run.
 
@@ -133,6 +137,7 @@ def check_node(
     - shrink: whether the first failure of each property is shrunk
     - cores, on_progress: as for `hunt`
     - on_first_failure: gets the first result that has failed, at once and not yet shrunk
+    - until: gets the results so far after each failure; if it returns true, the rest is not run
 
     Raises ConfigError, and RuleError if the node does not even start with an empty disk.
     """
@@ -143,7 +148,7 @@ def check_node(
     jobs, count = [job for job in planned if job.is_applicable], count_cores(cores)
     Cluster(3, rules=rules).close()
     with progress_callback(on_progress) as show:
-        outcomes = _run_all(jobs, count, show, on_first_failure)
+        outcomes = _run_all(jobs, count, show, on_first_failure, until)
         results = _results(jobs, outcomes)
         failures = {
             place: outcome
@@ -165,6 +170,8 @@ def _planned(
     part: str, name: str, seed: int, rules: Rulebook, left_out: Exclusions
 ) -> ScenarioResult:
     """The result before the run: a pass, unless the scenario is not applicable."""
+    if part != RANDOM:  # a random run may have much faster links and timers
+        rules = replace(rules, max_node_steps=MAX_STEPS)
     result = ScenarioResult(part, name, seed, rules, left_out)
     if part != RANDOM and SCENARIOS[name].size < left_out.min_size:
         why = f"it has fewer than {left_out.min_size} servers"
@@ -221,8 +228,9 @@ def _run_all(
     cores: int,
     show: Callable[[str], object],
     on_first_failure: Callable[[ScenarioResult], object],
+    until: Callable[[list[ScenarioResult]], object] | None,
 ) -> list[Outcome]:
-    """The outcomes of all jobs, or until the node has hung in MAX_HANGS in a row."""
+    """The outcomes of all jobs, up to MAX_HANGS hangs in a row or to where `until` holds."""
     outcomes: list[Outcome] = []
     work, hangs = partial(_run, jobs), 0
     with closing(map_seeds(work, range(len(jobs)), min(cores, len(jobs)))) as finished:
@@ -233,7 +241,7 @@ def _run_all(
                 on_first_failure(_results(jobs, outcomes)[place])
             show(f"{place + 1} of {len(jobs)} run, {failed} failed: {jobs[place].name}")
             hangs = hangs + 1 if isinstance(outcome, Failure) and outcome.is_timeout else 0
-            if hangs == MAX_HANGS:
+            if hangs == MAX_HANGS or (outcome and until and until(_results(jobs, outcomes))):
                 break
     return outcomes
 
@@ -279,7 +287,11 @@ def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> lis
         results[place] = replace(result, like=first.get(kind, ""))
         first.setdefault(kind, result.title)
     ran, not_run = results[: len(outcomes)], results[len(outcomes) :]
-    sentence = f"not run, because {MAX_HANGS} runs in a row ran into a limit"
+    hangs = [isinstance(last, Failure) and last.is_timeout for last in outcomes[-MAX_HANGS:]]
+    why = (
+        f"{MAX_HANGS} runs in a row ran into a limit" if sum(hangs) == MAX_HANGS else "of a failure"
+    )
+    sentence = f"not run, because {why}"
     return ran + [replace(job, sentence=sentence, was_run=False) for job in not_run]
 
 

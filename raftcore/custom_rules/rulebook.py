@@ -85,6 +85,7 @@ class Rulebook(Struct, frozen=True):
     name (CustomRule.function); those of raftcore need not be here.
     `node`: another Raft for all servers, or for some by name. These servers follow no table.
     `node_steps`: collects the steps of those nodes, to find one that is not deterministic.
+    `max_node_steps`: how many each of them may take in one simulated second; 0 for any number.
 
     Raises ConfigError for a value of the wrong type.
     """
@@ -97,6 +98,7 @@ class Rulebook(Struct, frozen=True):
     reference: Rules | None = None
     node: AnyNode = None
     node_steps: list[NodeStep] | None = None
+    max_node_steps: int = 0
 
     def __post_init__(self) -> None:
         for name, (is_valid, wanted) in _FIELDS.items():
@@ -183,7 +185,11 @@ class Rulebook(Struct, frozen=True):
             return None
         launch = node if isinstance(node, Program) else partial(PythonNode, node, self.timeout_s)
         adapter = OpaqueAdapter if node.is_opaque else NodeAdapter
-        return partial(adapter, Attachment(node_title(node), launch, self.node_steps), emit)
+        return partial(
+            adapter,
+            Attachment(node_title(node), launch, self.node_steps, self.max_node_steps),
+            emit,
+        )
 
     def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
         """The configuration without the features that the built-in Raft can't expect another Raft

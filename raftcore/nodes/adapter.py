@@ -20,6 +20,7 @@ from raftcore.consensus.node_io import (
 )
 from raftcore.consensus.rule_table import Rules
 from raftcore.nodes import protocol
+from raftcore.nodes.budget import StepBudget
 from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
@@ -57,11 +58,13 @@ class Attachment(NamedTuple):
     """How a server gets its node.
 
     title: what views and errors call it. launch: starts one. steps: collects each step, or None.
+    max_steps: in one simulated second; 0 for any number.
     """
 
     title: str
     launch: Callable[[], RunningNode]
     steps: list[NodeStep] | None = None
+    max_steps: int = 0
 
 
 Emit: TypeAlias = Callable[[ev.Event], None] | None
@@ -97,6 +100,7 @@ class NodeAdapter:
         self.state = Mirror(server_id, bootstrap, config, draw, saved, snapshot, entries)
         self.state.begin(attachment.title, saved, self.is_opaque)
         self._check = StepCheck(self.state)
+        self._budget = StepBudget(attachment.title, attachment.max_steps)
         self._attachment, self._emit = attachment, emit
         self._node: RunningNode | None = None
         self._reported_commit = self._given_to_store = self.state.commit_index
@@ -224,6 +228,8 @@ class NodeAdapter:
         me, node, steps = self.state, self._node, self._attachment.steps
         assert node
         try:
+            if self._attachment.max_steps:
+                self._budget.spend(given, me.now_ms)
             try:
                 output = node.step(given)
             finally:

@@ -7,7 +7,7 @@ from helpers import node_mistakes as mistakes
 from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
-from raftcore.conformance import check_node, script, suite
+from raftcore.conformance import check_node, suite
 from raftcore.fuzz import hunt, shrink, silent
 from raftcore.vocabulary.errors import ConfigError
 
@@ -96,10 +96,33 @@ def test_neither_a_run_nor_its_shrunk_failure_has_fewer_servers_than_min_size():
     assert hunt(node=node, cores=1, min_size=8, on_progress=silent).scenario.size == 8
 
 
-def test_messages_without_end_stop_a_scenario(monkeypatch):
-    monkeypatch.setattr(script, "MAX_MESSAGES", 300)
-    [result] = results_of(mistakes.AnswersEachReply, "first-election", shrink=False)
-    assert re.search("messages in this scenario.*limit is 300", result.sentence)
+class InSeconds(PlainRaft):
+    def set_timer(self, name, after_ms):
+        super().set_timer(name, after_ms / 1_000)
+
+
+class HeartbeatAtOnce(PlainRaft):
+    def set_timer(self, name, after_ms):
+        super().set_timer(name, 0 if name == "heartbeat" else after_ms)
+
+
+class Multiplies(mistakes.AnswersEachReply):
+    def handle_append_entries_reply(self, reply):
+        super().handle_append_entries_reply(reply)
+        self.replicate(reply.follower_id)
+
+
+@pytest.mark.parametrize(
+    "node, named",
+    [
+        (InSeconds, "timer 'election'.*milliseconds"),
+        (HeartbeatAtOnce, "timer 'heartbeat'"),
+        (Multiplies, r"AppendEntries\w* from S"),
+    ],
+)
+def test_too_many_steps_stop_a_scenario_and_name_their_reason(node, named):
+    [result] = results_of(node, "first-election", shrink=False)
+    assert re.search(f"2,500 steps.*{named}", result.sentence)
 
 
 @pytest.mark.slow

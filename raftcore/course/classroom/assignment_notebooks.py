@@ -28,7 +28,7 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     made = deepcopy(notebook)
     if found := _find_part(made):
         part, own = found
-        most, imports = project.PARTS[part].max_points, "grade_project, load_raft"
+        most, imports = project.MAX_POINTS, "grade_project, load_raft"
         grading = f'report = grade_project(load_raft("{PROJECT_FILE}"), "{part}")\n'
     else:
         exercise, position = _find_answer(made)

@@ -14,13 +14,17 @@ from raftcore.vocabulary.errors import ControlError
 
 
 class Result(Struct, frozen=True):
-    """The points for one criterion. text: what was tested, or what is wrong, in a sentence."""
+    """The points for one criterion. text: what was tested, or what is wrong, in a sentence.
+
+    cause: in the project, a short name of what is wrong, without servers and times; otherwise "".
+    """
 
     name: str
     section: str
     points: int
     max_points: int
     text: str
+    cause: str = ""
 
 
 class Grade(Struct, frozen=True):

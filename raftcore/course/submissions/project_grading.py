@@ -23,7 +23,7 @@ from raftcore.course.submissions.project_files import (
 from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import Attempt
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 
 SERVER_S = 20
 """Processor time of a server from its start to its crash. It is more than that of one step in
@@ -68,6 +68,8 @@ def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: Attempt)
     try:
         if not report.counterexample:
             return outcome
+        if report.counterexample.violation.property.endswith(NEVER_RETURNS):
+            return replace(outcome, remarks=("There is no replay, since it would hang too.",))
         report.to_html(page)
         attempt.check()  # otherwise the page could show the grader's failure as the student's
     except RuleError as error:  # it has answered differently this time, or too slowly

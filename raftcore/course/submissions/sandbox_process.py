@@ -1,7 +1,7 @@
 """Talks to a command in a sandbox, and tells the submission's failures from the machine's.
 
-Only processor time is held against a submission. Real time and memory also depend on what else the
-machine does, so running out of them does not count against it.
+Only processor time and sleep are held against a submission. Real time and memory also depend on
+what else the machine does, so running out of them does not count against it.
 """
 
 import os
@@ -76,11 +76,31 @@ class SandboxProcess(ProgramProcess):
                     f"{self.title} has used up its {limit_s} s of processor time",
                     f"{self.title} {NEVER_RETURNS}",
                 ) from None
+            if error.finding.endswith(NEVER_RETURNS) and _is_asleep(self._process.pid):
+                raise node_error(
+                    f"{self.title} sleeps or waits instead of answering; set a timer and return",
+                    f"{self.title} {NEVER_RETURNS}",
+                ) from None
             if error.finding.endswith(NEVER_RETURNS):
                 self._attempt.failure = OUT_OF_TIME
             elif self._process.returncode in KILLED:
                 self._attempt.failure = WAS_KILLED
             raise
+
+
+def _is_asleep(pid: int | str) -> bool:
+    """Whether no thread of this process or its descendants wants a processor or waits for a disk.
+
+    False where that is unknown, as on macOS.
+    """
+    try:
+        return all(
+            (thread / "stat").read_bytes().rpartition(b")")[2].split()[0] == b"S"
+            and all(map(_is_asleep, (thread / "children").read_text("ascii").split()))
+            for thread in Path(f"/proc/{pid}/task").iterdir()
+        )
+    except OSError:
+        return False
 
 
 def _ended_children_s() -> float:

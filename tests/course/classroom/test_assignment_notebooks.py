@@ -12,6 +12,7 @@ import pytest
 from raftcore.course.classroom.assignment_notebooks import nbgrader_notebook, otter_notebook
 from raftcore.course.copy_labs import LABS
 from raftcore.course.project import PARTS
+from raftcore.course.project.points import CRITERIA
 from raftcore.vocabulary.errors import ConfigError
 
 ANSWER = (
@@ -63,10 +64,10 @@ def test_the_notebook_of_a_part_grades_raft_py_once(part: str) -> None:
     original = json.loads((LABS / "project" / PARTS[part].notebook).read_text("utf-8"))
     (points,) = (cell for cell in nbgrader_notebook(original)["cells"] if is_grading(cell))
     assert f'grade_project(load_raft("raft.py"), "{part}")' in points["source"]
-    assert points["metadata"]["nbgrader"]["points"] == PARTS[part].max_points
+    assert points["metadata"]["nbgrader"]["points"] == 20
     cells = otter_notebook(original)["cells"]
     assert not any(map(is_grading, cells))
-    assert sum("check_part(" in cell["source"] for cell in cells) == len(PARTS[part].points)
+    assert sum("check_part(" in cell["source"] for cell in cells) == len(CRITERIA)
 
 
 def is_grading(cell: dict[str, Any]) -> bool:

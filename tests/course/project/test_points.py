@@ -2,6 +2,7 @@
 
 import os
 import re
+from itertools import accumulate
 
 import pytest
 from helpers import node_mistakes as mistakes
@@ -18,30 +19,51 @@ from raftcore.vocabulary.errors import ConfigError, ControlError
 
 PROJECT = LABS / "project"
 IS_COURSE_CHECK = "COURSE_TOOLS" in os.environ
-UNFINISHED = mistakes.OnlyElections, mistakes.WithoutRestarts, mistakes.WithoutSnapshots
-MISTAKES = (
-    [node for node in PlainRaft.__subclasses__() if node.__module__ == mistakes.__name__]
-    if IS_COURSE_CHECK
-    else [mistakes.DoesNotSaveVote, mistakes.VotesTwice, mistakes.AppliesFromZero]
-)
+ORDER = {
+    20: [(mistakes.DoesNotLoadVote, "elections")],  # nothing restarts there
+    19: [(mistakes.SendsWholeLog, "replication"), (mistakes.AnswersEachReply, "elections")],
+    17: [
+        (mistakes.StaleHeartbeatResetsTimer, "elections"),
+        (mistakes.DeposedLeaderWithoutTimer, "elections"),
+        (mistakes.GlobalRandom, "elections"),
+    ],
+    14: [
+        (mistakes.NoHeartbeats, "elections"),
+        (mistakes.KeepsVote, "elections"),
+        (mistakes.CandidateWithoutTimer, "elections"),
+        (mistakes.NeverGoesBack, "replication"),
+        (mistakes.NeverSendsSnapshot, "snapshots"),
+    ],
+    8: [
+        (mistakes.DoesNotSaveVote, "elections"),
+        (mistakes.DoesNotSaveTerm, "elections"),
+        (mistakes.VotesTwice, "elections"),
+        (mistakes.HalfIsMajority, "elections"),
+        (mistakes.IgnoresLogsInVotes, "replication"),
+        (mistakes.TrustsStaleReplies, "replication"),
+        (mistakes.AlwaysTruncates, "replication"),
+        (mistakes.CommitsEarlierTerms, "persistence"),
+        (mistakes.DoesNotLoadVote, "persistence"),
+        (mistakes.InstallsOldSnapshot, "snapshots"),
+    ],
+    0: [(mistakes.FixedTimeout, "elections"), (mistakes.AppliesFromZero, "replication")],
+}
+"""Wrong Rafts from the least to the most severe, and the part in which they are graded."""
 
 
 def points_of(node, part, seed=0):
     return grade_project(node, part, seed, cores=1).points
 
 
-def test_each_scenario_has_points_in_its_part_and_each_part_has_20():
-    listed = {name: part.name for part in PARTS.values() for name in part.points}
-    assert {name: scenario.part for name, scenario in SCENARIOS.items()}.items() <= listed.items()
-    assert [part.max_points for part in PARTS.values()] == [20] * 4
-
-
 @pytest.mark.parametrize("part", PARTS.values(), ids=PARTS)
-def test_the_notebook_lists_the_criteria_and_their_points(part):
+def test_the_notebook_lists_the_scenarios_and_the_points(part):
     text = (PROJECT / part.notebook).read_text(encoding="utf-8")
-    assert re.findall(r"\| ([\w-]+) \| (\d+) \| (.*) \|", text) == [
-        (name, str(worth), points.DESCRIPTIONS[name]) for name, worth in part.points.items()
+    assert re.findall(r'"\| ([\w-]+) \| ([^|]*\.) \|', text) == [
+        (name, one.description) for name, one in SCENARIOS.items() if one.part == part.name
     ]
+    [rule] = re.findall("The worst failure.*", text)
+    possible = accumulate((worth for _, worth, _ in points.CRITERIA), initial=0)
+    assert list(map(int, re.findall(r"\d+", rule))) == sorted(possible, reverse=True)
 
 
 @pytest.mark.slow
@@ -70,10 +92,25 @@ def test_a_part_needs_nothing_of_the_next_and_earns_nothing_there(node, solved, 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("node", [mistake for mistake in MISTAKES if mistake not in UNFINISHED])
-def test_one_mistake_gets_more_than_the_starter_and_less_than_all(node):
-    assert points_of(node, "elections") > 0
-    assert any(points_of(node, part) < 20 for part in PARTS)
+@pytest.mark.parametrize(
+    "node, part, wanted",
+    [
+        (node, part, wanted)
+        for wanted, rafts in ORDER.items()
+        for node, part in (rafts if IS_COURSE_CHECK else rafts[:1])
+    ],
+)
+def test_the_points_follow_severity(node, part, wanted):
+    assert points_of(node, part) == wanted
+
+
+@pytest.mark.parametrize(
+    "node, cause",
+    [(mistakes.DoesNotSaveVote, "Vote Once"), (mistakes.NoHeartbeats, "Does not send heartbeats")],
+)
+def test_one_criterion_names_the_cause_without_servers_and_times(node, cause):
+    criteria = grade_project(node, "elections", cores=1).criteria
+    assert [criterion.cause for criterion in criteria if criterion.cause] == [cause]
 
 
 @pytest.mark.slow

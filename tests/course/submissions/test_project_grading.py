@@ -135,6 +135,13 @@ def test_an_endless_loop_is_reported_with_its_line(tmp_path):
         cluster.run_for(1_000)
 
 
+def test_a_raft_that_sleeps_gets_no_points_and_is_not_tried_again(tmp_path, monkeypatch):
+    monkeypatch.setattr(sandbox_process, "WAITING", 0.2)
+    grade = graded(tmp_path, {"raft.py": with_timer("time.sleep(60)")}).grade
+    assert grade.points == 0
+    assert "sleeps" in grade.first_difference
+
+
 def test_the_answers_of_a_server_are_limited(tmp_path, monkeypatch):
     monkeypatch.setattr(project_program, "OUTPUT_BYTES", 1 << 20)
     with (
@@ -148,7 +155,7 @@ def test_the_answers_of_a_server_are_limited(tmp_path, monkeypatch):
     "code, limits, said",
     [
         ("time.sleep(0.5)", {"WHOLE_S": 2}, "wall-clock limit"),
-        ("time.sleep(60)", {"WAITING": 0.2}, "wall-clock limit"),
+        ("while True: pass", {"WAITING": 0.1}, "wall-clock limit"),
         ("os.kill(os.getpid(), 9)", {}, "out of memory"),
     ],
 )

@@ -46,11 +46,14 @@ MAX_POINTS = sum(points for _, points, _ in CRITERIA)
 SAFETY = tuple(name for name in (*ALL_PROPERTIES, *SafetyRule) if name not in LIVENESS)
 
 
-def grade_part(node: NodeType, part: str, seed: int = 0, cores: int | None = None) -> Report:
+def grade_part(
+    node: NodeType, part: str, seed: int = 0, cores: int | None = None, *, shrink: bool = True
+) -> Report:
     """Grade a whole Raft, a subclass of Node or a Program, in one part of the project.
 
     part: "elections", "replication", "persistence" or "snapshots". seed: a different seed gives
     different runs. cores: the number of worker processes; the points are the same.
+    shrink: whether the report's counterexample is shrunk, or only ends at its failure.
 
     A node that does not start gets no points. Raises ConfigError.
     """
@@ -74,7 +77,8 @@ def grade_part(node: NodeType, part: str, seed: int = 0, cores: int | None = Non
     why = f"{worst[0].title}: {worst[0].sentence}"
     also = "".join(f" It also fails in {result.title}." for result in worst[1:])
     cause = worst[0].found.diagnosis.name if worst[0].found else ""
-    return Report(_grade(part, missed, why + also, cause), partial(_shrunk, node, worst[0]))
+    grade = _grade(part, missed, why + also, cause)
+    return Report(grade, lambda: _shrunk(node, worst[0]) if shrink else worst[0].found)
 
 
 def no_points(part: str, why: str) -> Grade:

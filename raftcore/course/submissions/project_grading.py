@@ -36,7 +36,7 @@ def grade_project_part(
 ) -> Outcome:
     """Grade the Raft among these files. Raises GraderError if the submission is not to blame.
 
-    replay: whether to shrink the first failure, and make a page of it.
+    replay: whether to make a page of the worst failure.
     """
     if os.name != "posix":
         raise GraderError("grading the project needs Linux or macOS, or WSL")
@@ -55,7 +55,8 @@ def grade_project_part(
             outcome, report = Outcome(no_points(part, str(error))), None
         else:
             program.has_pre_vote = loaded.has_pre_vote
-            report = grade_part(program, part, seed, cores=1)
+            # shrinking starts so many sandboxes that it would take longer than the grading
+            report = grade_part(program, part, seed, cores=1, shrink=False)
             outcome = Outcome(report.grade, f"class {loaded.name} of " if loaded.name else "")
         if attempt.failure:
             raise GraderError(attempt.failure)

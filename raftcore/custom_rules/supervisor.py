@@ -13,7 +13,7 @@ from raftcore.custom_rules.errors import (
 )
 from raftcore.custom_rules.step_guard import is_refusal
 from raftcore.custom_rules.timeout import RuleTimeout
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.source_lines import definition_place, is_user_code, line_of, user_frame
 
 MAX_PER_INSTANT = 100_000
@@ -40,9 +40,6 @@ PER_CATCH_UP_MESSAGE = 10
 
 Without delays, it receives all of them in one instant.
 """
-
-RUNAWAY = "Endless messages"
-"""The name of this problem in hunts."""
 
 
 def needs_blame(error: BaseException) -> bool:

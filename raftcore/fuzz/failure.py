@@ -11,11 +11,10 @@ from msgspec import Struct
 from raftcore.checks.causes import Cause
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import Cluster
-from raftcore.custom_rules.supervisor import RUNAWAY
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import TimeOut
 from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
-from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
+from raftcore.vocabulary.errors import NEVER_RETURNS, RUNAWAY, RuleError
 from raftcore.vocabulary.events import Event, PreVoteStarted, RoleChanged, TimerSet
 from raftcore.vocabulary.scenario import Scenario
 

@@ -5,9 +5,9 @@ It counts steps and not processor time, so a run ends at the same step on every 
 
 from collections import Counter
 
-from raftcore.custom_rules.supervisor import RUNAWAY
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import Input, OnMessage, OnTimer
+from raftcore.vocabulary.errors import RUNAWAY
 
 
 class StepBudget:

@@ -83,6 +83,9 @@ class IncompleteStepError(RaftLabError, RuntimeError):
     """
 
 
+RUNAWAY = "Endless messages"
+"""The name of this problem in hunts."""
+
 NEVER_RETURNS = "does not return"
 """The end of the finding for a rule or a node that was stopped after its timeout."""
 

@@ -5,7 +5,8 @@ as the points are certain.
 """
 
 from collections.abc import Sequence
-from functools import partial
+
+from msgspec.structs import replace
 
 from raftcore.checks.causes import DEPOSED, TOO_MANY_BYTES, TOO_MANY_MESSAGES
 from raftcore.conformance import ScenarioResult, check_node
@@ -16,11 +17,12 @@ from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.project.parts import PARTS
 from raftcore.custom_rules.python_node import NodeType
 from raftcore.fuzz import Counterexample, silent
+from raftcore.fuzz.exclusions import Exclusions
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import LIVENESS
 from raftcore.nodes.mirror import WRONG_APPLY, WRONG_SAVE
-from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.step_rules import SafetyRule
 
@@ -58,17 +60,22 @@ def grade_part(
     A node that does not start gets no points. Raises ConfigError.
     """
     _check_part(part)
-    check = partial(check_node, node, seed=seed, shrink=False, cores=cores, on_progress=silent)
     # random runs offer snapshots, so a snapshot bug would cost an earlier part
     only = [part, RANDOM] if part == SNAPSHOTS else [part]
     try:
-        results = check(only, runs=RANDOM_RUNS, until=_is_decided)
-        first = results[0]
-        if _property(first) in SAFETY:  # that has ended the run before it could do its job
-            [first] = check(first.name, ignore=SAFETY)
+        results = check_node(
+            node,
+            only,
+            seed,
+            RANDOM_RUNS,
+            shrink=False,
+            cores=cores,
+            on_progress=silent,
+            until=_is_decided,
+        )
     except RuleError as error:
         return Report(no_points(part, str(error)), lambda: None)
-    if not _does_its_job(first):
+    if not _does_its_job(results[0]):
         missed, worst = WORKS, [results[0]]
     elif not (found := _worst(results)):
         return Report(_grade(part, len(CRITERIA)), lambda: None)
@@ -111,9 +118,20 @@ def _property(result: ScenarioResult) -> str:
     return result.found.violation.property if result.found else ""
 
 
-def _does_its_job(first: ScenarioResult) -> bool:
+def _got_through(first: ScenarioResult) -> bool:
     """Whether the first scenario got its leader or its answers, even if things then went wrong."""
     return first.passed or _property(first) in (DEPOSED, *LIVENESS)
+
+
+def _does_its_job(first: ScenarioResult) -> bool:
+    """Whether it gets through the first scenario without safety rules and final checks."""
+    if _property(first) not in (*SAFETY, RUNAWAY):
+        return _got_through(first)
+    try:
+        replace(first, found=None, left_out=Exclusions(SAFETY)).cluster().close()
+    except RuleError as error:
+        return error.finding == DEPOSED
+    return True
 
 
 def _worst(results: Sequence[ScenarioResult]) -> tuple[int, list[ScenarioResult]] | None:
@@ -135,7 +153,7 @@ def _worst(results: Sequence[ScenarioResult]) -> tuple[int, list[ScenarioResult]
 def _is_decided(results: Sequence[ScenarioResult]) -> bool:
     """Whether to stop. Runs that are stuck take long, and show little about safety."""
     worst = _worst(results)
-    return not _does_its_job(results[0]) or (worst is not None and worst[0] <= MOSTLY_LIVE)
+    return not _got_through(results[0]) or (worst is not None and worst[0] <= MOSTLY_LIVE)
 
 
 def _shrunk(node: NodeType, failed: ScenarioResult) -> Counterexample | None:

@@ -28,6 +28,7 @@ ORDER = {
         (mistakes.GlobalRandom, "elections"),
     ],
     14: [
+        (mistakes.AnswersEachReply, "replication"),
         (mistakes.NoHeartbeats, "elections"),
         (mistakes.KeepsVote, "elections"),
         (mistakes.CandidateWithoutTimer, "elections"),

@@ -5,6 +5,7 @@ PORT   ?= 8888
 SITE_PORT ?= 8000
 RUNS   ?= 5000
 SAMPLE ?= 0
+SEEDS  ?= 3
 
 # docs/troubleshooting.md has the same commands for Windows PowerShell, which has no make.
 HERE  := .venv/bin
@@ -37,7 +38,7 @@ help:
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
-	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with 50 seeds (over an hour of processor time)'
+	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
 	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
 	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
@@ -134,8 +135,12 @@ build/course/.ready: $(READY)
 	@build/course/bin/python -m pip --disable-pip-version-check -qq install --editable . 'nbgrader>=0.9.6' 'otter-grader>=7'
 	@touch $@
 
+# Only the tests that do more here than in make test-all.
+COURSE_TESTS := tests/course/test_solutions.py tests/course/test_integrations.py tests/course/test_exercise_notebooks.py \
+    tests/course/project/test_points.py tests/course/predictions tests/labs/test_notebooks.py::test_an_exercise_or_a_study_runs
+
 course-check: $(TOOLS) build/course/.ready
-	@COURSE_TOOLS='$(CURDIR)/build/course/bin' PREDICTION_SEEDS=50 $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 tests/course tests/labs/test_notebooks.py
+	@COURSE_TOOLS='$(CURDIR)/build/course/bin' COURSE_SEEDS=$(SEEDS) $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 $(COURSE_TESTS)
 
 # JupyterLite extends JupyterLab, so it is not installed in .venv.
 build/site-env/.ready: pyproject.toml constraints.txt

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from importlib import import_module
 from io import TextIOWrapper
 
+from raftcore._support.printable import printable
 from raftcore.vocabulary.errors import RaftLabError
 
 LIVE = "raftcore.live.command_line"
@@ -49,7 +50,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except BrokenPipeError:  # the reader of the output has read enough, as `head` does
         return 0
     except (RaftLabError, OSError) as error:
-        sys.stderr.write(f"{error}\n")
+        sys.stderr.writelines(f"{printable(line)}\n" for line in str(error).split("\n"))
         return 2
     except KeyboardInterrupt:
         return 130

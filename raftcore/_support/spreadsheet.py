@@ -5,19 +5,24 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-WITHOUT_ENCODING = "backslashreplace"
-"""What is left of a file name that is not valid UTF-8, as in an archive made on Windows."""
+from raftcore._support.printable import printable
 
 ENCODING = "utf-8-sig"
 """Includes the byte order mark that Excel needs to recognise UTF-8."""
 
 _NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?\Z)(\s*[=+@-]|['\t\r])")
+_BEFORE_INNER_FORMULA = re.compile(r'[,;](?=[ "]*[=+@-])')
 
 
 def write_csv(path: Path, rows: Iterable[Iterable[str | int]]) -> None:
     """Write rows as a CSV file. Raises OSError."""
-    with path.open("w", encoding=ENCODING, newline="", errors=WITHOUT_ENCODING) as file:
-        csv.writer(file).writerows([escape_formula(cell) for cell in row] for row in rows)
+    with path.open("w", encoding=ENCODING, newline="") as file:
+        csv.writer(file).writerows([_harmless(cell) for cell in row] for row in rows)
+
+
+def _harmless(cell: str | int) -> str | int:
+    """A spreadsheet that expects the other separator splits a cell there, even within quotes."""
+    return escape_formula(_BEFORE_INNER_FORMULA.sub(r"\g<0>'", printable(cell)))
 
 
 def escape_formula(cell: str | int) -> str | int:

@@ -5,6 +5,9 @@ CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives poi
 `load_raft` reads from a file. The other names are for writing new ones.
 """
 
+from typing import TYPE_CHECKING
+
+from raftcore._support.lazy_names import lazy_names
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report, grade
@@ -15,8 +18,12 @@ from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import crash_some, leader_of
 from raftcore.course.project import grade_part as grade_project
 from raftcore.course.project import load_raft
-from raftcore.course.tutorial_raft import Tutorial
 from raftcore.staging import cluster_with_leader, led_cluster, with_logs
+
+if TYPE_CHECKING:
+    from raftcore.course.tutorial_raft import Tutorial
+else:  # the handout for a project does not have this file
+    __getattr__ = lazy_names(__name__, {"Tutorial": "raftcore.course.tutorial_raft"})
 
 __all__ = [
     "CHALLENGES",

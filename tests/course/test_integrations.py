@@ -21,7 +21,7 @@ from raftcore.course.copy_labs import LABS
 TOOLS = os.environ.get("COURSE_TOOLS", "")
 pytestmark = pytest.mark.skipif(not TOOLS, reason="make course-check runs this")
 
-STUDENTS = 30
+STUDENTS = 6
 """nbgrader needs 6 s of processor time for each."""
 
 RIGHT = '''def answer_request_vote(me, ask):

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
+from helpers.course_seeds import SEEDS
 from helpers.solutions import solutions
 
 from raftcore.course.grading import EXERCISES, grade, recorded_calls
@@ -99,7 +100,7 @@ def test_a_right_solution_gets_all_points(
 
 @pytest.mark.slow
 @pytest.mark.skipif(not ALL, reason="make course-check runs this")
-@pytest.mark.parametrize("seed", range(1, 51))
+@pytest.mark.parametrize("seed", SEEDS)
 def test_right_solutions_get_all_points_with_every_seed(seed: int) -> None:
     for number, exercise in EXERCISES.items():
         functions = [function for _, function in solutions(number, "RIGHT")]

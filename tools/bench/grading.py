@@ -1,6 +1,6 @@
 """The processor time of grading, with that of the sandboxes.
 
-It needs bubblewrap, and the last row Go. `make course-check` tries 50 seeds.
+It needs bubblewrap, and the last row Go. `make course-check SEEDS=50` tries 50 seeds.
 """
 
 import os

@@ -7,6 +7,7 @@ from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from raftcore._support.printable import printable
 from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
 from raftcore.course.classroom.class_grading import Grader, Job, Mark, NotGraded
 from raftcore.course.classroom.course_file import (
@@ -18,6 +19,7 @@ from raftcore.course.classroom.course_file import (
 from raftcore.course.classroom.formats import FORMATS, joined
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.handout import write_handout, write_notebook
+from raftcore.course.classroom.lab_archive import write_lab_archive
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
 from raftcore.course.classroom.roster import Collected, collect, files_in, students_in
 from raftcore.course.classroom.tasks import Settings
@@ -99,7 +101,11 @@ def _describe_assignment(command: argparse.ArgumentParser) -> None:
 
 def handout(wanted: argparse.Namespace) -> int:
     """Write the handout. Raises ConfigError and OSError."""
-    write_handout(load_course(wanted.course).only(wanted.assignment), wanted.output)
+    course = load_course(wanted.course)
+    write_handout(course.only(wanted.assignment), wanted.output)
+    has_project = any(assignment.project for assignment in course.assignments)
+    if not write_lab_archive(wanted.output / "raft-lab.zip", for_project=has_project):
+        sys.stderr.write("raft-lab.zip is missing: it needs git, and a clone of the lab.\n")
     sys.stdout.write(
         f"The handout is in {wanted.output}. Its README.md tells students what to do.\n"
     )
@@ -189,14 +195,14 @@ def _grade_class(wanted: argparse.Namespace, whole: Course) -> int:
         for done, (job, mark) in enumerate(marks, start=1):
             book.marks[job.assignment, job.student, job.task] = mark
             progress.clear()
-            sys.stdout.write(f"{job.student}, {job.task.title}: {_said(mark)}\n")
+            sys.stdout.write(f"{printable(job.student)}, {job.task.title}: {_said(mark)}\n")
             sys.stdout.flush()
             progress(f"{done} of {len(jobs)} graded")
     progress.clear()
     if failed := sum(isinstance(mark, NotGraded) for mark in book.marks.values()):
         book.notes.append(f"Tasks that are {NOT_GRADED}: {failed}. Their students have no total.")
     write_results(book, output)
-    sys.stderr.writelines(f"{note}\n" for note in book.notes)
+    sys.stderr.writelines(f"{printable(note)}\n" for note in book.notes)
     sys.stdout.write(
         f"Tasks handed in: {len(jobs)}, of which {grader.reused} were already graded. Results: "
         f"{output / TEACHER_PAGE}\n"
@@ -243,5 +249,5 @@ def _find_jobs(book: Gradebook, folders: dict[str, Path]) -> list[Job]:
 
 def _said(mark: Mark) -> str:
     if isinstance(mark, NotGraded):
-        return f"{NOT_GRADED} ({mark.why})"
+        return f"{NOT_GRADED} ({printable(mark.why)})"
     return f"{mark.grade.points} of {mark.grade.max_points}"

@@ -25,9 +25,9 @@ NOTEBOOK_LINK = re.compile(r"\[(?P<text>[^][]+)\]\((?P<file>\w+\.ipynb)\)")
 
 README = """# {title}
 
-You need the Raft lab. Unpack `raft-lab.zip`, which you get from your teacher, and start the lab as
-its README.md says: `make lab`. Move each assignment's folder from here into the lab's folder
-`labs`, and open its notebooks in JupyterLab.
+You need the Raft lab. Unpack `raft-lab.zip`, and start the lab as its README.md says: `make lab`.
+Move each assignment's folder from here into the lab's folder `labs`,
+and open its notebooks in JupyterLab.
 """
 
 HOMEWORK_START = """# Homework

@@ -12,6 +12,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore._support.printable import printable
 from raftcore.consensus.rule_table import rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Exercise, RecordedCall
@@ -76,7 +77,7 @@ class Connection:
 
 def _text(said: str) -> str:
     """What the sandbox has said, on one line of limited length."""
-    return "".join(char if char.isprintable() else " " for char in said[:MAX_SENTENCE])
+    return printable(said[:MAX_SENTENCE])
 
 
 class SandboxedSolution(Solution):

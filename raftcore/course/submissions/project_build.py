@@ -106,7 +106,12 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
         )
         try:
             done = subprocess.run(  # noqa: S603  in the sandbox
-                command, stdout=output, stderr=subprocess.PIPE, timeout=BUILD_S, check=False
+                command,
+                input=b"",
+                stdout=output,
+                stderr=subprocess.PIPE,
+                timeout=BUILD_S,
+                check=False,
             )
         except subprocess.TimeoutExpired:
             raise GraderError(f"while Go was compiling, {OUT_OF_TIME}") from None

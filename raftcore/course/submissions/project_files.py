@@ -7,6 +7,7 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from raftcore._support.printable import printable
 from raftcore.course.copy_labs import LABS
 
 STARTERS = LABS / "project"
@@ -73,11 +74,6 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
         if lines and name not in [main.parent / file for file in sources]
     ]
     return SubmittedRaft(main.name, sources, printable(main), tuple(ignored))
-
-
-def printable(name: Path | str) -> str:
-    """A file's name may have bytes that are not valid text."""
-    return str(name).encode(errors="replace").decode()
 
 
 def _lines(text: bytes) -> set[bytes]:

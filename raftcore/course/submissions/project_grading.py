@@ -10,17 +10,14 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from raftcore._support.printable import printable
 from raftcore.course.grading.report import Report
 from raftcore.course.project import grade_part, no_points
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.project_build import server_command
-from raftcore.course.submissions.project_files import (
-    GO_PROTOCOL,
-    SubmittedRaft,
-    find_raft,
-    printable,
-)
+from raftcore.course.submissions.project_files import GO_PROTOCOL, SubmittedRaft, find_raft
 from raftcore.course.submissions.project_program import SubmittedProgram
+from raftcore.course.submissions.resemblance import remarks
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import Attempt
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
@@ -85,4 +82,6 @@ def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
         for name, text in raft.sources.items()
         if name != "protocol.go" or text != GO_PROTOCOL.read_bytes()
     }
-    return replace(outcome, counted=f"{outcome.counted}{raft.counted}{others}", sources=sources)
+    counted = f"{outcome.counted}{raft.counted}{others}"
+    copies = remarks(raft.sources.values())
+    return replace(outcome, counted=counted, sources=sources, remarks=copies + outcome.remarks)

@@ -5,6 +5,7 @@ what it reads from the pipes. It lets the command greet it before any submitted 
 that does not is a failure of the grader.
 """
 
+import os
 import shutil
 import subprocess
 import sys
@@ -18,6 +19,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.course.submissions.outcome import GraderError
+from raftcore.course.submissions.system_calls import filter_descriptor
 
 LAB = Path(__file__).resolve().parents[2]
 
@@ -44,7 +46,7 @@ UNPROTECTED = (
     "Without it, a submission can read and change your files and those of other students, use "
     "the network, kill your programs, and fill the memory or the disk. It needs Linux (on "
     "Windows: WSL 2) that allows user namespaces, and bubblewrap 0.8 or newer: `sudo apt install "
-    "bubblewrap` or `conda install -c conda-forge bubblewrap`; see docs/isolation.md. To grade "
+    "bubblewrap libseccomp2`; see docs/isolation.md. To grade "
     "without this protection, add --no-isolation."
 )
 
@@ -82,7 +84,10 @@ class Sandbox(Struct, frozen=True):
 
     def _problem(self) -> str:
         """Why Python does not run in it; "" if it does. Many containers forbid namespaces."""
-        trial = self.interpreter(["-c", "import os, msgspec; os.fork() and os.wait()"])
+        try:
+            trial = self.interpreter(["-c", "import os, msgspec; os.fork() and os.wait()"])
+        except OSError as error:
+            return f"needs a filter from libseccomp ({error})"
         done = subprocess.run(  # noqa: S603  our own code
             trial, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
         )
@@ -108,7 +113,8 @@ class Sandbox(Struct, frozen=True):
             return [*start, *map(str, words)]
         limits, hidden = self.limits, _hidden_folders()
         return [
-            *("env", "-i", self.bwrap, *ISOLATION, "--dev", "/dev"),
+            *("sh", "-c", 'exec "$@" 3<"$0"', f"/proc/{os.getpid()}/fd/{filter_descriptor()}"),
+            *("env", "-i", self.bwrap, *ISOLATION, "--seccomp", "3", "--dev", "/dev"),
             *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),  # noqa: S108
             *(word for path in _shown_paths() for word in _show(path)),
             *(word for path in hidden for word in ("--tmpfs", path)),

@@ -1,7 +1,10 @@
 """What students get of the example in docs/grading."""
 
 import json
+import subprocess
+import sys
 from pathlib import Path
+from zipfile import ZipFile
 
 import pytest
 from helpers.notebooks import code_cells, names_after
@@ -38,11 +41,24 @@ def test_a_notebook_links_to_the_next_one_only_if_that_is_in_its_folder() -> Non
     assert "](03_" not in second
 
 
+@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="the lab is packed from a commit")
+def test_the_lab_works_without_the_solutions_of_a_project_in_a_later_assignment() -> None:
+    subprocess.check_call([sys.executable, "-m", "raftcore", *HANDOUT, "--assignment", "rules"])
+    with ZipFile("handout/raft-lab.zip") as archive:
+        names = "\n".join(archive.namelist())
+        archive.extractall()
+    assert not any(name in names for name in ("/tests/", "tutorial_raft", "14_other_rafts"))
+    code = "import raftcore.course as course; print(course.__file__)"
+    used = subprocess.check_output([sys.executable, "-c", code], cwd="raft-lab", text=True)
+    assert Path(used).is_relative_to(Path.cwd())
+
+
 @pytest.mark.slow
 def test_the_handout_has_what_is_assigned_and_nothing_private(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(HANDOUT) == 0
+    Path("handout/raft-lab.zip").unlink(missing_ok=True)
     files = {file for file in Path("handout").rglob("*") if file.is_file()}
     assert {file.relative_to("handout").as_posix() for file in files} == {
         "README.md",

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 
 import pytest
-from helpers.prediction_seeds import SEEDS
+from helpers.course_seeds import SEEDS
 
 from raftcore import FIGURE_2, Cluster, Config
 from raftcore.course.predictions import QUESTIONS, Prediction

@@ -5,7 +5,7 @@ answer that the run has given.
 from collections.abc import Callable
 
 import pytest
-from helpers.prediction_seeds import SEEDS
+from helpers.course_seeds import SEEDS
 
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.bank.partitions import running_groups

@@ -7,6 +7,7 @@ from itertools import accumulate
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers import project_part_1
+from helpers.course_seeds import SEEDS
 from helpers.plain_raft import PlainRaft
 from msgspec.structs import replace
 
@@ -68,7 +69,7 @@ def test_the_notebook_lists_the_scenarios_and_the_points(part):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(50 if IS_COURSE_CHECK else 1))
+@pytest.mark.parametrize("seed", SEEDS if IS_COURSE_CHECK else [0])
 def test_the_model_solution_gets_all_points(seed):
     assert [points_of(PlainRaft, part, seed) for part in PARTS] == [20] * 4
 

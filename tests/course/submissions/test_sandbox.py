@@ -1,6 +1,7 @@
 """The claims of the guide's section "Running untrusted submissions". All loads are counted."""
 
 import os
+import platform
 import socket
 import subprocess
 import sys
@@ -67,10 +68,55 @@ def test_it_gets_none_of_the_teachers_variables(monkeypatch):
     assert "GRADEBOOK" not in names
 
 
+def test_it_can_neither_read_nor_leave_a_key():
+    real_sandbox()
+    add, request, control = {"x86_64": (248, 249, 250), "aarch64": (217, 218, 219)}[
+        platform.machine()
+    ]
+    attack = f"""{LIBC}
+key, SESSION, USER, READ = int(input()), -3, -4, 11
+print(libc.syscall({control}, READ, key, 0, 0), libc.syscall({request}, b"user", b"decoy", 0, 0))
+print(*(libc.syscall({add}, b"user", b"left", b"x", 1, ring) for ring in (SESSION, USER)))
+"""
+    teacher = f"""{LIBC}
+import subprocess, sys
+assert libc.syscall({control}, 1, None) > 0  # joins a new, empty keyring
+key = libc.syscall({add}, b"user", b"decoy", b"x", 1, -3)
+subprocess.run(sys.argv[1:], input=b"%d" % key)
+"""
+    command = [sys.executable, "-c", teacher, *real_sandbox().interpreter(["-c", attack])]
+    assert subprocess.check_output(command, text=True).split() == ["-1"] * 4
+
+
+def test_it_can_neither_lock_nor_watch_a_shared_file(tmp_path):
+    fcntl = pytest.importorskip("fcntl")
+    (shared := tmp_path / "shared").touch()
+    code = f"""
+import fcntl, struct
+file, lock = os.open({str(shared)!r}, os.O_RDONLY), struct.pack("hhqqi", fcntl.F_RDLCK, 0, 0, 0, 0)
+fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)  # it would fail if it met the teacher's lock
+print(libc.fcntl(file, fcntl.F_SETLK, lock), libc.fcntl(file, fcntl.F_OFD_SETLK, lock))
+print(libc.fcntl(file, fcntl.F_SETLEASE, fcntl.F_RDLCK), libc.inotify_init())
+print(libc.utime(b"/dev/null", None))
+"""
+    with shared.open() as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        assert run(LIBC + code, shared).stdout.split() == ["-1"] * 5
+
+
+def test_it_has_no_terminal_and_no_other_descriptor_and_leaves_no_shared_memory():
+    code = """
+print(libc.open(b"/dev/tty", 0), max(libc.dup(number) for number in range(3, 256)))
+print(libc.shmget(4711, 1, 0o3600) >= 0)  # IPC_EXCL and IPC_CREAT
+"""
+    for _ in range(2):
+        assert run(LIBC + code).stdout.split() == ["-1", "-1", "True"]
+
+
 def test_it_has_no_network():
     with socket.create_server(("127.0.0.1", 0)) as server:
         done = run(f"import socket; socket.create_connection({server.getsockname()})")
-    assert "ConnectionRefusedError" in done.stderr
+    assert "PermissionError" in done.stderr
 
 
 @pytest.mark.parametrize(

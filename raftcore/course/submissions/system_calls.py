@@ -1,0 +1,57 @@
+"""A seccomp filter for bubblewrap, against the state of Linux that no namespace separates.
+
+libseccomp knows each processor's numbers for the calls. Its filter also ends a program that uses
+another set of them, such as the 32-bit calls of x86_64.
+"""
+
+import ctypes
+import errno
+import os
+from functools import cache
+from tempfile import TemporaryFile
+
+REFUSED_CALLS = (
+    *("add_key", "keyctl", "request_key"),  # the teacher's keyrings
+    *("inotify_init", "inotify_init1", "fanotify_init"),  # who else reads a shared file
+    *("utime", "utimes", "futimesat", "utimensat"),  # anybody may touch /dev/null
+    *("socket", "io_uring_setup"),  # some kinds of sockets ignore network namespaces
+    *("syslog", "bpf", "perf_event_open"),  # the whole machine
+)
+
+REFUSED_FCNTL = (5, 6, 7, 36, 37, 38, 1024, 1026)
+"""F_GETLK, F_SETLK and F_SETLKW, the same with F_OFD_, F_SETLEASE and F_NOTIFY."""
+
+ALLOW, RETURN_ERRNO, MASKED_EQUAL = 0x7FFF0000, 0x50000, 7
+
+
+class _Comparison(ctypes.Structure):
+    _fields_ = (
+        ("argument", ctypes.c_uint),
+        ("operator", ctypes.c_int),
+        ("mask", ctypes.c_uint64),
+        ("value", ctypes.c_uint64),
+    )
+
+
+@cache
+def filter_descriptor() -> int:
+    """A file with the compiled filter, open as long as this process lives. Raises OSError."""
+    library = ctypes.CDLL("libseccomp.so.2")
+    library.seccomp_init.restype = ctypes.c_void_p
+    rules = ctypes.c_void_p(library.seccomp_init(ALLOW))
+
+    def answer(call: str, error: int, *conditions: _Comparison) -> None:
+        number = library.seccomp_syscall_resolve_name(call.encode())
+        array = (_Comparison * len(conditions))(*conditions)
+        if library.seccomp_rule_add_array(rules, RETURN_ERRNO | error, number, len(array), array):
+            raise OSError(f"libseccomp can't filter {call}")
+
+    for call in REFUSED_CALLS:
+        answer(call, errno.EPERM)
+    for command in REFUSED_FCNTL:  # Linux ignores the upper half of this argument
+        answer("fcntl", errno.EPERM, _Comparison(1, MASKED_EQUAL, 0xFFFFFFFF, command))
+    answer("flock", 0)  # it succeeds and locks nothing, since Go's compiler stops at an error
+    with TemporaryFile() as file:
+        if library.seccomp_export_bpf(rules, file.fileno()):
+            raise OSError("libseccomp can't write its filter")
+        return os.dup(file.fileno())

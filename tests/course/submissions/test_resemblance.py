@@ -7,6 +7,7 @@ import pytest
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 
+from raftcore.course.copy_labs import LABS
 from raftcore.course.submissions.project_grading import grade_project_part
 from raftcore.course.submissions.resemblance import remarks
 
@@ -49,7 +50,7 @@ def test_the_other_rafts_are_marked(files, name):
 
 def test_independent_rafts_are_not_marked_even_together():
     names = "plain_raft", "tutorial_raft", "project_part_1"
-    files = [ROOT / "labs/project/raft.py", *(ROOT / f"tests/helpers/{name}.py" for name in names)]
+    files = [LABS / "project/raft.py", *(ROOT / f"tests/helpers/{name}.py" for name in names)]
     assert not remarks([b"def f(:", b"\0", b"-" * 100_000, *(file.read_bytes() for file in files)])
 
 

@@ -155,7 +155,8 @@ class CommittedIsDurable(Invariant):
         )
         is_restored = synced_index <= kept or (
             synced_index <= kept + len(restored)
-            and restored[synced_index - kept - 1] is server.node_at(synced_index)
+            # not node_at: a snapshot that was never synced may have replaced the entry
+            and server.last.may_contain(restored[synced_index - kept - 1])
         )
         if is_restored:
             return None

@@ -184,6 +184,20 @@ def test_a_crash_may_restore_the_previous_snapshot_with_the_log_after_it() -> No
     assert trace.violated == []
 
 
+def test_a_crash_may_undo_a_snapshot_that_ends_after_the_synced_entries() -> None:
+    trace = TraceBuilder()
+    trace.lead()
+    trace.append_and_save("S1 S2", no_op(1), no_op(1))
+    trace.commit("S1 S2", 3)
+    trace.follow(1, "S3")
+    trace.append_and_save("S3", no_op(1))
+    trace.append("S3", no_op(1), no_op(1))
+    trace.emit(ev.SnapshotInstalled, "S3", 3, 1, True, b"\x82\xa8kv_store\x80\xa8sessions\x80")
+    trace.emit(ev.Crashed, "S3")
+    trace.emit(ev.Restarted, "S3", 1, None, 0, (no_op(1),), 0)
+    assert trace.violated == []
+
+
 def test_a_sync_must_not_report_more_than_the_log() -> None:
     trace = TraceBuilder()
     trace.emit(ev.Synced, "S1", 0, None, 4)

@@ -28,7 +28,9 @@ def test_a_notebook_names_the_parts_that_need_the_installed_lab(name: str, tmp_p
     printed = subprocess.check_output(
         [sys.executable, "-m", "helpers.as_in_browser", LABS / name],
         cwd=tmp_path,
-        env=os.environ | {"PYTHONPATH": f"{ROOT}{os.pathsep}{ROOT / 'tests'}"},
+        env=os.environ
+        | {"PYTHONPATH": f"{ROOT}{os.pathsep}{ROOT / 'tests'}"}
+        | {"PATH": "", "XDG_CACHE_HOME": str(tmp_path)},  # neither Go nor nodes that it has built
     )
     failures = json.loads(printed.splitlines()[0])  # then an open lab may update its picture
     for _, shown in failures:

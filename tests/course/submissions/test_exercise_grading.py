@@ -130,7 +130,7 @@ def test_what_is_no_rule_gets_no_points_for_the_criteria_of_the_exercise(
     "body, limits, said",
     [
         ("time.sleep(0.1)", {"WHOLE_S": 2}, "wall-clock limit"),
-        ("time.sleep(60)", {"WAITING": 0.05}, "wall-clock limit"),
+        ("sum(range(10**10))", {"WAITING": 0.05}, "wall-clock limit"),
         ("os.kill(os.getpid(), 9)", {}, "out of memory"),
     ],
 )

@@ -1,8 +1,10 @@
-"""Makes the pictures of README.md in a real browser: `make pictures`.
+"""Makes the pictures of README.md and docs in a real browser: `make pictures`.
 
-They show what `make lab` opens at 1366 x 768.
+Those of the lab show what `make lab` opens at 1366 x 768.
 """
 
+import shutil
+import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -29,6 +31,7 @@ from browser.notebook_page import (  # noqa: E402
     use_theme,
 )
 from helpers.article_raft import COMMITS_EARLIER_TERMS, changed_article  # noqa: E402
+from helpers.example_class import download  # noqa: E402
 
 STORY = [
     *["cluster.run_for(3)"] * 33,
@@ -144,6 +147,23 @@ lab.close(); lab = Lab(result.cluster()).dock()"""
     page.locator(".rl-lab").screenshot(path=PICTURES / "mit.png")
 
 
+def photograph_grades(browser: Browser) -> None:
+    """The teacher's page and a student's, for the class of docs/teaching.md."""
+    with tempfile.TemporaryDirectory() as name:
+        course = shutil.copytree(ROOT / "docs/grading", Path(name, "course"))
+        (course / "rules.zip").write_bytes(download())
+        grade = "-m raftcore grade rules.zip --course course.toml --assignment rules"
+        subprocess.run([sys.executable, *grade.split()], cwd=course, check=False)  # has problems
+        page = browser.new_page(viewport={"width": 1200, "height": 600})
+        page.goto((course / "grades-rules/feedback/1010/index.html").as_uri())
+        page.screenshot(path=PICTURES / "feedback.png")
+        page.goto((course / "grades-rules/grades.html").as_uri())
+        table = page.locator("table").first.bounding_box()
+        assert table
+        page.set_viewport_size({"width": 1200, "height": int(table["y"] + table["height"]) + 20})
+        page.screenshot(path=PICTURES / "grades.png")
+
+
 def main() -> None:
     PICTURES.mkdir(exist_ok=True)
     with jupyterlab() as (server, browser):
@@ -154,6 +174,7 @@ def main() -> None:
         use_theme(page, LIGHT)
         photograph_mit(page)
         photograph_dashboard(page)
+        photograph_grades(browser)
 
 
 if __name__ == "__main__":

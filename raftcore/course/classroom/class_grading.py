@@ -38,7 +38,7 @@ Mark: TypeAlias = Outcome | NotGraded
 
 
 class Job(Struct, frozen=True, eq=False):
-    """One task of one student."""
+    """One task of one student. student: the id, or the name of a group."""
 
     assignment: str
     student: str

@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from raftcore._support.printable import printable
+from raftcore.course.classroom.archives import Unpacker, UnreadableArchive
 from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
 from raftcore.course.classroom.class_grading import Grader, Job, Mark, NotGraded
 from raftcore.course.classroom.course_file import (
@@ -21,7 +22,7 @@ from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
 from raftcore.course.classroom.handout import write_handout, write_notebook
 from raftcore.course.classroom.lab_archive import write_lab_archive
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
-from raftcore.course.classroom.roster import Collected, collect, files_in, students_in
+from raftcore.course.classroom.roster import collect, entry_of, read_entries, students_in
 from raftcore.course.classroom.tasks import Settings
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project import PARTS
@@ -56,7 +57,7 @@ def _describe_handout(command: argparse.ArgumentParser) -> None:
 def _describe_grade(command: argparse.ArgumentParser) -> None:
     command.set_defaults(run=grade)
     add, what = command.add_argument, command.add_mutually_exclusive_group(required=True)
-    add("submissions", type=Path, help="a folder with one folder or file per student")
+    add("submissions", type=Path, help="a platform's download, or a folder of submissions")
     what.add_argument("--course", type=Path, metavar="FILE", help="grade what this course assigns")
     what.add_argument("--exercise", choices=EXERCISES, help="grade one exercise, without a course")
     what.add_argument(
@@ -128,12 +129,23 @@ def grade(wanted: argparse.Namespace) -> int:
 
     Raises ConfigError, GraderError and OSError.
     """
-    course = load_course(wanted.course) if wanted.course else _short_course(wanted)
     try:
-        return _grade_one(wanted, course) if wanted.one else _grade_class(wanted, course)
+        with TemporaryDirectory(prefix="raft-submissions-") as name:
+            scratch = Path(name)
+            if not wanted.one and wanted.submissions.suffix == ".zip":
+                wanted.submissions = _unpack_download(wanted.submissions, scratch)
+            course = load_course(wanted.course) if wanted.course else _short_course(wanted)
+            return (_grade_one if wanted.one else _grade_class)(wanted, course, scratch)
     except KeyboardInterrupt:
         sys.stderr.write("\ninterrupted; run the same command to grade the rest\n")
         return 130
+
+
+def _unpack_download(archive: Path, scratch: Path) -> Path:
+    try:
+        return Unpacker(scratch, megabytes=10_000, files=500_000).unpack(archive)
+    except UnreadableArchive as error:
+        raise ConfigError(f"{archive} can't be unpacked: {error}; download it again") from None
 
 
 def _short_course(wanted: argparse.Namespace) -> Course:
@@ -158,7 +170,7 @@ def _settings(wanted: argparse.Namespace, course: Course) -> Settings:
     return Settings(seed, tuple(map(Path, course.modules)), sandbox, replays)
 
 
-def _grade_one(wanted: argparse.Namespace, course: Course) -> int:
+def _grade_one(wanted: argparse.Namespace, course: Course, scratch: Path) -> int:
     """Print nothing if the grader fails, since the platform would read any output as points."""
     course = course.only(wanted.assignment)
     if not wanted.submissions.exists():
@@ -168,14 +180,14 @@ def _grade_one(wanted: argparse.Namespace, course: Course) -> int:
             "questions and challenges need a student's id, which --one does not have; "
             "choose an assignment with only exercises and parts of the project"
         )
-    files = files_in(wanted.submissions)
+    work = read_entries([entry_of(wanted.submissions)], scratch)
+    sys.stderr.writelines(f"{printable(note)}\n" for note in work.unread)
     jobs = [
-        Job(assignment.name, "", task, files)
+        Job(assignment.name, "", task, work.files)
         for assignment in course.assignments
         for task in assignment.tasks
     ]
-    with TemporaryDirectory() as cache:
-        marks = dict(Grader(_settings(wanted, course), Path(cache), wanted.cores).grade(jobs))
+    marks = dict(Grader(_settings(wanted, course), scratch, wanted.cores).grade(jobs))
     grades = [mark.grade for job in jobs if isinstance(mark := marks[job], Outcome)]
     if len(grades) < len(jobs):
         sys.stderr.writelines(f"{job.task.title}: {_said(marks[job])}\n" for job in jobs)
@@ -184,23 +196,24 @@ def _grade_one(wanted: argparse.Namespace, course: Course) -> int:
     return 0
 
 
-def _grade_class(wanted: argparse.Namespace, whole: Course) -> int:
+def _grade_class(wanted: argparse.Namespace, whole: Course, scratch: Path) -> int:
     book = Gradebook(whole.only(wanted.assignment))
-    jobs = _find_jobs(book, _folders(wanted.submissions, whole))
+    jobs = _find_jobs(book, _places(wanted.submissions, whole), scratch)
     settings = _settings(wanted, book.course)
     name = wanted.assignment if wanted.course else whole.assignments[0].name
     output = wanted.output or Path(f"grades-{name}" if name else "grades")
     grader, progress = Grader(settings, make_cache(output), wanted.cores), ProgressLine(sys.stderr)
     with closing(grader.grade(jobs)) as marks:
-        for done, (job, mark) in enumerate(marks, start=1):
-            book.marks[job.assignment, job.student, job.task] = mark
+        for done, (job, graded) in enumerate(marks, start=1):
+            mark = book.enter(job, graded)
             progress.clear()
             sys.stdout.write(f"{printable(job.student)}, {job.task.title}: {_said(mark)}\n")
             sys.stdout.flush()
             progress(f"{done} of {len(jobs)} graded")
     progress.clear()
-    if failed := sum(isinstance(mark, NotGraded) for mark in book.marks.values()):
-        book.notes.append(f"Tasks that are {NOT_GRADED}: {failed}. Their students have no total.")
+    if failed := [student.id for student in whole.students if book.total(student) is None]:
+        book.notes.append(f"These are {NOT_GRADED}, and have no total: {', '.join(failed)}.")
+    book.notes.sort()  # tasks finish in any order
     write_results(book, output)
     sys.stderr.writelines(f"{printable(note)}\n" for note in book.notes)
     sys.stdout.write(
@@ -210,39 +223,45 @@ def _grade_class(wanted: argparse.Namespace, whole: Course) -> int:
     return 1 if failed else 0
 
 
-def _folders(submissions: Path, course: Course) -> dict[str, Path]:
-    """The submissions for each assignment: in a folder with its name, or all in the same one."""
+def _places(submissions: Path, course: Course) -> dict[str, list[Path]]:
+    """For each assignment, the download and the folder with its name, or one folder for all."""
     if not submissions.is_dir() or not students_in(submissions):
         raise ConfigError(
             f"{submissions} is not a folder of submissions; it needs one folder or file per student"
         )
     if not course.students:
-        raise ConfigError('the course has no students; add students = [{ id = "ada" }, …]')
-    own = {assignment.name: submissions / assignment.name for assignment in course.assignments}
+        raise ConfigError('the course has no students; add roster = "roster.csv"')
+    own = {
+        work.name: [
+            place
+            for place in (submissions / f"{work.name}.zip", submissions / work.name)
+            if place.exists()
+        ]
+        for work in course.assignments
+    }
     ids = {student.id for student in course.students}
-    is_divided = any(folder.is_dir() and name not in ids for name, folder in own.items())
-    return own if is_divided else dict.fromkeys(own, submissions)
+    is_divided = any(places and name not in ids for name, places in own.items())
+    return own if is_divided else {name: [submissions] for name in own}
 
 
-def _find_jobs(book: Gradebook, folders: dict[str, Path]) -> list[Job]:
-    """What is to be graded. Students without a submission get their marks at once."""
+def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) -> list[Job]:
+    """What is to be graded. Authors without a submission get their marks at once."""
     jobs, students = list[Job](), book.course.students
     for assignment in book.course.assignments:
-        folder = folders[assignment.name]
-        absent = Collected({}, {student.id for student in students}, [f"{folder} is missing."])
-        found = collect(folder, students) if folder.is_dir() else absent
+        folders = [
+            place if place.is_dir() else _unpack_download(place, scratch)
+            for place in places[assignment.name]
+        ]
+        book.collected[assignment.name] = found = collect(folders, students, assignment, scratch)
         book.notes.extend(f"{assignment.name}: {note}" for note in found.notes)
-        for student in students:
+        for author in dict.fromkeys(map(assignment.author, students)):
             for task in assignment.tasks:
-                key = assignment.name, student.id, task
-                if student.id in found.files:
-                    jobs.append(Job(*key, found.files[student.id]))
-                elif student.id in found.undecided:
-                    book.marks[key] = NotGraded(
-                        "It is not clear which files belong to this student."
-                    )
+                key = assignment.name, author, task
+                if author in found.submissions:
+                    jobs.append(Job(*key, found.submissions[author].files))
+                elif author in found.undecided:
+                    book.marks[key] = NotGraded("It is not clear which files should count.")
                 else:
-                    book.missing.add((assignment.name, student.id))
                     book.marks[key] = Outcome(task.no_points("Nothing was handed in."))
     return jobs
 

@@ -20,6 +20,7 @@ from msgspec import Meta, Struct
 from msgspec.structs import replace
 
 from raftcore.course.challenges import CHALLENGES
+from raftcore.course.classroom.roster_file import GROUPS, NAMES, cells, read_roster
 from raftcore.course.classroom.tasks import (
     ChallengeTask,
     ExerciseTask,
@@ -42,10 +43,14 @@ class Student(Struct, frozen=True, forbid_unknown_fields=True):
 
     id: str
     name: str = ""
+    group: str = ""
 
 
 class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
-    """What is handed in together. weight: its share of the total; None for its points."""
+    """What is handed in together. weight: its share of the total; None for its points.
+
+    groups: whether each group hands in once.
+    """
 
     name: str
     weight: Annotated[float, Meta(ge=0, le=1_000_000)] | None = None
@@ -53,6 +58,11 @@ class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
     project: tuple[str, ...] = ()
     questions: tuple[str, ...] = ()
     challenges: tuple[str, ...] = ()
+    groups: bool = False
+
+    def author(self, student: Student) -> str:
+        """Whose work counts for this student: the group's name, or the student's id."""
+        return student.group if self.groups and student.group else student.id
 
     @property
     def tasks(self) -> tuple[Task, ...]:
@@ -72,14 +82,25 @@ class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
         return points if self.weight is None else round(self.weight * points / self.max_points, 2)
 
 
+class Override(Struct, frozen=True, forbid_unknown_fields=True):
+    """Weighted points that the teacher has set by hand. student: an id, or a group's name."""
+
+    student: str
+    assignment: str
+    points: Annotated[float, Meta(ge=0, le=1_000_000)]
+    reason: Annotated[str, Meta(pattern=r"\S")]
+
+
 class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """seed: chooses the calls and runs with which code is graded. modules: paths of files."""
+    """seed: chooses the calls and runs with which code is graded. modules, roster: paths."""
 
     title: str = "Raft"
     seed: int = 1
     modules: tuple[str, ...] = ()
+    roster: str = ""
     students: tuple[Student, ...] = ()
     assignments: tuple[Assignment, ...]
+    overrides: tuple[Override, ...] = ()
 
     @property
     def max_total(self) -> float:
@@ -104,7 +125,15 @@ def load_course(path: Path) -> Course:
         course = _decode(tomllib.loads(path.read_text(encoding="utf-8-sig")))
         modules = tuple((path.parent / name).resolve() for name in course.modules)
         load_modules(modules)
+        if course.roster:
+            roster = path.parent / course.roster
+            listed = [
+                Student(student, cells(row, NAMES), cells(row, GROUPS))
+                for student, row in read_roster(roster)
+            ]
+            course = replace(course, roster=str(roster), students=(*listed, *course.students))
         _check(course)
+        _check_overrides(course)
     except (ConfigError, tomllib.TOMLDecodeError, UnicodeError) as error:
         raise ConfigError(f"{path}: {error}") from None
     return replace(course, modules=tuple(map(str, modules)))
@@ -120,6 +149,8 @@ def _decode(content: dict[str, Any]) -> Course:
 def _example_for(place: str) -> str:
     if place.startswith(".students"):
         return 'A student is written as { id = "1234", name = "Ada Lovelace" }, or without a name.'
+    if place.startswith(".overrides"):
+        return "Each [[overrides]] has a student in quotes, an assignment, points and a reason."
     if place.startswith(".assignments"):
         return (
             "Below its [[assignments]] line, an assignment has a name, a weight of 0 or more, "
@@ -127,15 +158,20 @@ def _example_for(place: str) -> str:
             '["01"]. All other settings go above the first assignment.'
         )
     return (
-        'A course has title = "…", seed = 7, modules = ["ours.py"] and students = […], and below '
-        "them an [[assignments]] table for each assignment."
+        'A course has title = "…", seed = 7, modules = ["ours.py"] and roster = "roster.csv", and '
+        "below them an [[assignments]] table for each assignment."
     )
 
 
 def _check(course: Course) -> None:
     if not course.assignments:
         raise ConfigError("nothing is assigned; add an [[assignments]] table")
+    groups = {student.group for student in course.students} - {""}
+    has_groups = any(assignment.groups for assignment in course.assignments)
+    if has_groups and not groups:
+        raise ConfigError("groups = true needs groups; add a column 'Group' to the roster")
     names = [
+        *(sorted(groups) if has_groups else ()),
         *(student.id for student in course.students),
         *(work.name for work in course.assignments),
     ]
@@ -147,11 +183,25 @@ def _check(course: Course) -> None:
             )
     if twice := _repeated(name.casefold() for name in names):
         raise ConfigError(
-            f"{twice!r} occurs twice; each student needs a unique id, and each assignment a "
-            "unique name"
+            f"{twice!r} occurs twice; each student needs a unique id, and each group and "
+            "assignment a unique name"
         )
     for assignment in course.assignments:
         check_assignment(assignment)
+
+
+def _check_overrides(course: Course) -> None:
+    for override in course.overrides:
+        [assignment] = course.only(override.assignment).assignments
+        known = {name for one in course.students for name in (one.id, assignment.author(one))}
+        _check_known("student or group", [override.student], sorted(known))
+        if override.points > (most := assignment.weighted(assignment.max_points)):
+            raise ConfigError(
+                f"{override.student} is given {override.points:g} points in {assignment.name}, "
+                f"which has only {most:g}"
+            )
+    if twice := _repeated(f"{one.student} in {one.assignment}" for one in course.overrides):
+        raise ConfigError(f"there are two overrides for {twice}; remove one")
 
 
 def check_assignment(assignment: Assignment) -> None:

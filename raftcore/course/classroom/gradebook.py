@@ -3,36 +3,57 @@
 Rows and columns come from the course alone.
 """
 
-from collections import Counter, defaultdict
+import re
+from collections import defaultdict
 from collections.abc import Iterator
+from pathlib import Path
 
 from msgspec import Struct
 
-from raftcore.course.classroom.class_grading import Mark, NotGraded
-from raftcore.course.classroom.course_file import Assignment, Course
-from raftcore.course.classroom.tasks import Task
+from raftcore.course.classroom.class_grading import Job, Mark, NotGraded
+from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
+from raftcore.course.classroom.roster import Collected
+from raftcore.course.classroom.roster_file import FOR_UPLOAD, read_roster
+from raftcore.course.classroom.tasks import PartTask, Task
+from raftcore.course.grading.report import Grade
 from raftcore.course.submissions.outcome import Outcome
 
 NOT_GRADED = "not graded"
 NO_POINTS = "No points at all"
 
+PLACES = re.compile(r"\S+\.(py|ipynb|go|json|parquet)\b|\d+")
+"""The names of files and the numbers in a message, which differ for the same mistake."""
+
 
 class Mistake(Struct, frozen=True):
-    """A criterion on which students lost points. example: what most of them were told."""
+    """Why students lost points. example: what one of them was told."""
 
     task: str
-    criterion: str
+    cause: str
     students: int
     example: str
 
 
 class Gradebook(Struct, frozen=True):
-    """marks: by assignment, student and task. missing: assignments and students without files."""
+    """marks: by assignment, author and task. collected: by assignment."""
 
     course: Course
     marks: dict[tuple[str, str, Task], Mark] = {}
-    missing: set[tuple[str, str]] = set()
+    collected: dict[str, Collected] = {}
     notes: list[str] = []
+
+    def enter(self, job: Job, mark: Mark) -> Mark:
+        """Record the mark and return it. Work that may be in an unread file is not graded."""
+        if isinstance(mark, Outcome) and not (mark.counted or mark.grade.points):
+            if unread := self.collected[job.assignment].submissions[job.student].unread:
+                mark = NotGraded(" ".join(unread))
+            else:
+                self.notes.append(
+                    f"{job.assignment}: {job.student}: 0 points in {job.task.title!r}, where "
+                    f"nothing could be graded. {mark.grade.first_difference}"
+                )
+        self.marks[job.assignment, job.student, job.task] = mark
+        return mark
 
     @property
     def tasks(self) -> list[tuple[Assignment, Task]]:
@@ -47,49 +68,68 @@ class Gradebook(Struct, frozen=True):
         is_alone = len(self.course.assignments) == 1
         return task.title if is_alone else f"{assignment.name}: {task.title}"
 
-    def marks_of(self, student: str) -> list[tuple[Assignment, Task, Mark]]:
+    def marks_of(self, student: Student) -> list[tuple[Assignment, Task, Mark]]:
         return [
-            (assignment, task, self.marks[assignment.name, student, task])
+            (assignment, task, self.marks[assignment.name, assignment.author(student), task])
             for assignment, task in self.tasks
         ]
 
-    def weighted(self, assignment: Assignment, student: str) -> float | None:
+    def override(self, assignment: Assignment, student: Student) -> Override | None:
+        """The points set by hand for this student, or else for the group."""
+        given = {
+            one.student: one for one in self.course.overrides if one.assignment == assignment.name
+        }
+        return given.get(student.id) or given.get(assignment.author(student))
+
+    def weighted(self, assignment: Assignment, student: Student) -> float | None:
         """The student's weighted points; None if a task is not graded."""
-        marks = [self.marks[assignment.name, student, task] for task in assignment.tasks]
+        if override := self.override(assignment, student):
+            return override.points
+        author = assignment.author(student)
+        marks = [self.marks[assignment.name, author, task] for task in assignment.tasks]
         points = [mark.grade.points for mark in marks if isinstance(mark, Outcome)]
         return assignment.weighted(sum(points)) if len(points) == len(marks) else None
 
-    def total(self, student: str) -> float | None:
+    def total(self, student: Student) -> float | None:
         """The sum over all assignments; None if a task is not graded."""
         parts = [self.weighted(assignment, student) for assignment in self.course.assignments]
         return None if None in parts else sum(filter(None, parts))
 
-    def totals_table(self) -> Iterator[list[str | int]]:
-        """For a learning platform: weighted points, and an empty cell where they are unknown."""
-        assignments = self.course.assignments
-        yield [
-            "student",
-            "name",
-            *(assignment.name for assignment in assignments),
-            "total",
-            "status",
-        ]
+    def totals_table(self) -> Iterator[list[str]]:
+        """Weighted points, and an empty cell where they are unknown."""
+        names = (assignment.name for assignment in self.course.assignments)
+        yield ["student", "name", *names, "total", "status"]
         for student in self.course.students:
-            points = [
-                *(self.weighted(assignment, student.id) for assignment in assignments),
-                self.total(student.id),
-            ]
-            yield [student.id, student.name, *map(number, points), self.status(student.id)]
+            total = number(self.total(student))
+            yield [student.id, student.name, *self._points(student), total, self.status(student)]
 
-    def status(self, student: str) -> str:
-        """Which assignments are missing or not graded; "" if none."""
-        return "; ".join(
-            f"{assignment.name}: "
-            f"{'missing' if (assignment.name, student) in self.missing else NOT_GRADED}"
-            for assignment in self.course.assignments
-            if (assignment.name, student) in self.missing
-            or self.weighted(assignment, student) is None
-        )
+    def upload_table(self) -> Iterator[list[str]]:
+        """The roster's columns that identify a student, and the weighted points."""
+        rows = dict(read_roster(Path(self.course.roster)))
+        header = next(iter(rows.values()), {})
+        columns = [name for name in header if name.strip().casefold() in FOR_UPLOAD]
+        yield [*columns, *(assignment.name for assignment in self.course.assignments)]
+        for student in self.course.students:
+            if row := rows.get(student.id):
+                yield [*(row[name] for name in columns), *self._points(student)]
+
+    def _points(self, student: Student) -> list[str]:
+        return [number(self.weighted(work, student)) for work in self.course.assignments]
+
+    def status(self, student: Student) -> str:
+        """Which assignments are missing, late, not graded or set by hand; "" if none."""
+        said = []
+        for assignment in self.course.assignments:
+            work = self.collected[assignment.name].submissions.get(assignment.author(student))
+            if work and work.is_late:
+                said.append(f"{assignment.name}: late")
+            if override := self.override(assignment, student):
+                said.append(f"{assignment.name}: set by hand ({override.reason})")
+            elif self.weighted(assignment, student) is None:
+                said.append(f"{assignment.name}: {NOT_GRADED}")
+            elif not work:
+                said.append(f"{assignment.name}: missing")
+        return "; ".join(said)
 
     def criteria_table(self) -> Iterator[list[str | int]]:
         """The total, the first mistake, and the points for each criterion before weighting."""
@@ -101,48 +141,44 @@ class Gradebook(Struct, frozen=True):
         ]
         yield ["student", "points", "max_points", "first_difference", *names]
         for student in self.course.students:
-            total = self.total(student.id)
+            total = self.total(student)
             yield [
                 student.id,
                 number(total),
                 number(self.course.max_total),
-                NOT_GRADED if total is None else self._first_difference(student.id),
-                *(
-                    cell
-                    for _, task, mark in self.marks_of(student.id)
-                    for cell in _cells(task, mark)
-                ),
+                NOT_GRADED if total is None else self._first_difference(student),
+                *(cell for _, task, mark in self.marks_of(student) for cell in _cells(task, mark)),
             ]
 
-    def _first_difference(self, student: str) -> str:
+    def _first_difference(self, student: Student) -> str:
         outcomes = (mark for _, _, mark in self.marks_of(student) if isinstance(mark, Outcome))
         return next(filter(None, (outcome.grade.first_difference for outcome in outcomes)), "")
 
     def mistakes(self) -> list[Mistake]:
-        """Where those who handed something in have lost points, the most frequent first."""
-        told = defaultdict[tuple[str, str], list[str]](list)
+        """Why those who handed something in have lost points, the most frequent cause first."""
+        told = defaultdict[tuple[str, str, str], dict[str, str]](dict)
         for student in self.course.students:
-            for assignment, task, mark in self.marks_of(student.id):
-                if isinstance(mark, Outcome) and (assignment.name, student.id) not in self.missing:
-                    for criterion, text in _losses(mark):
-                        told[self.title(assignment, task), criterion].append(text)
+            for assignment, task, mark in self.marks_of(student):
+                handed_in = self.collected[assignment.name].submissions
+                if isinstance(mark, Outcome) and assignment.author(student) in handed_in:
+                    for cause, text in _losses(task, mark.grade):
+                        kind = PLACES.sub("", text) if cause == NO_POINTS else ""
+                        told[self.title(assignment, task), cause, kind][student.id] = text
         found = [
-            Mistake(task, criterion, len(texts), Counter(texts).most_common(1)[0][0])
-            for (task, criterion), texts in told.items()
+            Mistake(task, cause, len(texts), next(iter(texts.values())))
+            for (task, cause, _), texts in told.items()
         ]
         return sorted(found, key=lambda mistake: -mistake.students)
 
 
-def _losses(outcome: Outcome) -> list[tuple[str, str]]:
-    """Code that does not even run counts as one mistake, not one per criterion."""
-    grade = outcome.grade
-    if not grade.points and len(grade.criteria) > 1:
+def _losses(task: Task, grade: Grade) -> list[tuple[str, str]]:
+    """Causes and messages. Code that does not even run has one mistake, not one per criterion."""
+    lost = [result for result in grade.criteria if result.points < result.max_points]
+    if not grade.points and not lost[0].cause:
         return [(NO_POINTS, grade.first_difference)]
-    return [
-        (criterion.name, criterion.text)
-        for criterion in grade.criteria
-        if criterion.points < criterion.max_points
-    ]
+    if isinstance(task, PartTask):
+        del lost[1:]  # the other criteria depend on this one
+    return [(result.cause or result.name, result.text) for result in lost]
 
 
 def _cells(task: Task, mark: Mark) -> list[str | int]:

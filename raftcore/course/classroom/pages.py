@@ -1,6 +1,7 @@
 """The teacher's page, and the page of each student. All text from a submission is escaped."""
 
 import re
+from base64 import b64encode
 from collections.abc import Iterator
 from html import escape
 from urllib.parse import quote
@@ -63,20 +64,26 @@ def teacher_page(book: Gradebook) -> str:
     return _page("Grades", parts)
 
 
-def student_page(book: Gradebook, student: Student) -> str:
-    """One student's points and mistakes, without the remarks for the teacher."""
+def student_page(book: Gradebook, student: Student, *, is_one_file: bool = False) -> str:
+    """One student's points and mistakes, without the remarks for the teacher.
+
+    is_one_file: whether the replays are in the page, rather than beside it.
+    """
     parts = [f"<h1>{escape(book.course.title)}</h1><h2>{_heading(book, student)}</h2><ul>"]
     for assignment in book.course.assignments:
         points = _out_of(
-            book.weighted(assignment, student.id), assignment.weighted(assignment.max_points)
+            book.weighted(assignment, student), assignment.weighted(assignment.max_points)
         )
         scaled = (
             ""
             if assignment.weight is None
             else f" (scaled; its tasks have {assignment.max_points} points)"
         )
+        if override := book.override(assignment, student):
+            scaled = f", set by your teacher: {escape(override.reason)}"
         parts.append(f"<li>{escape(assignment.name)}: {points}{scaled}</li>")
-    return _page("Feedback", [*parts, "</ul>", *_sections(book, student, "", for_teacher=False)])
+    sections = _sections(book, student, None if is_one_file else "", for_teacher=False)
+    return _page("Feedback", [*parts, "</ul>", *sections])
 
 
 def _page(title: str, parts: list[str]) -> str:
@@ -89,7 +96,7 @@ def _page(title: str, parts: list[str]) -> str:
 
 
 def _heading(book: Gradebook, student: Student) -> str:
-    return f"{_called(student)}: {_out_of(book.total(student.id), book.course.max_total)}"
+    return f"{_called(student)}: {_out_of(book.total(student), book.course.max_total)}"
 
 
 def _called(student: Student) -> str:
@@ -113,19 +120,19 @@ def _overview(book: Gradebook) -> Iterator[str]:
     for place, student in enumerate(book.course.students):
         remarks = [
             remark
-            for _, _, mark in book.marks_of(student.id)
+            for _, _, mark in book.marks_of(student)
             if isinstance(mark, Outcome)
             for remark in mark.remarks
         ]
-        said = dict.fromkeys(filter(None, [book.status(student.id), *remarks]))
+        said = dict.fromkeys(filter(None, [book.status(student), *remarks]))
         yield _row(
             "td",
             f'<a href="#student-{place}">{_called(student)}</a>',
             *(
-                number(book.weighted(assignment, student.id)) or NOT_GRADED
+                number(book.weighted(assignment, student)) or NOT_GRADED
                 for assignment in assignments
             ),
-            _out_of(book.total(student.id), book.course.max_total).replace(" ", "&nbsp;"),
+            _out_of(book.total(student), book.course.max_total).replace(" ", "&nbsp;"),
             "<br>".join(map(escape, said)),
         )
     yield "</table>"
@@ -134,12 +141,12 @@ def _overview(book: Gradebook) -> Iterator[str]:
 def _mistakes(book: Gradebook) -> Iterator[str]:
     if mistakes := book.mistakes()[:MISTAKES_SHOWN]:
         yield "<h2>Most frequent mistakes</h2><table>"
-        yield _row("th", "Students", "Task", "Criterion", "Example")
+        yield _row("th", "Students", "Task", "Cause", "Example")
         for mistake in mistakes:
             yield _row(
                 "td",
                 str(mistake.students),
-                *map(escape, (mistake.task, mistake.criterion, mistake.example)),
+                *map(escape, (mistake.task, mistake.cause, mistake.example)),
             )
         yield "</table>"
 
@@ -149,12 +156,16 @@ def _row(tag: str, *cells: str) -> str:
 
 
 def _sections(
-    book: Gradebook, student: Student, folder: str, *, for_teacher: bool
+    book: Gradebook, student: Student, folder: str | None, *, for_teacher: bool
 ) -> Iterator[str]:
-    """For each task the points, and beside them the code that was graded."""
-    for assignment, task, mark in book.marks_of(student.id):
+    """For each task the points, and beside them the code. folder: of the replays, if any."""
+    for assignment, task, mark in book.marks_of(student):
         title = escape(book.title(assignment, task))
-        replay = folder + quote(replay_name(assignment, task))
+        name = quote(replay_name(assignment, task))
+        replay = f'href="{folder}{name}"'
+        if folder is None and isinstance(mark, Outcome):
+            content = b64encode(mark.replay).decode()
+            replay = f'download="{name}" href="data:text/html;base64,{content}"'
         points = "".join(_points(title, mark, replay, for_teacher=for_teacher))
         yield f"<section><div>{points}</div>"
         if isinstance(mark, Outcome) and mark.sources:
@@ -178,7 +189,7 @@ def _points(title: str, mark: Mark, replay: str, *, for_teacher: bool) -> Iterat
     if grade.first_difference:
         yield f"<p>{escape(grade.first_difference)}</p>"
     if mark.replay:
-        yield f'<p><a href="{replay}">Watch the mistake</a></p>'
+        yield f"<p><a {replay}>Watch the mistake</a></p>"
     if mark.counted:
         yield f"<p>Counted: {escape(mark.counted)}</p>"
     if len(grade.criteria) > 1:

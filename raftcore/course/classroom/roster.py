@@ -1,14 +1,15 @@
-"""Finds out which files in a folder of submissions belong to which student.
+"""Finds out which files in a folder or a platform's download belong to which student or group.
 
 A submission is a folder or a file that is named after the student's id, or what Moodle or Canvas
-export. If a submission matches two students, or two submissions match one student, they are not
+export. If a submission matches two students, or two different ones match one student, they are not
 assigned.
 """
 
+import filecmp
 import os
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TypeAlias
 from unicodedata import normalize
@@ -16,7 +17,8 @@ from unicodedata import normalize
 from msgspec import Struct
 
 from raftcore._support.hidden_files import is_hidden
-from raftcore.course.classroom.course_file import Student
+from raftcore.course.classroom.archives import ARCHIVES, Unpacker, UnreadableArchive
+from raftcore.course.classroom.course_file import Assignment, Student
 
 Files: TypeAlias = dict[str, Path]
 """The files of a student, by the paths that they had on the student's computer."""
@@ -37,90 +39,127 @@ MOODLE = re.compile(r"(?P<label>(?P<name>.+?)_\d+)_assignsubmission_[a-z]+_?(?P<
 """As "Ada Lovelace_4711_assignsubmission_file_". The number differs between assignments."""
 
 CANVAS = re.compile(
-    r"(?P<name>[^_]+)(_LATE|_late)?_(?P<user>\d+)_\d+_(?P<file>.+?)(-\d+)?(?P<end>\.\w+)"
+    r"(?P<name>[^_]+)(?P<late>_LATE|_late)?_(?P<user>\d+)_(?P<upload>\d+)_(?P<file>.+)"
 )
-"""As "lovelaceada_4711_815_raft-1.py", with the user's id first; -1 marks a second upload."""
+"""As "lovelaceada_4711_815_raft-1.py", with the user's id first."""
+
+REPEATED = re.compile(r"-[1-9]\d?(?=(\.\w+)*\Z)")
+"""What Canvas adds to the name of a file that is uploaded again."""
 
 
-class Sender(Struct, frozen=True):
-    """The sender of a submission, judging by its name. user: the id at Canvas."""
+class Entry(Struct, frozen=True):
+    """A file or folder among the submissions, and what its name says.
 
+    label: the same for all entries of a sender. file: what the student called it. feedback: the
+    name by which the platform recognises feedback. user, upload: the numbers at Canvas.
+    """
+
+    path: Path
     label: str
+    file: str
+    feedback: str = ""
     name: str = ""
     user: str = ""
+    upload: int = 0
+    is_late: bool = False
+
+
+class Submission(Struct):
+    """unread: what could not be read. replaced: earlier uploads. Both are in sentences."""
+
+    files: Files = {}
+    unread: list[str] = []
+    replaced: list[str] = []
+    is_late: bool = False
 
 
 class Collected(Struct):
-    """The submissions for one assignment.
+    """The submissions for one assignment, by their authors, who are students or groups.
 
-    files: by the id of each student who has one. undecided: ids of those who may have one.
-    notes: what the teacher should look at, in sentences.
+    undecided: those who may have one. feedback: the author for each name in the archive of
+    feedback. notes: what the teacher should look at, in sentences.
     """
 
-    files: dict[str, Files]
-    undecided: set[str]
-    notes: list[str]
+    submissions: dict[str, Submission] = {}
+    undecided: set[str] = set()
+    feedback: dict[str, str] = {}
+    notes: list[str] = []
 
 
 def students_in(folder: Path) -> tuple[Student, ...]:
     """A roster with a student for each submission."""
-    labels = {sender.label for sender in _submissions(folder)[0]}
-    return tuple(map(Student, sorted(labels)))
+    return tuple(map(Student, sorted(_senders([folder])[0])))
 
 
-def collect(folder: Path, students: Sequence[Student]) -> Collected:
-    """Give each submission to its student. Raises OSError."""
-    submissions, others = _submissions(folder)
-    found = Collected({}, set(), [f"{name} is not a readable submission." for name in others])
-    claims = defaultdict[str, list[Sender]](list)
-    for sender in submissions:
-        match _candidates(sender, students):
+def collect(
+    folders: Sequence[Path], students: Sequence[Student], assignment: Assignment, scratch: Path
+) -> Collected:
+    """Give each submission to its author, and unpack archives into scratch. Raises OSError."""
+    senders, others = _senders(folders)
+    found = Collected(notes=[f"{name} is not a readable submission." for name in others])
+    claims = defaultdict[str, list[str]](list)
+    for label, entries in senders.items():
+        match _candidates(entries[0], students, assignment):
             case []:
-                found.notes.append(f"{sender.label} is not in the roster, and was not graded.")
-            case [student]:
-                claims[student].append(sender)
+                found.notes.append(f"{label} is not in the roster, and was not graded.")
+            case [author]:
+                claims[author].append(label)
             case several:
                 found.undecided.update(several)
                 found.notes.append(
-                    f"{sender.label} could be {' or '.join(several)}. Move these files into a "
+                    f"{label} could be {' or '.join(several)}. Copy these files into a "
                     "folder named after the right id."
                 )
-    for student, senders in claims.items():
-        if len(senders) == 1:
-            found.files[student] = submissions[senders[0]]
+    for author, labels in claims.items():
+        names = [senders[label][-1].feedback for label in labels if senders[label][-1].feedback]
+        # what the teacher has put under the exact id replaces what the platform has
+        first, *rest = (
+            read_entries(senders[label], scratch)
+            for label in ([author] if author in labels else labels)
+        )
+        if all(_is_same(first, other) for other in rest):  # Moodle repeats a group's
+            first.is_late = any(entry.is_late for label in labels for entry in senders[label])
+            found.submissions[author] = first
+            found.feedback |= dict.fromkeys(names or [f"{author}.html"], author)
+            late = ["It was handed in late."] if first.is_late else []
+            found.notes += (f"{author}: {note}" for note in first.unread + first.replaced + late)
         else:
-            found.undecided.add(student)
-            labels = " and ".join(sender.label for sender in senders)
-            found.notes.append(f"{labels} both match {student}. Remove or rename one of them.")
-    found.undecided -= found.files.keys()
-    found.notes += _gaps(found, students)
+            found.undecided.add(author)
+            found.notes.append(
+                f"{' and '.join(labels)} match {author}, and differ. Copy the right files into a "
+                f"folder named {author}."
+            )
+    authors = dict.fromkeys(map(assignment.author, students))
+    found.undecided -= found.submissions.keys()
+    if not (found.submissions or found.undecided):
+        found.undecided.update(authors)
+        found.notes.append(f"No student's work was found. Is {assignment.name}.zip the download?")
+    present = found.submissions.keys() | found.undecided
+    if missing := [author for author in authors if author not in present]:
+        found.notes.append(f"Nothing was handed in by {', '.join(missing)}.")
     return found
 
 
-def _gaps(found: Collected, students: Sequence[Student]) -> Iterator[str]:
-    present = found.files.keys() | found.undecided
-    if missing := [student.id for student in students if student.id not in present]:
-        yield f"Nothing was handed in by {', '.join(missing)}."
-    for student, files in found.files.items():
-        for name in files:
-            if name.lower().endswith((".zip", ".tar", ".gz", ".tgz", ".7z", ".rar")):
-                yield f"{name} from {student} is an archive; unpack it for it to count."
-            elif (meant := ENDING.search(name)) and meant[0] not in WORK:
-                yield f"{name} from {student} counts only if its name ends with {meant[1].lower()}."
+def _is_same(one: Submission, other: Submission) -> bool:
+    return (one.files.keys(), one.unread) == (other.files.keys(), other.unread) and all(
+        filecmp.cmp(file, other.files[name], shallow=False) for name, file in one.files.items()
+    )
 
 
-def _candidates(sender: Sender, students: Sequence[Student]) -> list[str]:
-    """The ids of the students that it matches."""
-    if any(student.id == sender.label for student in students):
-        return [sender.label]
-    by_id = {
-        student.id
-        for student in students
-        if _folded(student.id) in (_folded(sender.label), sender.user)
-    }
-    by_name = {
-        student.id for student in students if _letters(sender.name) in _spellings(student.name)
-    }
+def _candidates(sender: Entry, students: Sequence[Student], assignment: Assignment) -> list[str]:
+    """The authors that it matches."""
+    by_id, by_name = set[str](), set[str]()
+    for student in students:
+        author = assignment.author(student)
+        if sender.label in (student.id, author):
+            return [author]
+        if _folded(sender.label) in map(_folded, (student.id, author)) or student.id == sender.user:
+            by_id.add(author)
+        names = _spellings(student.name)
+        if author != student.id:  # a platform writes the group's name, or "Group-Student"
+            names |= {_letters(author) + name for name in (*names, "")}
+        if _letters(sender.name) in names:
+            by_name.add(author)
     # a number at Canvas may be another student's id by chance
     return sorted(by_id & by_name or by_id | by_name)
 
@@ -143,42 +182,77 @@ def _folded(text: str) -> str:
     return normalize("NFC", text.casefold())
 
 
-def _submissions(folder: Path) -> tuple[dict[Sender, Files], list[str]]:
-    """The files of each sender, and the names of the entries that are not submissions."""
-    submissions, others = defaultdict[Sender, Files](dict), list[str]()
-    for entry in sorted(folder.iterdir()):
-        name = _text(entry.name)
-        if is_hidden(Path(name)) or (entry / CACHE).is_dir():
+def _senders(folders: Sequence[Path]) -> tuple[dict[str, list[Entry]], list[str]]:
+    """The entries by their label, the latest upload last, and the names of other files."""
+    senders, others = defaultdict[str, list[Entry]](list), list[str]()
+    entries = (entry_of(path) for folder in folders for path in sorted(folder.iterdir()))
+    for entry in sorted(entries, key=lambda entry: entry.upload):
+        path = entry.path
+        if is_hidden(Path(path.name)) or (path / CACHE).is_dir():
             continue
-        sender, own_name = _sender(name, is_folder=entry.is_dir())
-        if entry.is_symlink() or not (entry.is_dir() or sender.name or entry.suffix in WORK):
-            others.append(name)
-            continue
-        files = submissions[sender]
-        for place, file in (files_in(entry) if entry.is_dir() else {own_name: entry}).items():
-            files[f"{name}/{place}" if place in files else place] = file
-    return submissions, others
+        is_work = path.is_dir() or entry.name or path.suffix.lower() in (*WORK, *ARCHIVES)
+        if is_work and not path.is_symlink():
+            senders[entry.label].append(entry)
+        else:
+            others.append(_text(path.name))
+    return senders, others
 
 
-def _sender(name: str, *, is_folder: bool) -> tuple[Sender, str]:
-    """The sender of an entry, and what a file was called before a platform renamed it."""
+def entry_of(path: Path) -> Entry:
+    """What the name of this file or folder says."""
+    name = _text(path.name)
     if parts := MOODLE.fullmatch(name):
-        own_name = parts["file"] if parts["file"].strip(".") else name
-        return Sender(parts["label"], parts["name"]), own_name
+        file = parts["file"] if parts["file"].strip(".") else name
+        feedback = f"{parts['label']}_assignsubmission_file_/feedback.html"
+        return Entry(path, parts["label"], file, feedback, parts["name"])
     if parts := CANVAS.fullmatch(name):
-        sender = Sender(f"{parts['name']}_{parts['user']}", parts["name"], parts["user"])
-        return sender, parts["file"] + parts["end"]
-    return Sender(name if is_folder else Path(name).stem), name
+        label = f"{parts['name']}_{parts['user']}"
+        return Entry(
+            path,
+            label,
+            file=REPEATED.sub("", parts["file"]).lstrip(".") or name,
+            feedback=f"{label}_{parts['upload']}_feedback.html",
+            name=parts["name"],
+            user=parts["user"],
+            upload=int(parts["upload"]),
+            is_late=bool(parts["late"]),
+        )
+    return Entry(path, name if path.is_dir() else Path(name).stem.removesuffix(".tar"), name)
+
+
+def read_entries(entries: Sequence[Entry], scratch: Path) -> Submission:
+    """The files of one sender, with the archives among them unpacked into scratch."""
+    work, unpacker = Submission(), Unpacker(scratch)
+    latest = {entry.file: entry for entry in entries}
+    for entry in entries:
+        name = _text(entry.path.name)
+        if entry.upload < latest[entry.file].upload:
+            work.replaced.append(f"{name} does not count, since it was uploaded again.")
+            continue
+        files = files_in(entry.path) if entry.path.is_dir() else {entry.file: entry.path}
+        for place, file in files.items():
+            work.files[f"{name}/{place}" if place in work.files else place] = file
+    for name in [name for name in work.files if name.lower().endswith(ARCHIVES)]:
+        try:
+            inside = files_in(unpacker.unpack(work.files.pop(name)))
+        except UnreadableArchive as error:
+            work.unread.append(f"{name} can't be unpacked: {error}.")
+        else:
+            work.files |= {f"{name}/{place}": file for place, file in inside.items()}
+    for name in work.files:
+        if name.lower().endswith(ARCHIVES):
+            work.unread.append(f"{name} is an archive in an archive, and was not unpacked.")
+        elif (meant := ENDING.search(name)) and meant[0] not in WORK:
+            work.unread.append(f"{name} counts only if its name ends with {meant[1].lower()}.")
+    return work
 
 
 def files_in(work: Path) -> Files:
-    """The files in one student's folder, however deep, or the single file.
+    """The files in one student's folder, however deep.
 
     Leaves out hidden files, installed packages, this project's, and links, which could lead to a
     file of somebody else.
     """
-    if not work.is_dir():
-        return {_text(work.name): work}
     places = {file.relative_to(work): file for file in sorted(work.rglob("*"))}
     return {
         _text(place.as_posix()): file

@@ -1,5 +1,6 @@
 """Follows the teacher's guide, and uses the scripts for Gradescope and GitHub."""
 
+import csv
 import json
 import os
 import re
@@ -8,9 +9,11 @@ import subprocess
 import sys
 from inspect import getsource
 from pathlib import Path
+from zipfile import ZipFile
 
 import pytest
 from helpers.classes import answer, read_table, solve, write_files
+from helpers.example_class import GRANTS_TWICE, LOST_MAJORITY, RIGHT, download, zipped
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 
@@ -24,19 +27,6 @@ PAGES = "docs/teaching.md", "docs/grading_reference.md"
 GUIDE = "".join((ROOT / page).read_text(encoding="utf-8") for page in PAGES)
 GIT = ["git", "-c", "user.name=Ada", "-c", "user.email=ada@example.org"]
 
-GRANTS_TWICE = """
-def answer_request_vote(me, ask):
-    fresh = (ask.last_log_term, ask.last_log_index) >= (me.log.last_term, me.log.last_index)
-    granted = ask.term >= me.current_term and fresh
-    if granted:
-        me.vote_for(ask.candidate_id)
-    return RequestVoteReply(me.current_term, me.id, granted)
-"""
-LOST_MAJORITY = """
-def has_lost_majority(me):
-    leader = me.leader_state
-    return bool(leader) and me.now_ms - leader.quorum_heard_ms >= me.max_timeout_ms
-"""
 FORGES = """
 import json, os
 def start():
@@ -53,14 +43,15 @@ def _isolation() -> None:
     real_sandbox()
 
 
-def follow(first: str, end: str, folder: Path) -> None:
-    """Run the commands of the guide from one heading up to another."""
+def follow(first: str, end: str, folder: Path) -> subprocess.CompletedProcess[str]:
+    """Run the commands of the guide from one heading up to another. Home is the folder's parent."""
     commands = re.findall(
         r"^    (\S.*)", GUIDE[GUIDE.index(first) : GUIDE.index(end)], re.MULTILINE
     )
     path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     script = ["bash", "-ec", "\n".join(commands)]
-    subprocess.run(script, cwd=folder, env=os.environ | {"PATH": path}, check=True)
+    env = os.environ | {"PATH": path, "HOME": str(folder.parent)}
+    return subprocess.run(script, cwd=folder, env=env, check=False, capture_output=True, text=True)
 
 
 def commit(folder: Path) -> None:
@@ -69,38 +60,82 @@ def commit(folder: Path) -> None:
         subprocess.run([*GIT, *words], cwd=folder, env=when, check=True)
 
 
-@pytest.mark.slow
-@pytest.mark.usefixtures("_isolation")
-def test_a_teacher_can_follow_the_guide_with_its_example(tmp_path: Path) -> None:
-    lab, course = tmp_path / "lab", tmp_path / "course"
-    shutil.copytree(ROOT / "docs/grading", lab / "docs/grading")
-    commit(lab)
-    follow("## Describe the course", "## Collect and grade", lab)
+@pytest.fixture
+def course(tmp_path: Path, _isolation: None) -> Path:
+    """The teacher's folder, after the guide's first steps."""
+    shutil.copytree(ROOT / "docs/grading", tmp_path / "lab/docs/grading")
+    assert follow("## Describe the course", "## Hand it out", tmp_path / "lab").returncode == 0
+    return tmp_path / "course"
 
+
+def test_the_guide_is_one_page() -> None:
+    assert len((ROOT / PAGES[0]).read_text(encoding="utf-8").split()) <= 700
+
+
+@pytest.mark.slow
+def test_a_class_goes_from_the_download_to_the_feedback_by_the_guide(course: Path) -> None:
+    Path("Downloads").mkdir()
+    Path("Downloads/submissions.zip").write_bytes(download())
+    results, file = course / "grades-rules", course / "course.toml"
+    file.write_text(file.read_text().replace('"10",', ""))  # one exercise takes half the time
+
+    first = follow("## Collect and grade", "## Correct what", course)
+    assert first.returncode == 1, first.stderr
+    listed = (results / "grades.html").read_text(encoding="utf-8").partition("</ul>")[0]
+    problems = "801_rules.py", "1006: .*late", "1007: work.zip", "1008: .*ipynb", "1009, 1012"
+    for problem in (*problems, "1011: rules.py.txt", "babbagecharles"):
+        assert re.search(problem, listed)
+        assert re.search(problem, first.stderr)
+    totals = read_table(results / "totals.csv")
+    assert [student for student, row in totals.items() if not row["total"]] == ["1007", "1011"]
+
+    [override] = re.findall(r"```toml\n(\[\[overrides.*?)```", GUIDE, re.DOTALL)
+    file.write_text(file.read_text() + override)
+    write_files(course / "submitted/rules", {"1007/a.py": RIGHT, "1011/a.py": ""})
+    second = follow("## Correct what", "## Upload", course)
+    assert second.returncode == 0, second.stderr
+    assert "7, of which 5 were already graded" in second.stdout
+
+    with (results / "upload.csv").open(encoding="utf-8-sig") as table:
+        header, *rows = csv.reader(table)
+    assert header == ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", "rules"]
+    points = [row[-1] for row in rows]
+    less = points[3]
+    assert 0 < float(less) < 15
+    assert points == ["15", "15", "15", less, less, "10", "15", "0", "0", less, "0", "0"]
+    with ZipFile(results / "feedback-rules.zip") as archive:
+        pages = {name.split("_")[1]: archive.read(name).decode() for name in archive.namelist()}
+    assert pages.keys() == {"1002", "1004", "1006", "1007", "1008", "1010", "1011"}
+    assert re.search("10 of 15.*Two days late", pages["1006"])
+    assert "Team B" in pages["1004"]
+    assert "data:text/html" in pages["1004"]
+    assert "<tr><td>3</td>" in (results / "grades.html").read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+def test_a_teacher_can_follow_the_reference_with_the_example(course: Path) -> None:
+    assert follow("## Hand it out", "## Collect and grade", course).returncode == 0
     homework, *_ = load_course(course / "course.toml").assignments
-    work = tmp_path / "export" / "Leslie Lamport_7_assignsubmission_file_"
+    work = Path("export", "Leslie Lamport_7_assignsubmission_file_")
     for question in homework.questions:
         answer(work, "1002", question)
     for challenge in homework.challenges:
         solve(work, "1002", challenge)
-    shutil.make_archive(str(course / "export"), "zip", work.parent)
-    files = {
-        "rules/ada/election.py": getsource(election),
-        "rules/ada/10.py": LOST_MAJORITY,
-        "project-1/lovelaceada_1_2_raft.py": (course / "handout/project-1/raft.py").read_text(),
-    }
-    write_files(course / "submitted", files)
-    follow("## Collect and grade", "## How an exercise is graded", course)
+    shutil.make_archive(str(course / "submitted/homework-1"), "zip", work.parent)
+    rules = {"1006/election.py": getsource(election), "1006/10.py": LOST_MAJORITY}
+    (course / "submitted/rules.zip").write_bytes(zipped(rules))
+    starter = (course / "handout/project-1/raft.py").read_text()
+    write_files(course / "submitted", {"project-1/lovelaceada_1_2_raft.py": starter})
+    ran = follow("## Results", "## How an exercise is graded", course)
+    assert ran.returncode == 0, ran.stderr
 
-    assert [list(row.values()) for row in read_table(course / "grades/totals.csv").values()] == [
-        ["ada", "Ada Lovelace", "0", "15", "0", "15", "homework-1: missing"],
-        ["1002", "Leslie Lamport", "5", "0", "0", "5", "rules: missing; project-1: missing"],
-        ["barbara", "", *"0000", "homework-1: missing; rules: missing; project-1: missing"],
-    ]
-    assert read_table(course / "grades-01/grades.csv")["ada"]["points"] == "20"
+    totals = read_table(course / "grades/totals.csv")
+    assert list(totals["1002"].values())[2:] == ["5", "0", "0", "5", "rules: missing"]
+    assert totals["1006"]["rules"] == "15"
+    assert read_table(course / "grades-01/grades.csv")["1006"]["points"] == "20"
     assert read_table(course / "grades-project/grades.csv").keys() == {"lovelaceada_1"}
     assert "copy" in (course / "grades-01/grades.html").read_text(encoding="utf-8")
-    assert (course / "grades/sources/project-1/project-elections/python/ada/raft.py").is_file()
+    assert (course / "grades/sources/project-1/project-elections/python/Team A/raft.py").is_file()
 
 
 @pytest.mark.slow
@@ -131,6 +166,7 @@ def test_without_bubblewrap_code_is_graded_only_with_a_flag(
     "words, said",
     [
         ("empty --exercise 01", "not a folder of submissions"),
+        ("damaged.zip --exercise 01", "download it again"),
         ("lost --exercise 01 --one gradescope", "lost does not exist"),
         ("class --project voting", "choose from 'elections'"),
         ("class --course course.toml", "has no students"),
@@ -142,6 +178,7 @@ def test_what_can_not_be_graded_is_refused(
 ) -> None:
     course = '[[assignments]]\nname = "one"\nchallenges = ["Two leaders"]'
     write_files(tmp_path, {"class/a.py": "", "empty/.hidden": "", "course.toml": course})
+    Path("damaged.zip").touch()
     assert main(["grade", *words.split()]) == 2
     assert said in capsys.readouterr().err
 

@@ -5,10 +5,12 @@ from pathlib import Path
 import pytest
 from helpers.classes import write_files
 
-from raftcore.course.classroom.course_file import load_course
+from raftcore.course.classroom.course_file import Student, load_course
 from raftcore.vocabulary.errors import ConfigError
 
 ONE = '[[assignments]]\nname = "one"\nexercises = ["01"]\n'
+BY_HAND = '[[overrides]]\nstudent = "ada"\nassignment = "one"\npoints = 5\nreason = "Late."\n'
+ADA = f'students = [{{ id = "ada" }}]\n{ONE}'
 
 
 @pytest.mark.parametrize(
@@ -32,6 +34,13 @@ ONE = '[[assignments]]\nname = "one"\nexercises = ["01"]\n'
         (f'{ONE}project = ["voting"]', "choose from 'elections'"),
         (f'{ONE}questions = ["Who can win?"]', "similar.*'Who can win the election"),
         (f'{ONE}challenges = ["two leaders"]', "similar are 'Two leaders'"),
+        (f"{ONE}groups = true", "column 'Group'"),
+        (f'roster = "our_tasks.py"\n{ONE}', "no column with ids"),
+        (ADA + BY_HAND.replace("ada", "eve"), "no student or group 'eve'"),
+        (ADA + BY_HAND.replace("one", "two"), "no assignment 'two'"),
+        (ADA + BY_HAND.replace("5", "21"), "21 points.*only 20"),
+        (ADA + BY_HAND.replace("Late.", ""), "reason"),
+        (ADA + BY_HAND * 2, "two overrides for ada"),
         (f'modules = ["lost.py"]\n{ONE}', "lost.py is not .*module"),
         (f'modules = ["our_tasks.py"]\n{ONE}', "line 2 of our_tasks.py raised ZeroDivisionError"),
     ],
@@ -46,3 +55,12 @@ def test_an_unknown_assignment_is_refused(tmp_path: Path) -> None:
     write_files(tmp_path, {"course.toml": ONE})
     with pytest.raises(ConfigError, match="no assignment 'two'; choose from 'one'"):
         load_course(Path("course.toml")).only("two")
+
+
+@pytest.mark.parametrize("separator", ",;\t")
+def test_moodles_participants_are_a_roster(tmp_path: Path, separator: str) -> None:
+    table = '\ufeff"First name","Last name","ID number","Email address",Groups\n'
+    table += "Zoë,Roy,,z@x.org,Red\n,,,,\n"
+    course = f'roster = "a.csv"\n{ONE}'
+    write_files(tmp_path, {"a.csv": table.replace(",", separator), "course.toml": course})
+    assert load_course(Path("course.toml")).students == (Student("z@x.org", "Zoë Roy", "Red"),)

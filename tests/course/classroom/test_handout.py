@@ -70,7 +70,7 @@ def test_the_handout_has_what_is_assigned_and_nothing_private(
         ),
     }
     texts = "".join(file.read_text(encoding="utf-8") for file in files)
-    assert not any(private in texts for private in ("4711", "Lovelace", "barbara"))
+    assert not any(private in texts for private in ("4711", "Lovelace", "Liskov"))
 
     start, *_, challenge, save = code_cells(str(tmp_path / "handout/homework-1/homework.ipynb"))
     names_after(f"{start.replace('your-id', 'ada')}\n{challenge}\n{save}\nlab = lab_2")

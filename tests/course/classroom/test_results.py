@@ -11,7 +11,8 @@ from raftcore.course.classroom.course_file import Assignment, Course, Student
 from raftcore.course.classroom.gradebook import Gradebook
 from raftcore.course.classroom.homework import answer_grade
 from raftcore.course.classroom.results import make_cache, write_results
-from raftcore.course.classroom.tasks import ExerciseTask, QuestionTask
+from raftcore.course.classroom.roster import Collected, Submission
+from raftcore.course.classroom.tasks import ExerciseTask, PartTask, QuestionTask
 from raftcore.course.grading import Grade, Result
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.vocabulary.errors import ConfigError
@@ -38,7 +39,8 @@ def book(tmp_path: Path) -> Gradebook:
     }
     assignments = Assignment("rules", 10, ("01",)), Assignment("quiz", questions=(QUESTION,))
     made = Gradebook(Course(students=tuple(map(Student, marks)), assignments=assignments))
-    made.missing.add(("rules", "joe"))
+    made.collected["rules"] = Collected(dict.fromkeys(marks.keys() - {"joe"}, Submission()))
+    made.collected["quiz"] = Collected(dict.fromkeys(marks, Submission()))
     for student, mark in marks.items():
         made.marks["rules", student, TASK] = mark
         made.marks["quiz", student, QuestionTask(QUESTION)] = Outcome(answer_grade(QUESTION, 1, ""))
@@ -76,9 +78,29 @@ def test_the_teacher_sees_sources_remarks_replays_and_failures() -> None:
 
 
 def test_a_missing_submission_is_no_frequent_mistake(book: Gradebook) -> None:
-    assert [(mistake.criterion, mistake.students) for mistake in book.mistakes()] == [
-        (FIRST.name, 2)
-    ]
+    assert [(mistake.cause, mistake.students) for mistake in book.mistakes()] == [(FIRST.name, 2)]
+
+
+def test_different_reasons_for_no_points_are_counted_apart(book: Gradebook) -> None:
+    told = {"ada": "Line 2 of a.py: typo", "=bob": "Line 7 of b.py: typo", "eve": "It is damaged."}
+    for student, why in told.items():
+        book.marks["rules", student, TASK] = Outcome(TASK.no_points(why))
+    counted = [(mistake.students, mistake.example) for mistake in book.mistakes()]
+    assert counted == [(2, told["ada"]), (1, told["eve"])]
+
+
+def test_mistakes_in_the_project_are_counted_once_by_their_cause() -> None:
+    causes = {"ada": "forgets", "bob": "votes twice", "eve": "votes twice"}
+    task = PartTask("elections")
+    assignment = Assignment("one", project=(task.name,))
+    book = Gradebook(Course(students=tuple(map(Student, causes)), assignments=(assignment,)))
+    book.collected["one"] = Collected(dict.fromkeys(causes, Submission()))
+    for student, cause in causes.items():
+        grade = task.no_points(f"The run of {student}")
+        criteria = tuple(replace(result, cause=cause) for result in grade.criteria)
+        book.marks["one", student, task] = Outcome(replace(grade, criteria=criteria))
+    counted = [(mistake.cause, mistake.students) for mistake in book.mistakes()]
+    assert counted == [("votes twice", 2), ("forgets", 1)]
 
 
 def test_nothing_stays_of_a_student_who_has_left(book: Gradebook, tmp_path: Path) -> None:

@@ -6,19 +6,26 @@ from pathlib import Path
 
 import pytest
 from helpers.classes import write_files
+from helpers.example_class import zipped
 from helpers.golden import Golden
 
-from raftcore.course.classroom.course_file import Student
+from raftcore.course.classroom.course_file import Assignment, Student
 from raftcore.course.classroom.results import make_cache
 from raftcore.course.classroom.roster import Collected, collect, students_in
 
-ADA = Student("1001", "Ada King Lovelace")
-ROSTER = ADA, Student("kim1", "Kim Lee"), Student("kim2", "Kim Lee"), Student("zoe", "Zoë Roy")
+ALONE, IN_GROUPS = Assignment("one"), Assignment("one", groups=True)
+ADA = Student("1001", "Ada King Lovelace", "Red")
+ROSTER = (
+    ADA,
+    Student("kim1", "Kim Lee"),
+    Student("kim2", "Kim Lee"),
+    Student("zoe", "Zoë Roy", "Red"),
+)
 
 
-def collected(folder: Path, *names: str) -> Collected:
+def collected(folder: Path, *names: str, assignment: Assignment = ALONE) -> Collected:
     write_files(folder, dict.fromkeys(names, ""))
-    return collect(folder, ROSTER)
+    return collect([folder], ROSTER, assignment, folder.parent)
 
 
 @pytest.mark.parametrize(
@@ -30,16 +37,17 @@ def collected(folder: Path, *names: str) -> Collected:
         ("Ada King Lovelace_77_assignsubmission_file/raft.py", "1001"),
         ("Zoe Roy_78_assignsubmission_file_raft.py", "zoe"),
         ("byronada_1001_815_raft.py", "1001"),
+        ("lovelaceada_1001_815_project/raft.py", "1001"),
         ("royzoe_LATE_55_816_raft-2.py", "zoe"),
     ],
 )
 def test_a_file_gets_its_student_and_its_own_name(tmp_path: Path, name: str, student: str) -> None:
-    assert collected(tmp_path, name).files == {student: {"raft.py": tmp_path / name}}
+    assert collected(tmp_path, name).submissions[student].files == {"raft.py": tmp_path / name}
 
 
 def test_nobody_gets_what_fits_two_students(tmp_path: Path) -> None:
     found = collected(tmp_path, "Kim Lee_7_assignsubmission_file_/raft.py")
-    assert (found.files, found.undecided) == ({}, {"kim1", "kim2"})
+    assert (found.submissions, found.undecided) == ({}, {"kim1", "kim2"})
     assert found.notes[0].startswith("Kim Lee_7 could be kim1 or kim2.")
 
 
@@ -48,8 +56,9 @@ def test_nobody_gets_what_has_the_id_of_one_and_the_name_of_another(tmp_path: Pa
 
 
 def test_a_student_does_not_get_the_files_of_a_stranger_with_the_same_name(tmp_path: Path) -> None:
-    found = collected(tmp_path, "royzoe_1_5_raft.py", "royzoe_2_6_raft.py")
-    assert (found.files, found.undecided) == ({}, {"zoe"})
+    write_files(tmp_path, {"royzoe_1_5_raft.py": "mine", "royzoe_2_6_raft.py": "theirs"})
+    found = collected(tmp_path)
+    assert (found.submissions, found.undecided) == ({}, {"zoe"})
 
 
 def test_unknown_and_missing_submissions_and_archives_are_reported(
@@ -61,7 +70,7 @@ def test_unknown_and_missing_submissions_and_archives_are_reported(
 def test_work_with_a_changed_ending_is_reported(tmp_path: Path, golden: Golden) -> None:
     changed = "zoe/01.ipynb.json", "zoe/RAFT.GO", "zoe/raft.py.txt"
     others = "zoe/raft.py", "zoe/predictions.json", "zoe/notes.txt"
-    golden("\n".join(collected(tmp_path, *changed, *others).notes[1:]))
+    golden("\n".join(collected(tmp_path, *changed, *others).notes[:-1]))
 
 
 def test_results_hidden_files_links_and_the_lab_are_nobodys_work(tmp_path: Path) -> None:
@@ -72,11 +81,41 @@ def test_results_hidden_files_links_and_the_lab_are_nobodys_work(tmp_path: Path)
     for link in ("zoe/folder", "kim1"):
         (tmp_path / link).symlink_to(tmp_path / "1001")
     assert students_in(tmp_path) == (Student("1001"), Student("zoe"))
-    assert list(collect(tmp_path, ROSTER).files["zoe"]) == ["lab/01.py"]
+    assert list(collected(tmp_path).submissions["zoe"].files) == ["lab/01.py"]
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, each name has an encoding")
 def test_a_name_that_is_not_in_utf_8_becomes_text(tmp_path: Path) -> None:
     """As from an archive that was made on Windows."""
     (tmp_path / os.fsdecode("müller.py".encode("latin-1"))).touch()
-    assert list(collect(tmp_path, students_in(tmp_path)).files) == [r"m\xfcller"]
+    assert students_in(tmp_path) == (Student(r"m\xfcller"),)
+
+
+def test_the_wrong_download_gives_nobody_zero(tmp_path: Path) -> None:
+    assert collected(tmp_path, "eve.py").undecided == {student.id for student in ROSTER}
+
+
+def test_a_group_hands_in_once_although_moodle_repeats_its_files(tmp_path: Path) -> None:
+    folders = [
+        f"Red-{name}_assignsubmission_file_" for name in ("Ada King Lovelace_7", "Zoë Roy_8")
+    ]
+    found = collected(tmp_path, *(f"{name}/raft.py" for name in folders), assignment=IN_GROUPS)
+    assert list(found.submissions) == ["Red"]
+    assert found.feedback == {f"{name}/feedback.html": "Red" for name in folders}
+
+    (tmp_path / folders[0] / "raft.py").write_text("different")
+    assert collected(tmp_path, assignment=IN_GROUPS).undecided == {"Red"}
+    chosen = collected(tmp_path, "Red/raft.py", assignment=IN_GROUPS).submissions["Red"]
+    assert chosen.files == {"raft.py": tmp_path / "Red/raft.py"}
+
+
+def test_a_damaged_archive_of_a_second_member_is_not_overlooked(tmp_path: Path) -> None:
+    names = "1001/raft.py", "zoe/raft.py", "zoe/better.zip"
+    assert collected(tmp_path, *names, assignment=IN_GROUPS).undecided == {"Red"}
+
+
+def test_an_archive_is_unpacked_and_one_inside_it_is_reported(tmp_path: Path) -> None:
+    (tmp_path / "zoe.zip").write_bytes(zipped({"a/raft.py": "mine", "old.zip": zipped({})}))
+    work = collected(tmp_path).submissions["zoe"]
+    assert work.files["zoe.zip/a/raft.py"].read_text() == "mine"
+    assert ["old.zip" in note for note in work.unread] == [True]

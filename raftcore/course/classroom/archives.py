@@ -43,8 +43,11 @@ class Unpacker:
             # with other methods, zipfile expands more than the declared size in memory
             if any(member.compress_type not in (ZIP_STORED, ZIP_DEFLATED) for member in members):
                 raise UnreadableArchive("it has an unusual kind of compression")
+            for member in members:
+                if member.create_system == 0:  # Windows, whose PowerShell writes backslashes
+                    member.filename = member.filename.replace("\\", "/")
             self._admit((member.filename, member.file_size) for member in members)
-            packed.extractall(folder)  # noqa: S202  zipfile makes no links
+            packed.extractall(folder, members)  # noqa: S202  zipfile makes no links
 
     def _untar(self, archive: Path, folder: Path) -> None:
         if archive.suffix.lower() not in (".tar", ".gz", ".tgz"):
@@ -55,8 +58,9 @@ class Unpacker:
         if len(content) > self._bytes_left:
             raise UnreadableArchive(self._too_large)
         with tarfile.open(fileobj=BytesIO(content), mode="r:") as packed:
-            members = [member for member in packed if member.isfile()]
-            self._admit((member.name, member.size) for member in members)
+            # counted while they are read, since a forged header can lead back to itself
+            self._admit((member.name, abs(member.size)) for member in packed)
+            members = [member for member in packed if member.isfile() and not member.issparse()]
             packed.extractall(folder, members, filter="data")
 
     def _admit(self, members: Iterable[tuple[str, int]]) -> None:

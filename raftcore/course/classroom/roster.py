@@ -98,11 +98,16 @@ def collect(
     senders, others = _senders(folders)
     found = Collected(notes=[f"{name} is not a readable submission." for name in others])
     claims = defaultdict[str, list[str]](list)
-    for label, entries in senders.items():
-        match _candidates(entries[0], students, assignment):
+    # where the roster has Canvas's numbers, somebody with another one is at most a namesake
+    numbered = {(one.id, name) for one in students for name in _spellings(one.name)}
+    has_numbers = any((one.user, _letters(one.name)) in numbered for one, *_ in senders.values())
+    ids = {student.id for student in students}
+    for label, (sender, *_) in senders.items():
+        is_stranger = has_numbers and sender.user and sender.user not in ids
+        match _candidates(sender, students, assignment):
             case []:
                 found.notes.append(f"{label} is not in the roster, and was not graded.")
-            case [author]:
+            case [author] if not (is_stranger and author in ids):
                 claims[author].append(label)
             case several:
                 found.undecided.update(several)
@@ -112,6 +117,9 @@ def collect(
                 )
     for author, labels in claims.items():
         names = [senders[label][-1].feedback for label in labels if senders[label][-1].feedback]
+        if len(names) > 1 and author in ids:
+            names = []  # the page has the student's code and points
+            found.notes.append(f"Several senders match {author}. Send {author}.html yourself.")
         # what the teacher has put under the exact id replaces what the platform has
         first, *rest = (
             read_entries(senders[label], scratch)

@@ -18,9 +18,6 @@ MAX_SOURCE_BYTES = 1 << 20
 
 MAX_MODULES = 50
 
-NOT_THE_STUDENTS = frozenset({"raftcore", "widgets", "site-packages", "__MACOSX"})
-"""Folders of a handout that was submitted as a whole."""
-
 DEFINES_RAFT = {
     ".py": re.compile(rb"^[ \t]*class\s+(Raft\b|\w+\s*\([^()]*\bNode\b)", re.MULTILINE),
     ".go": re.compile(rb"^[ \t]*type\s+Raft\b", re.MULTILINE),
@@ -45,11 +42,9 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
     """Among several, prefer an edited one, then one with the starter's name, then the longest."""
     top = Path(commonpath([file.parent for file in files])) if files else Path()
     texts = {
-        name: file.read_bytes()
+        file.relative_to(top): file.read_bytes()
         for file in sorted(files)
-        if file.suffix in DEFINES_RAFT
-        and NOT_THE_STUDENTS.isdisjoint((name := file.relative_to(top)).parts)
-        and file.stat().st_size <= MAX_SOURCE_BYTES
+        if file.suffix in DEFINES_RAFT and file.stat().st_size <= MAX_SOURCE_BYTES
     }
     own_lines = {
         name: len(_lines(text) - _lines((STARTERS / f"raft{name.suffix}").read_bytes()))

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from functools import cache
 
 from raftcore.course.submissions.sandbox import LAB
+from raftcore.course.submissions.source_text import parse_quietly
 
 PUBLIC_RAFTS = {
     "lab 14's Tutorial": ("course/tutorial_raft.py",),
@@ -46,7 +47,7 @@ def _passages(sources: Iterable[bytes]) -> set[int]:
     passages = set[int]()
     for source in sources:
         try:
-            shape = tuple(_shape(ast.parse(source)))
+            shape = tuple(_shape(parse_quietly(source)))
         except (SyntaxError, ValueError, RecursionError, MemoryError):
             continue  # it can't run either
         passages.update(hash(shape[end - PASSAGE : end]) for end in range(PASSAGE, len(shape) + 1))

@@ -6,6 +6,7 @@ It does not matter whether a cell was split, or became Markdown by a wrong key.
 import ast
 import json
 import re
+import warnings
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -126,7 +127,7 @@ def _parsed(cell: Cell) -> Cell:
     error = ""
     for text in (cell.text, MAGIC.sub("", cell.text)):
         try:
-            return Cell(cell.file, cell.place, text, cell.is_code, ast.parse(text))
+            return Cell(cell.file, cell.place, text, cell.is_code, parse_quietly(text))
         except (SyntaxError, ValueError, RecursionError, MemoryError) as problem:
             line = getattr(problem, "lineno", None) or 1
             error = (
@@ -143,7 +144,7 @@ def _parse_indented(text: str) -> ast.Module | None:
     None for other text, such as the rest of a split function.
     """
     try:
-        block = ast.parse(f"if True:\n{text}").body
+        block = parse_quietly(f"if True:\n{text}").body
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return None
     body = block[0].body if len(block) == 1 and isinstance(block[0], ast.If) else []
@@ -152,3 +153,9 @@ def _parse_indented(text: str) -> ast.Module | None:
     ):
         return None
     return ast.increment_lineno(ast.Module(body, []), -1)
+
+
+def parse_quietly(source: str | bytes) -> ast.Module:
+    """Like `ast.parse`, whose warnings would put a student's characters on the terminal."""
+    with warnings.catch_warnings(action="ignore"):
+        return ast.parse(source)

@@ -3,6 +3,7 @@
 import tarfile
 from io import BytesIO
 from pathlib import Path
+from zipfile import ZipFile, ZipInfo
 
 import pytest
 from helpers.example_class import zipped
@@ -55,3 +56,19 @@ def test_nothing_is_written_through_a_link(tmp_path: Path) -> None:
     folder = Unpacker(tmp_path).unpack(Path("a.tgz"))
     assert (folder / "link/raft.py").read_text() == "mine"
     assert not Path("raft.py").exists()
+
+
+def test_a_header_that_leads_back_to_itself_is_refused(tmp_path: Path) -> None:
+    first, looping = tarfile.TarInfo("a"), tarfile.TarInfo("b")
+    looping.size = -tarfile.BLOCKSIZE
+    Path("a.tar").write_bytes(first.tobuf() + looping.tobuf(tarfile.GNU_FORMAT) + bytes(1024))
+    with pytest.raises(UnreadableArchive):
+        Unpacker(tmp_path, files=3).unpack(Path("a.tar"))
+
+
+def test_an_archive_from_powershell_keeps_its_folders(tmp_path: Path) -> None:
+    member = ZipInfo("work\\raft.py")
+    member.create_system = 0
+    with ZipFile("a.zip", "w") as archive:
+        archive.writestr(member, "mine")
+    assert (Unpacker(tmp_path).unpack(Path("a.zip")) / "work/raft.py").read_text() == "mine"

@@ -119,3 +119,16 @@ def test_an_archive_is_unpacked_and_one_inside_it_is_reported(tmp_path: Path) ->
     work = collected(tmp_path).submissions["zoe"]
     assert work.files["zoe.zip/a/raft.py"].read_text() == "mine"
     assert ["old.zip" in note for note in work.unread] == [True]
+
+
+def test_a_namesake_gets_no_feedback_once_the_teacher_has_chosen(tmp_path: Path) -> None:
+    found = collected(tmp_path, "royzoe_1_5_raft.py", "royzoe_2_6_raft.py", "zoe/raft.py")
+    assert found.feedback == {"zoe.html": "zoe"}
+    assert any("zoe.html" in note for note in found.notes)
+
+
+def test_a_name_is_not_enough_if_the_roster_has_the_numbers_of_canvas(tmp_path: Path) -> None:
+    write_files(tmp_path, dict.fromkeys(["royzoe_7_5_raft.py", "leekim_9_6_raft.py"], ""))
+    found = collect([tmp_path], [Student("7", "Zoë Roy"), Student("8", "Kim Lee")], ALONE, tmp_path)
+    assert (list(found.submissions), found.undecided) == (["7"], {"8"})
+    assert list(found.feedback.values()) == ["7"]

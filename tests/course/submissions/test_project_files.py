@@ -25,7 +25,6 @@ def found(folder: Path, texts: dict[str, str]) -> SubmittedRaft | None:
         ({"raft.py": PYTHON, "raft (1).py": OWN_PYTHON}, "raft (1).py", ()),
         ({"raft.py": OWN_PYTHON, "old.py": OWN_PYTHON + "x = 2"}, "raft.py", ("old.py",)),
         ({"ada.py": "class Mine(nodes.Node): pass", "plot.py": "x = 1"}, "ada.py", ()),
-        ({"labs/raft.py": PYTHON, "raftcore/nodes/other.py": OWN_PYTHON}, "labs/raft.py", ()),
     ],
 )
 def test_the_edited_raft_counts_and_others_are_named(tmp_path, texts, counted, ignored):

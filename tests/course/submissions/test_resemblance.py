@@ -62,3 +62,8 @@ def test_a_subclass_of_a_copy_in_another_file_is_marked(tmp_path):
         (*tmp_path.iterdir(),), "elections", 1, real_sandbox(), replay=False
     )
     assert "Tutorial" in outcome.remarks[0]
+
+
+def test_no_warning_quotes_a_submission(recwarn: pytest.WarningsRecorder) -> None:
+    remarks([b'text = "\\\x1b[2J"'])
+    assert not recwarn.list

@@ -52,6 +52,9 @@ class Gradebook(Struct, frozen=True):
                     f"{job.assignment}: {job.student}: 0 points in {job.task.title!r}, where "
                     f"nothing could be graded. {mark.grade.first_difference}"
                 )
+        if isinstance(mark, Outcome):
+            about = f"{job.assignment}: {job.student}, {job.task.title}"
+            self.notes.extend(f"{about}: {remark}" for remark in mark.remarks)
         self.marks[job.assignment, job.student, job.task] = mark
         return mark
 

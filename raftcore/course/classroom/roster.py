@@ -39,7 +39,7 @@ MOODLE = re.compile(r"(?P<label>(?P<name>.+?)_\d+)_assignsubmission_[a-z]+_?(?P<
 """As "Ada Lovelace_4711_assignsubmission_file_". The number differs between assignments."""
 
 CANVAS = re.compile(
-    r"(?P<name>[^_]+)(?P<late>_LATE|_late)?_(?P<user>\d+)_(?P<upload>\d+)_(?P<file>.+)"
+    r"(?P<name>.+?)(?P<late>_LATE|_late)?_(?P<user>\d+)_(?P<upload>\d+)_(?P<file>.+)"
 )
 """As "lovelaceada_4711_815_raft-1.py", with the user's id first."""
 

@@ -103,6 +103,8 @@ def _join(cells: list[Cell], rest: Cell) -> bool:
     """
     text = rest.text
     for start in reversed(range(len(cells))[-MAX_PARTS:]):
+        if cells[start].file != rest.file:
+            return False
         text = f"{cells[start].text}\n{text}"
         joined = _parsed(Cell(cells[start].file, cells[start].place, text))
         if joined.tree:

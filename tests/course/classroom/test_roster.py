@@ -37,6 +37,7 @@ def collected(folder: Path, *names: str, assignment: Assignment = ALONE) -> Coll
         ("Ada King Lovelace_77_assignsubmission_file/raft.py", "1001"),
         ("Zoe Roy_78_assignsubmission_file_raft.py", "zoe"),
         ("byronada_1001_815_raft.py", "1001"),
+        ("team_red_LATE_1001_815_raft.py", "1001"),
         ("lovelaceada_1001_815_project/raft.py", "1001"),
         ("royzoe_LATE_55_816_raft-2.py", "zoe"),
     ],

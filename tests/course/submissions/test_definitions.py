@@ -240,5 +240,6 @@ def test_a_submission_without_a_usable_function_says_why(
 
 def test_a_file_that_is_no_notebook_is_named(tmp_path: Path) -> None:
     (tmp_path / "01.ipynb").write_text("PK")
+    intact = write_notebook(tmp_path / "02.ipynb", "LIMIT = 4")
     with pytest.raises(NotFound, match=r"The file 01\.ipynb is not a notebook"):
-        find_function(read_submission([tmp_path / "01.ipynb"]), EXERCISE)
+        find_function(read_submission([tmp_path / "01.ipynb", intact]), EXERCISE)

@@ -169,11 +169,12 @@ class Cluster(ActionMethods):
 
     # ---- links
 
-    def to_url(self, site: str) -> str:
+    def to_url(self, site: str, *, caption: str = "") -> str:
         """A link that opens this run at this moment in the lab of a site.
 
-        site: the address of its front page, such as "https://example.org/raft/". Raises
-        ControlError for a run that uses your own functions or nodes, or without a trace.
+        site: the address of its front page, such as "https://example.org/raft/".
+        caption: plain text of at most 500 characters, such as a task, shown above the lab.
+        Raises ControlError for a run that uses your own functions or nodes, or without a trace.
         """
         given: object = site
         if not isinstance(given, str) or not re.fullmatch(r"[^\s#?]+", given):
@@ -181,7 +182,8 @@ class Cluster(ActionMethods):
                 f"site={short_repr(site)} must be the address of the site's front page, "
                 'such as "https://example.org/raft/"'
             )
-        return f"{site.removesuffix('index.html').rstrip('/')}/lab/{self._link().fragment()}"
+        fragment = replace(self._link(), caption=caption).fragment()
+        return f"{site.removesuffix('index.html').rstrip('/')}/lab/{fragment}"
 
     def _link(self, at_ms: float | None = None) -> Link:
         """The link to this moment, or to the present. Raises ControlError."""

@@ -1,13 +1,16 @@
 """A run as the fragment of an address: JSON, compressed by zlib, in base64url.
 
+"-" and "_" are percent-encoded, since mail programs and Markdown take them for punctuation.
 zlib's checksum detects damage. A link has no version number: it is from another version if it is
 intact, and this lab does not understand it or computes another trace from it.
 """
 
+import re
 import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from collections.abc import Iterable
 from hashlib import sha256
+from urllib.parse import unquote
 
 import msgspec
 from msgspec import Struct
@@ -30,6 +33,9 @@ from raftcore.vocabulary.validation import check_time
 LARGEST_LINK = 1 << 20
 """Bytes of JSON, which is about 10,000 actions."""
 
+LONGEST_CAPTION = 500
+"""Characters."""
+
 DAMAGED = "this link is damaged or incomplete; copy all of it again"
 OTHER_VERSION = "this link is from another version of the lab"
 
@@ -40,6 +46,8 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
     scenario: without the edited rule. Its actions after `at_ms` were scheduled by then.
     digest: of the trace up to `at_ms`. edited: a rule of all servers.
     full_checks: whether the state invariants are checked too.
+    caption: plain text for the link's recipient. challenge: the name of the one that the run tries.
+    Raises ConfigError for a caption that is not a short text.
     """
 
     scenario: Scenario
@@ -47,6 +55,17 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
     digest: str
     edited: EditedRule | None = None
     full_checks: bool = False
+    caption: str = ""
+    challenge: str = ""
+
+    def __post_init__(self) -> None:
+        given: object = self.caption
+        is_text = isinstance(given, str) and not re.search("[\ud800-\udfff]", given)
+        if not is_text or len(self.caption) > LONGEST_CAPTION:
+            raise ConfigError(
+                f"caption={short_repr(given)} must be a text of at most {LONGEST_CAPTION} "
+                "characters"
+            )
 
     @classmethod
     def of(
@@ -99,7 +118,8 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
                 f"this run's actions take {len(text):,} bytes, but a link holds at most "
                 f"{LARGEST_LINK:,}; save its scenario as a file instead"
             )
-        return "#" + urlsafe_b64encode(zlib.compress(text, 9)).decode().rstrip("=")
+        packed = urlsafe_b64encode(zlib.compress(text, 9)).decode().rstrip("=")
+        return "#" + packed.replace("-", "%2D").replace("_", "%5F")
 
     @classmethod
     def read(cls, url: str) -> "Link":
@@ -110,7 +130,8 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
                 f"{short_repr(url)} is not a link to a run; give the whole address, including the "
                 "part after #"
             )
-        text = _decompress(url.partition("#")[2].strip())
+        # a mail may have broken it into lines
+        text = _decompress(unquote(re.sub(r"\s|%20", "", url.partition("#")[2])))
         try:
             link = msgspec.json.decode(text, type=cls)
             check_time("open a link at", link.at_ms)

@@ -1,15 +1,17 @@
 """A link is a run: it opens at its moment with the same trace, or says why not."""
 
 import json
+import re
 import sys
 import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from pathlib import Path
+from urllib.parse import unquote
 
 import pytest
 
 from raftcore import FIGURE_2, RECIPES, Cluster, Rules
-from raftcore.cluster.link import LARGEST_LINK
+from raftcore.cluster.link import LARGEST_LINK, Link
 from raftcore.consensus import election
 from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.vocabulary.actions import Crash
@@ -38,7 +40,7 @@ def packed(text: bytes) -> str:
 
 
 def forged(url: str, **scenario: object) -> str:
-    data = json.loads(zlib.decompress(urlsafe_b64decode(url.partition("#")[2] + "==")))
+    data = json.loads(zlib.decompress(urlsafe_b64decode(unquote(url.partition("#")[2]) + "==")))
     data["scenario"] |= scenario
     return packed(json.dumps(data).encode())
 
@@ -103,6 +105,28 @@ def test_a_link_that_is_cut_or_changed_anywhere_is_called_damaged(url: str):
 def test_a_link_whose_run_would_differ_is_from_another_version(url: str, change: dict):
     with pytest.raises(FileError, match="from another version"):
         Cluster.from_url(forged(url, **change))
+
+
+def test_a_link_has_nothing_that_mail_or_markdown_takes_for_punctuation():
+    cluster = Cluster(size=3)
+    for _ in range(200):
+        cluster.run_for(0.7)
+        url = cluster.to_url(SITE)
+        assert re.fullmatch(r"[A-Za-z0-9%]+", url.partition("#")[2])
+        # as earlier versions wrote it, and as a mail may leave it
+        for same in (unquote(url), f"{url}).", f"{url[:70]}\r\n {url[70:]}>"):
+            assert Link.read(same) == Link.read(url)
+
+
+def test_a_link_carries_a_caption():
+    caption = "Crash <b>S1</b>.\nWer führt dann? 🙂"
+    assert Link.read(Cluster().to_url(SITE, caption=caption)).caption == caption
+
+
+@pytest.mark.parametrize("caption", [None, 3, "x" * 501, "\ud800"])
+def test_a_caption_is_a_short_text(caption: str):
+    with pytest.raises(ConfigError, match=r"caption=.*500"):
+        Cluster().to_url(SITE, caption=caption)
 
 
 def test_decompression_is_bounded():

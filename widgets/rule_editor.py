@@ -4,17 +4,19 @@ The browser asks for each run of a hunt. So a hunt needs no thread, and clicks c
 """
 
 import re
-from collections.abc import Generator
+from collections.abc import Collection, Generator
 from inspect import getsource
+from random import Random
 
 import traitlets
 
-from raftcore import FIGURE_2, Cluster, Rules
+from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.internals import ending_error
 from raftcore.custom_rules.edited_rule import FILE, EditedRule
 from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import DEFAULT_RUNS, Counterexample, minimize
 from raftcore.fuzz.runner import run_seed
@@ -29,7 +31,6 @@ from widgets.play.frame import Frame
 from widgets.play.opening import skip_to_first_election
 from widgets.play.player import CLOSED, Player
 from widgets.play.player_commands import open_run, show_from_start
-from widgets.text.error_text import violation_text
 from widgets.views.base import View
 from widgets.views.rule_editor.state import RuleEditorState, RuleText, Suggestion
 
@@ -64,6 +65,16 @@ def suggestion() -> Suggestion:
         "line": place + 1,
         "text": "\n".join(lines),
     }
+
+
+class RunFromEmptyLogs(GuidedRun):
+    """A run without given logs, so that a reader can see where each entry came from."""
+
+    @staticmethod
+    def _draw(
+        seed: int, random: Random, rules: Rulebook, excluded: Collection[str], /
+    ) -> tuple[int, Config, FaultMix]:
+        return GuidedRun._draw(seed, random, rules, {*excluded, "initial_logs"})  # noqa: SLF001  its base
 
 
 class RuleEditor(View):
@@ -152,7 +163,7 @@ class RuleEditor(View):
         self._lab_player().pause()
         for seed in range(DEFAULT_RUNS):
             yield f"Hunting: run {seed + 1:,} of {DEFAULT_RUNS:,}, with random faults …"
-            failure = run_seed(seed, rules, config=FIGURE_2, run_type=GuidedRun).failure
+            failure = run_seed(seed, rules, config=FIGURE_2, run_type=RunFromEmptyLogs).failure
             if failure is None:
                 continue
             if isinstance(failure.violation, RuleFailure):
@@ -166,10 +177,12 @@ class RuleEditor(View):
         player, cluster = self._lab_player(), found.cluster()
         show_from_start(player, cluster, f"Counterexample to your {rule}")
         open_run(player, cluster, playing=False)
+        if cluster.violations:
+            player.notice = ""  # the narration states the violation
         actions = counted(len(found.scenario.actions), "action")
         return (
-            f"{violation_text(found.violation)}. This run of {actions} has opened in the lab "
-            "at that moment: rewind it to see how it happened."
+            f"The hunt found a run of {actions} that goes wrong. The lab shows the moment when it "
+            "does: rewind it to see how it happened."
         )
 
     def view_state(self, frame: Frame) -> RuleEditorState:

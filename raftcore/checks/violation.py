@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId
 
 
 class Violation(Struct, frozen=True):
@@ -15,6 +15,7 @@ class Violation(Struct, frozen=True):
     evidence: positions in the trace of the events that show it, the last of which violates the
         property.
     section: of the paper or the thesis, "" if the property is not from there.
+    index: of the entry that the sentence names, where the evidence is about other entries too.
     """
 
     property: str
@@ -23,6 +24,7 @@ class Violation(Struct, frozen=True):
     servers: tuple[ServerId, ...]
     evidence: tuple[int, ...]
     section: str = ""
+    index: Index | None = None
 
     def headline(self) -> str:
         """What has happened, in a few words."""

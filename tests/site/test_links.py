@@ -69,7 +69,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
 
     click(page, "suggest")
     click(page, "hunt")
-    shows(page, ".rl-rule-editor", "Leader Completeness is violated")
+    shows(page, ".rl-rule-editor", "The hunt found a run")
     shows(page, ".rl-lab", "Leader Completeness is violated")
     with_code, code = copy_link(page), text.input_value()
     assert Cluster.from_url(with_code, run_code=True).violations

@@ -47,8 +47,12 @@ def test_the_suggested_change_has_a_counterexample_which_opens_in_the_lab(
     lab: Lab, editor: RuleEditor
 ):
     hunt(editor, editor.suggestion["text"])
-    assert editor.state["status"].startswith("Leader Completeness is violated")
-    assert lab.cluster.violations[0].property == "Leader Completeness"
+    violation, scenario = lab.cluster.violations[0], lab.cluster.scenario
+    assert violation.property == "Leader Completeness"
+    assert (scenario.logs, scenario.term) == ({}, 0)
+    narration = lab.children[1].children[0]
+    wait_until(lambda: violation.sentence in str(narration.state))
+    assert violation.property not in editor.state["status"] + lab.notice
     assert not lab.cluster.config.pre_vote
     assert not lab.playing
     assert Cluster.code_in_url(lab.cluster.to_url("site")) == editor.suggestion["text"]

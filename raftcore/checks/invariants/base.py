@@ -5,7 +5,7 @@ from typing import ClassVar
 from raftcore.checks.coverage.situation import Situation
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Event
 
 
@@ -35,10 +35,11 @@ class Invariant:
         sentence: str,
         servers: tuple[ServerId, ...],
         *earlier: int,
+        index: Index | None = None,
     ) -> Violation:
         """The violation by the event at this position.
 
-        earlier: positions of other events that show it, or NO_POSITION.
+        earlier: positions of other events that show it, or NO_POSITION. index: see Violation.
         """
         evidence = (*sorted({other for other in earlier if 0 <= other < position}), position)
-        return Violation(self.name, event.at_ms, sentence, servers, evidence, self.section)
+        return Violation(self.name, event.at_ms, sentence, servers, evidence, self.section, index)

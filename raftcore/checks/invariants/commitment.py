@@ -243,6 +243,7 @@ class LeaderCompleteness(Invariant):
             (leader,),
             missing.at,
             seen_at,
+            index=missing.index,
         )
 
 

@@ -3,11 +3,12 @@
 from helpers.view_builders import cluster_view, long_view, server
 from msgspec.structs import replace
 
-from raftcore import Cluster
+from raftcore import Cluster, Rules
 from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.staging import by_hand
+from raftcore.custom_rules.edited_rule import EditedRule
+from raftcore.staging import MANUAL_ELECTIONS, by_hand, elect, settle
 from raftcore.trace.view import ClusterView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import OpenSession, Set
@@ -16,6 +17,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport, RunChecker, ViolationReport
+from widgets.rule_editor import suggestion
 from widgets.views.log.log_grid import COLUMNS, LogGrid, evidence
 from widgets.views.log.log_svg import log_svg
 
@@ -158,6 +160,20 @@ def test_entries_that_show_a_violation_are_marked():
     assert marked(len(trace)) == everything
     assert marked(first.evidence[0] + 1) == everything, "who looks back sees what is spoken of, too"
     assert marked(first.evidence[0]) == {}
+
+
+def test_the_entry_that_a_leader_lacks_is_marked_and_not_the_last_one_committed_with_it():
+    vote = EditedRule("answer_request_vote", suggestion()["text"]).define()
+    cluster = Cluster(3, 1, MANUAL_ELECTIONS, Rules(answer_request_vote=vote), logs={"S1": "1"})
+    cluster.isolate("S3")
+    elect(cluster, "S1")
+    settle(cluster)
+    cluster.heal()
+    elect(cluster, "S3")
+    checked = RunChecker(cluster).report_at(cluster.violations[0].evidence[-1] + 1, paused=True)
+    assert "at index 1," in cluster.violations[0].sentence
+    marks = evidence(checked, 1, 9)["S1"]
+    assert [index for index in marks if "Leader Completeness" in marks[index]] == ["1"]
 
 
 def test_marks_of_violations_are_limited_to_the_window_and_unique():

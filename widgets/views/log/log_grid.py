@@ -157,6 +157,8 @@ def evidence(
     for broken in checked.visible_violations:
         for _, event in broken.events:
             indexes = entries_named(event)
+            if indexes and (named := broken.violation.index):
+                indexes = range(named, named + 1)
             for index in range(max(first, indexes.start), min(last + 1, indexes.stop)):
                 # an event that names entries has a server
                 properties = found.setdefault(event.server, {}).setdefault(str(index), [])  # type: ignore[attr-defined]

@@ -10,8 +10,10 @@ from widgets.commit_plot.commit_plot import CommitPlot
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
 from widgets.page.html_export import to_html
+from widgets.play.telling import Step
 from widgets.replay import Replay
 from widgets.rich_display import register_pictures
+from widgets.story import Story
 from widgets.timeline_view import Timeline
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.event_feed.event_feed import EventFeed
@@ -44,6 +46,8 @@ __all__ = [
     "Ring",
     "RuleEditor",
     "StatusLine",
+    "Step",
+    "Story",
     "Timeline",
     "TransportBar",
     "to_html",

@@ -62,6 +62,8 @@ type KernelCommand =
   | { type: "DeleteRun"; run: number }
   | { type: "CancelFork" }
   | { type: "Dismiss" }
+  | { type: "GoToStep"; index: number; play: boolean }
+  | { type: "LeaveStory" }
   | { type: "AskAboutEntry"; server: string; index: number }
   | { type: "AskAboutLeader" }
   | { type: "AskAboutEvent"; position: number }
@@ -170,6 +172,33 @@ interface TimelineState {
   span_ms: number;
   drawing: number;
   has_figure: boolean;
+}
+
+/** A step (play/telling.py).
+
+from_ms, speed: how the run plays to it. entry: 0 for none. link: where the whole lab opens at
+this step; "" for in place. */
+interface StepState {
+  at_ms: number;
+  from_ms: number;
+  speed: number;
+  caption: string;
+  show: string[];
+  servers: string[];
+  entry: number;
+  task: string;
+  link: string;
+}
+
+/** A story at one of its steps. mode: "" once an introduction has ended.
+
+arrived: whether the step's moment is shown. */
+interface CaptionState {
+  title: string;
+  steps: StepState[];
+  mode: "story" | "lab" | "introduction" | "";
+  index: number;
+  arrived: boolean;
 }
 
 /** A property and its verdict. at_ms: when it will be violated, if its state is "ahead". */

@@ -35,6 +35,8 @@ from widgets.timeline.drawing import browser_data, draw
 from widgets.timeline.series import STEP_MS, series_of
 from widgets.timeline_view import Timeline
 from widgets.views.base import View
+from widgets.views.caption.caption import Caption
+from widgets.views.caption.state import CaptionState
 from widgets.views.checks.checks_panel import overdue_state
 from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.log.log_grid import LogGrid
@@ -56,6 +58,7 @@ VIEWS: tuple[type[View], ...] = (
     Timeline,
     EventFeed,
     TransportBar,
+    Caption,
 )
 SHOWN_BEFORE_VIOLATION_MS = 50.0
 """Simulated time: enough for a message and its answer."""
@@ -78,8 +81,8 @@ def to_html(run: Run, path: str | Path) -> None:
     save_atomically(target, lambda file: file.write_bytes(text))
 
 
-def page_html(run: Run) -> str:
-    """The page as text."""
+def page_html(run: Run, story: CaptionState | None = None) -> str:
+    """The page as text. story: the one with which it opens."""
     is_live, servers = run.scenario.live, counted(run.scenario.size, "server")
     title = (
         f"A live Raft run: {servers}"
@@ -109,10 +112,10 @@ def page_html(run: Run) -> str:
         failures.insert(0, (cause.at_ms, "Likely cause", cause.sentence))
         start_ms = cause.at_ms
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
-    replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments}
+    replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments, "story": story}
     return PAGE.format(
         policy=escape(POLICY),
-        title=escape(title),
+        title=escape(story["title"] if story else title),
         style=style(),
         facts=escape(" · ".join(run_facts(run))),
         broken="".join(failure_html(*failure) for failure in failures),
@@ -257,6 +260,7 @@ PAGE = """<!DOCTYPE html>
 </header>
 <p data-wait role="status">Loading the run …</p>
 <div class="replay rl-lab" hidden>
+<div class="rl-lab-row rl-lab-caption"><div data-part="caption"></div></div>
 <div class="rl-lab-row"><div data-part="transport"></div></div>
 <div class="rl-lab-row rl-lab-narration">
 <div data-part="narration"></div><div data-part="status"></div></div>

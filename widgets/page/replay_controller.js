@@ -7,6 +7,7 @@ import { handlesKeysItself } from "../js/runtime.js";
 import { LAB_KEYS } from "../text/keys.js";
 import { PAGE } from "../text/views.js";
 import timeline from "../timeline/timeline.js";
+import caption from "../views/caption/caption.js";
 import events from "../views/event_feed/event_feed.js";
 import log from "../views/log/log_grid.js";
 import narration from "../views/narration/narration.js";
@@ -75,6 +76,7 @@ class ReplayController {
     this.animation = 0;
     this.update = 0;
     this.discontinuity = 0;
+    this.story = replayData.run.story;
     const addView = (
       /** @type {string} */ name,
       /** @type {typeof ring} */ view,
@@ -94,13 +96,45 @@ class ReplayController {
       narration: addView("narration", narration),
       timeline: addView("timeline", timeline, { drawing: replayData.run.timeline }),
       events: addView("events", events),
+      caption: addView("caption", caption),
     };
     /** @type {WeakMap<object, LogState>} */
     this.logStates = new WeakMap();
     for (const node of page.querySelectorAll("[data-go]")) {
       node.addEventListener("click", () => this.seek(Number(node.getAttribute("data-go")) * 1000));
     }
-    this.draw();
+    if (this.story) {
+      addEventListener("hashchange", () => this.openAddress());
+      this.openAddress();
+    } else this.draw();
+  }
+
+  // ---- a story, as in play/player.py
+
+  /** Shows the step that the address names, such as #3, or else plays to the first one. */
+  openAddress() {
+    const index = Number(location.hash.slice(1)) - 1;
+    if (this.story?.steps[index]) this.tell(index, "story", false);
+    else this.tell(0, "story", !matchMedia("(prefers-reduced-motion: reduce)").matches);
+  }
+
+  /** @param {number} index @param {CaptionState["mode"]} mode @param {boolean} play */
+  tell(index, mode, play) {
+    if (!this.story) return;
+    const { from_ms, at_ms, speed } = this.story.steps[index];
+    this.story = { ...this.story, index, mode };
+    this.speed = mode === "story" ? speed : FIRST_SPEED;
+    const start = Math.round((play ? from_ms : at_ms) * 1000);
+    if (start !== this.now) this.seek(start);
+    this.setPlaying(this.now < this.goal && play);
+    if (index || location.hash) history.replaceState(null, "", `#${index + 1}`);
+  }
+
+  /** Where playing stops. */
+  get goal() {
+    const { story, replayData } = this;
+    if (story?.mode !== "story") return replayData.end;
+    return Math.min(Math.round(story.steps[story.index].at_ms * 1000), replayData.end);
   }
 
   // ---- commands
@@ -155,6 +189,8 @@ class ReplayController {
       this.seek(this.replayData.timeOf(Number(command.position)));
     else if (command.type === "GoToTime") this.seek(command.at_ms * 1000);
     else if (command.type === "GoToEnd") this.seek(this.replayData.end);
+    else if (command.type === "GoToStep") this.tell(command.index, "story", command.play);
+    else if (command.type === "LeaveStory") this.tell(this.story?.index ?? 0, "lab", false);
     else this.refuse();
   }
 
@@ -180,10 +216,10 @@ class ReplayController {
       if (!this.playing) return;
       // in a busy browser, the first frame has begun before the click
       const passed = Math.max(0, Math.min(now - last, UPDATE_MS));
-      this.now = Math.min(this.replayData.end, this.now + passed * this.speed * 1000);
+      this.now = Math.min(this.goal, this.now + passed * this.speed * 1000);
       last = now;
       this.showTime();
-      if (this.now >= this.replayData.end) this.playing = false;
+      if (this.now >= this.goal) this.playing = false;
       if (now - updated >= UPDATE_MS || !this.playing) {
         updated = now;
         this.draw();
@@ -196,6 +232,7 @@ class ReplayController {
   draw() {
     this.update = 0;
     const { replayData, models, now, playing, speed, discontinuity } = this;
+    if (this.story) models.caption.show({ ...this.story, arrived: now === this.goal });
     const state = replayData.stateAt(now);
     const messages = {
       flights: replayData.flights(this.drawn, now),

@@ -12,7 +12,7 @@
  * @typedef {{
  *   max_flights: number, max_lines_per_kind: number, first: ViewStates, at: number[], patches:
  *   any[], entries: EntryState[],
- *   start: number, end: number,
+ *   start: number, end: number, story: CaptionState | null,
  *   narrations: { at_ms: number, text: string, servers: string[], entry: number }[],
  *   names: string[], texts: string[], marks: Mark[], kinds: string[], timeline: Drawing, overview:
  *   OverviewState,

@@ -170,6 +170,17 @@ class Dismiss(Struct, frozen=True, tag=True):
     """Remove the notice, and forget the pending action."""
 
 
+class GoToStep(Struct, frozen=True, tag=True):
+    """Show this step of the story, counted from 0. play: play the run to it."""
+
+    index: int
+    play: bool
+
+
+class LeaveStory(Struct, frozen=True, tag=True):
+    """Continue in the whole lab, at the moment of the story's step."""
+
+
 class AskAboutEntry(Struct, frozen=True, tag=True):
     """Why is this entry not committed?"""
 
@@ -223,6 +234,8 @@ PlayerCommand: TypeAlias = (
     | DeleteRun
     | CancelFork
     | Dismiss
+    | GoToStep
+    | LeaveStory
     | Question
     | CloseAnswer
 )

@@ -22,6 +22,7 @@ from widgets.play.commands import AutopilotStrength
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.play.speed import DEFAULT_SPEED
+from widgets.play.telling import Telling
 
 REPLACES_STORE = (Crashed, Created, Halted, Restarted, SnapshotInstalled)
 
@@ -78,6 +79,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     notice: the latest error. confirmation: what was done.
     question: what the person is asked; "" stands for none. clipboard: the latest text to be copied.
     introducing: whether the introduction runs. invitation: what it proposes at its end, or "".
+    telling: the story or the introduction that the lab tells.
     branches: all runs. selected_run, compared_run: the numbers of those that are shown.
     first_difference: where the two runs shown first differ. why: the question that is open, with
         its answer.
@@ -91,6 +93,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     question: str = ""
     introducing: bool = False
     invitation: str = ""
+    telling: Telling | None = None
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()
     branches: tuple[BranchInfo, ...] = ()

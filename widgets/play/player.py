@@ -44,6 +44,7 @@ from widgets.play.questions import OpenQuestion
 from widgets.play.run_adapter import adapt_run
 from widgets.play.schedule import Schedule
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
+from widgets.play.telling import Telling
 from widgets.text.error_text import error_text, log_unexpected
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
@@ -92,6 +93,7 @@ class Player:
         self._forks = Forks()
         self._open_question: OpenQuestion | None = None
         self._introduction: Introduction | None = None
+        self.telling: Telling | None = None
         self._known_violations = KnownViolations()
         self._latest: tuple[object, ...] = ()  # what the latest frames were made of
         self._schedule = Schedule()
@@ -189,6 +191,19 @@ class Player:
         self.end_introduction()
         self.speed = clamp_speed(speed)
         self._pacer.wake()
+
+    def tell(self, telling: Telling, *, play: bool) -> None:
+        """Show this step of a story about the first run. play: play the run to it."""
+        from_ms, speed = telling.way_to(telling.index)
+        self.pause()
+        with self._lock:
+            self.dismiss()
+            self.cancel_fork()
+            self.telling, self.speed = telling, speed
+            head = self.playhead
+            head.show(head.branches[0].run, from_ms if play else telling.step.at_ms)
+        if play and from_ms < telling.step.at_ms:
+            self.play()
 
     def introduce(self) -> None:
         """Let an introduction set the speed and act while time passes (introduction.py)."""
@@ -383,6 +398,11 @@ class Player:
                 # one of the two has come to this cluster while it played
                 self._stop(PLAYED_ELSEWHERE)
                 return
+            if self.telling and self.telling.mode == "story":  # even past a violation
+                goal_ms = self.telling.step.at_ms
+                self.playhead.go_to(min(self.playhead.shown_ms + span_ms, goal_ms))
+                self.playing = self.playhead.shown_ms < goal_ms
+                return
             try:
                 if self._known_violations.branch is not self.playhead.main.branch:
                     self._known_violations.accept(self.playhead.moments[0])
@@ -462,6 +482,7 @@ class Player:
             question=self.question,
             introducing=self._introduction is not None,
             invitation=self._introduction.invitation if self._introduction else "",
+            telling=self.telling,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
             branches=tuple(branch.info for branch in head.branches),

@@ -5,6 +5,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
+
 from raftcore import Cluster
 from raftcore.recipes import RECIPES
 from raftcore.trace.run import Run, require_run
@@ -13,6 +15,8 @@ from raftcore.vocabulary.keywords import short_repr
 from widgets.play import commands, share
 from widgets.play.frame import ClipboardText
 from widgets.play.player import Player
+from widgets.play.speed import DEFAULT_SPEED
+from widgets.play.telling import Telling
 from widgets.text.error_text import violation_text
 
 
@@ -123,6 +127,25 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
     (player.play if playing and not (violations or failure) else player.pause)()
 
 
+def story_of(player: Player) -> Telling:
+    """The story that this player tells. Raises ControlError."""
+    if player.telling is None:
+        raise ControlError("this lab has no story")
+    return player.telling
+
+
+def leave_story(player: Player) -> None:
+    """Show the whole lab at the step's moment, paused.
+
+    A cluster continues in a fork, which takes actions at once and leaves the story as it is.
+    """
+    telling = story_of(player)
+    player.tell(replace(telling, mode="lab"), play=False)
+    player.set_speed(DEFAULT_SPEED)
+    if cluster := player.playhead.main.branch.cluster:
+        player.playhead.show(cluster.fork(telling.step.at_ms), telling.step.at_ms)
+
+
 PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.PlayRun: lambda player, _: player.play(),
     commands.PauseRun: lambda player, _: player.pause(),
@@ -149,5 +172,9 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.DeleteRun: lambda player, command: player.delete_run(command.run),
     commands.CancelFork: lambda player, _: player.cancel_fork(),
     commands.Dismiss: lambda player, _: player.dismiss(),
+    commands.GoToStep: lambda player, command: player.tell(
+        story_of(player).at(command.index), play=command.play
+    ),
+    commands.LeaveStory: lambda player, _: leave_story(player),
     commands.CloseAnswer: lambda player, _: player.close_answer(),
 }

@@ -9,6 +9,17 @@ export const COMMIT_PLOT = {
   click: "Click to go to this moment.",
 };
 
+export const STORY = {
+  back: "Back",
+  next: "Next",
+  leave: "Open the whole lab",
+  resume: "Back to the story",
+  /** @param {number} step @param {number} steps */
+  count: (step, steps) => `${step} of ${steps}`,
+  /** @param {number} step @param {number} steps */
+  place: (step, steps) => `Step ${step} of ${steps}.`,
+};
+
 export const LOG = {
   title: "Logs",
   legend: "commit index · t1: term 1",

@@ -51,7 +51,7 @@ class LogGrid {
       this.draw();
     });
     this.observer.observe(region);
-    /** @type {{ server: string, index: number } | null | undefined} */
+    /** @type {{ servers: string[], index: number } | null | undefined} */
     this.highlighted = null;
     root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
       this.highlighted = detail?.entry;
@@ -116,15 +116,14 @@ class LogGrid {
     this.draw();
   }
 
-  /** Marks the entry that the narration is about. */
+  /** Marks the entry that the narration or a story is about. Without servers, in all logs. */
   markTold() {
-    const { server = "", index = 0 } = this.highlighted ?? {};
-    const cell =
-      this.highlighted &&
-      this.body.querySelector(`[data-log="${CSS.escape(server)}"] [data-index="${index}"]`);
-    for (const other of this.body.querySelectorAll(".rl-highlighted"))
-      other.classList.toggle("rl-highlighted", other === cell);
-    cell?.classList.add("rl-highlighted");
+    const { servers = [], index = 0 } = this.highlighted ?? {};
+    for (const cell of this.body.querySelectorAll(`.rl-highlighted, [data-index="${index}"]`)) {
+      const server = cell.parentElement?.dataset.log ?? "";
+      const isTold = cell.matches(`[data-index="${index}"]:not(:has(.rl-none))`);
+      cell.classList.toggle("rl-highlighted", isTold && (!servers[0] || servers.includes(server)));
+    }
   }
 
   /** Asks why an entry is not committed. @param {Event} event */

@@ -87,9 +87,10 @@ function startNarration(root, send) {
       : {
           servers,
           message: message || null,
-          entry: entry ? { server: servers[0], index: entry } : null,
+          entry: entry ? { servers: [servers[0]], index: entry } : null,
         };
     const key = JSON.stringify(detail);
+    if (root.closest(".rl-lab")?.querySelector("[data-mode=story]")) return; // it has its own
     if (key !== highlighted) shareInLab(root, "rl-highlight", detail);
     highlighted = key;
   }

@@ -13,6 +13,7 @@ export class MessageCanvas {
     this.node = document.createElement("canvas");
     this.context = /** @type {CanvasRenderingContext2D} */ (this.node.getContext("2d"));
     this.isEmpty = true;
+    this.density = 1; // pixels of the screen for each of the ring
     this.appearance = ""; // what all pictures depend on
     /** @type {Map<string, { canvas: HTMLCanvasElement, half: number }>} */
     this.pictures = new Map();
@@ -20,7 +21,8 @@ export class MessageCanvas {
 
   /** Makes new pictures after a change of the theme or of the zoom. */
   refresh() {
-    const appearance = `${getComputedStyle(this.layer).color} ${devicePixelRatio}`;
+    this.density = devicePixelRatio * (this.node.currentCSSZoom ?? 1);
+    const appearance = `${getComputedStyle(this.layer).color} ${this.density}`;
     if (appearance === this.appearance) return;
     this.appearance = appearance;
     this.pictures.clear();
@@ -28,14 +30,11 @@ export class MessageCanvas {
 
   /** Begins a frame. @param {Size} size */
   clear({ width, height }) {
-    const [right, down] = [
-      Math.round(width * devicePixelRatio),
-      Math.round(height * devicePixelRatio),
-    ];
+    const [right, down] = [Math.round(width * this.density), Math.round(height * this.density)];
     if (this.node.width !== right || this.node.height !== down)
       Object.assign(this.node, { width: right, height: down });
     else if (!this.isEmpty) this.context.clearRect(0, 0, width, height);
-    this.context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
+    this.context.setTransform(this.density, 0, 0, this.density, 0, 0);
     this.isEmpty = true;
   }
 
@@ -72,7 +71,7 @@ export class MessageCanvas {
     const { x, y, width, height } = node.getBBox();
     const half = BORDER + Math.ceil(Math.max(-x, -y, x + width, y + height));
     const canvas = document.createElement("canvas");
-    canvas.width = canvas.height = Math.ceil(2 * half * devicePixelRatio);
+    canvas.width = canvas.height = Math.ceil(2 * half * this.density);
     const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
     context.scale(canvas.width / (2 * half), canvas.width / (2 * half));
     context.translate(half, half);

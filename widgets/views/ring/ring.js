@@ -143,7 +143,8 @@ class Ring {
   }
 
   layOut() {
-    const { width, height } = this.svg.getBoundingClientRect();
+    // not its size on the screen, since a story magnifies it
+    const { clientWidth: width, clientHeight: height } = this.svg;
     if (!this.state || !width || !height) return;
     const ids = this.state.servers.map((server) => server.id);
     this.ring = ringLayout(ids, this.state.sides, width, height);

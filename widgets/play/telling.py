@@ -1,0 +1,105 @@
+"""The steps of a story, and where in it a lab is."""
+
+from collections.abc import Sequence
+from dataclasses import KW_ONLY, dataclass
+from typing import Literal, TypeAlias
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scalars import check_count
+from raftcore.vocabulary.validation import as_list, check_time
+
+PARTS = ("ring", "logs", "stores", "plot")
+SLOWEST_SPEED = 1 / 75
+"""Of the way to a step: a message takes about half a second."""
+LONGEST_WAY_MS = 5_000.0
+"""Real time."""
+
+StoryMode: TypeAlias = Literal["story", "lab", "introduction"]
+
+
+@dataclass(frozen=True)
+class Step:
+    """A moment of a `Story`, and what to say about it. Raises ConfigError.
+
+    at_ms: the moment, in simulated milliseconds. caption: one or two sentences of plain text,
+        which should be true at that moment.
+    show: the parts of the lab to show, of "ring", "logs", "stores" and "plot".
+    servers: those to highlight. entry: the index of a log entry to highlight, in the logs of
+        `servers` or else in all logs.
+    task: something for the reader to try in the whole lab.
+
+    Step(162.5, "S2 has won the election.", show=["ring", "logs"], servers=["S2"])
+    """
+
+    at_ms: float
+    caption: str
+    _: KW_ONLY
+    show: Sequence[str] = ("ring",)
+    servers: Sequence[str] = ()
+    entry: int | None = None
+    task: str = ""
+
+    def __post_init__(self) -> None:
+        checked = {
+            "at_ms": check_time("show a step at", self.at_ms),
+            "caption": check_text("caption", self.caption),
+            "show": _names("show", self.show, '["ring", "logs"]'),
+            "servers": _names("servers", self.servers, '["S1", "S2"]'),
+            "entry": None if self.entry is None else check_count("entry", self.entry),
+            "task": check_text("task", self.task, may_be_empty=True),
+        }
+        vars(self).update(checked)
+        if not self.show or not set(self.show) <= set(PARTS):
+            raise ConfigError(
+                f"show={short_repr(list(self.show))} must name one or more of {', '.join(PARTS)}"
+            )
+        if self.entry and "logs" not in self.show:
+            raise ConfigError(f'entry={self.entry} is highlighted in the logs; add "logs" to show')
+
+
+def check_text(name: str, text: object, *, may_be_empty: bool = False) -> str:
+    """The text, if a page can show it. Raises ConfigError."""
+    if isinstance(text, str) and (words := " ".join(text.split())).isprintable():
+        if words or may_be_empty:
+            return words
+    raise ConfigError(f"{name}={short_repr(text)} must be a string with printable text")
+
+
+def _names(name: str, values: object, example: str) -> tuple[str, ...]:
+    names = [values] if isinstance(values, str) else as_list(values)
+    if names is None or not all(isinstance(one, str) for one in names):
+        raise ConfigError(f"{name}={short_repr(values)} must be a list of names, such as {example}")
+    return tuple(names)
+
+
+class Telling(Struct, frozen=True):
+    """A story, and the step that it has come to, counted from 0.
+
+    mode: "story" shows only the step's parts, and "lab" the whole lab once the reader has left the
+        story. An "introduction" shows the whole lab too, and goes on by itself.
+    """
+
+    title: str
+    steps: tuple[Step, ...]
+    mode: StoryMode = "story"
+    index: int = 0
+
+    @property
+    def step(self) -> Step:
+        """The one whose caption is shown."""
+        return self.steps[self.index]
+
+    def way_to(self, index: int) -> tuple[float, float]:
+        """The moment from which the run plays to this step, and the speed."""
+        from_ms = self.steps[index - 1].at_ms if index else 0.0
+        return from_ms, max(SLOWEST_SPEED, (self.steps[index].at_ms - from_ms) / LONGEST_WAY_MS)
+
+    def at(self, index: int) -> "Telling":
+        """The story at this step. Raises ControlError."""
+        if not 0 <= index < len(self.steps):
+            raise ControlError(f"this story has steps 1 to {len(self.steps)}, not {index + 1}")
+        return replace(self, index=index, mode="story")

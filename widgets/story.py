@@ -1,0 +1,114 @@
+"""A run with captions."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from IPython.display import display
+
+from raftcore._support.atomic_files import save_atomically
+from raftcore.trace.run import Run, require_run
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.validation import as_list, check_path
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.boxes import Box
+from widgets.lab import Lab
+from widgets.page.html_export import page_html
+from widgets.play.telling import Step, Telling, check_text
+from widgets.views.caption.caption import Caption, caption_state
+
+
+class Story:
+    """A run with captions, which a reader follows step by step.
+
+    Next plays the run to the moment of the next step. At any step the reader can open the whole
+    lab, and continue from that moment. Raises ConfigError.
+
+    run: a cluster or a recording that has reached the last step. steps: in the order of time.
+
+    story = Story("An election", cluster, [Step(0, "No leader yet."), Step(300, "S2 leads.")])
+    story  # at the end of a cell
+    story.to_html("election.html")
+    """
+
+    @checks_keywords
+    def __init__(self, title: str, run: Run, steps: Sequence[Step]) -> None:
+        self.title = check_text("title", title)
+        require_run(run)
+        listed = as_list(steps)
+        if not listed or not all(isinstance(step, Step) for step in listed):
+            raise ConfigError(
+                f"steps={short_repr(steps)} must be a list of one or more steps, such as "
+                '[Step(0, "Five servers start.")]'
+            )
+        self.run = run
+        self.steps: tuple[Step, ...] = tuple(listed)
+        for index, step in enumerate(self.steps):
+            if problem := _problem(run, step, self.steps[index - 1].at_ms if index else 0.0):
+                raise ConfigError(f"step {index + 1}, at {step.at_ms:,g} ms, {problem}")
+
+    @checks_keywords
+    def lab(self, step: int = 1) -> Lab:
+        """A lab that tells the story from this step on, counted from 1. Raises ConfigError.
+
+        story.lab().dock()  # beside the notebook
+        """
+        number = as_int(step)
+        if number is None or not 1 <= number <= len(self.steps):
+            raise ConfigError(
+                f"step={short_repr(step)} must be a whole number from 1 to {len(self.steps)}"
+            )
+        return _StoryLab(self.run, Telling(self.title, self.steps, index=number - 1))
+
+    @checks_keywords
+    def to_html(self, path: str | Path, *, links: Sequence[str] | None = None) -> None:
+        """Write the story as one HTML page, which needs no kernel, server or network.
+
+        Each step has an address: "story.html#3". An existing file is replaced atomically. Raises
+        ConfigError and OSError.
+
+        links: for each step, the address to which "Open the whole lab" leads. Without them it shows
+            the page's own replay of the run.
+        """
+        target = check_path(path)
+        state = caption_state(Telling(self.title, self.steps), arrived=False)
+        if links is not None:
+            listed = as_list(links)
+            if listed is None or len(listed) != len(self.steps):
+                raise ConfigError(
+                    f"links={short_repr(links)} must be a list with one address for each of the "
+                    f"{len(self.steps)} steps"
+                )
+            for step, link in zip(state["steps"], listed, strict=True):
+                step["link"] = check_text("link", link)
+        text = page_html(self.run, state).encode()
+        save_atomically(target, lambda file: file.write_bytes(text))
+
+    def _ipython_display_(self) -> None:
+        display(self.lab())
+
+
+def _problem(run: Run, step: Step, earliest_ms: float) -> str:
+    """Why this step does not fit the run; "" if it does."""
+    if step.at_ms < earliest_ms:
+        return f"is earlier than the step before it, at {earliest_ms:,g} ms; sort the steps by time"
+    if step.at_ms > run.now_ms:
+        return f"is after the end of the run, at {run.now_ms:,g} ms; let the cluster run longer"
+    servers = run.trace.view_after(run.trace.position_at(step.at_ms)).servers
+    if unknown := [name for name in step.servers if name not in servers]:
+        return f"names the server {short_repr(unknown[0])}; choose from {', '.join(servers)}"
+    last = max(servers[name].log.last_index for name in step.servers or servers)
+    if step.entry and step.entry > last:
+        return f"highlights entry {step.entry}, but the logs of its servers end at index {last}"
+    return ""
+
+
+class _StoryLab(Lab):
+    def __init__(self, run: Run, telling: Telling) -> None:
+        super().__init__(run, playing=False)
+        player = self._player
+        player.tell(telling, play=telling.index == 0)
+        player.note_shown(not cell_outputs.has_kernel())  # it begins when the browser shows it
+        row = Box([Caption().follow(player)], "rl-lab-row", "rl-lab-caption")
+        self.children: tuple[object, ...] = (row, *self.children)

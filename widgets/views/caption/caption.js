@@ -1,0 +1,185 @@
+// A story's caption, with Back, Next and the way out. stage.css arranges the lab by this view's
+// attributes.
+
+import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
+import { defineView, handlesKeysItself, shareInLab } from "../../js/runtime.js";
+import { LAB_KEYS } from "../../text/keys.js";
+import { STORY } from "../../text/views.js";
+
+/** @import { Send } from "../../js/runtime.js" */
+
+const SWIPE_PX = 50;
+
+/** By how many steps a key moves. Presentation remotes send PageDown and PageUp. */
+const MOVES = new Map([
+  ["ArrowRight", 1],
+  ["PageDown", 1],
+  [" ", 1],
+  ["ArrowLeft", -1],
+  ["PageUp", -1],
+  ["Home", -Infinity],
+  ["End", Infinity],
+]);
+
+class Caption {
+  /** @type {CaptionState} */
+  state;
+
+  /** @param {HTMLElement} root @param {Send} send */
+  constructor(root, send) {
+    this.root = root;
+    this.send = send;
+    this.index = 0; // ahead of the state's while the kernel has not answered
+    const act = (/** @type {string} */ name, /** @type {() => void} */ onclick) => ({
+      "data-do": `story-${name}`,
+      onclick,
+    });
+    this.title = html("b", { class: "rl-title" });
+    this.link = html("a", { "data-do": "story-link", target: "_top" }, STORY.leave);
+    this.leave = button(
+      STORY.leave,
+      act("leave", () => send({ type: "LeaveStory" })),
+    );
+    this.resume = button(
+      STORY.resume,
+      act("resume", () => this.go(this.index, false)),
+    );
+    this.back = button(
+      STORY.back,
+      act("back", () => this.move(-1)),
+    );
+    this.next = button(STORY.next, { class: "rl-main", ...act("next", () => this.move(1)) });
+    this.count = html("span", { class: "rl-count" });
+    this.progress = html("div", { class: "rl-progress", "aria-hidden": "true" });
+    // all captions lie on top of each other, so that the longest one sets the height
+    this.texts = html("div", { class: "rl-texts", "aria-hidden": "true" });
+    this.spoken = html("p", { class: "rl-spoken", role: "status" });
+    const turn = html("div", { class: "rl-turn" }, this.back, this.count, this.next);
+    const out = html("div", { class: "rl-out" }, this.link, this.leave, this.resume);
+    root.append(
+      html("div", { class: "rl-sheet" }, this.title, this.progress, this.texts, turn, out),
+      this.spoken,
+    );
+    this.listening = new AbortController();
+    this.listen({ capture: true, signal: this.listening.signal });
+    // the first state may come before the view is in its lab
+    this.observer = new ResizeObserver(() => this.highlight());
+    this.observer.observe(root);
+  }
+
+  /** @param {AddEventListenerOptions} options */
+  listen(options) {
+    /** The story's mode if the event is meant for it. An exported page has nothing else. */
+    const modeFor = (/** @type {any} */ { target }) =>
+      this.root.closest(".rl-lab")?.contains(target) || this.root.closest(".replay")
+        ? this.state?.mode
+        : "";
+    /** @type {PointerEvent | null} */
+    let touch = null;
+    const press = (/** @type {PointerEvent} */ event) => {
+      const mode = modeFor(event);
+      // even a click that only selects something
+      if (mode === "introduction") this.send({ type: "Dismiss" });
+      touch = mode === "story" && event.pointerType !== "mouse" && event.isPrimary ? event : null;
+    };
+    const release = (/** @type {PointerEvent} */ event) => {
+      if (modeFor(event) !== "story") return;
+      this.root.focus({ preventScroll: true });
+      const [across, down] = touch ? [touch.x - event.x, touch.y - event.y] : [0, 0];
+      if (Math.abs(across) > Math.max(SWIPE_PX, Math.abs(down))) this.move(Math.sign(across));
+      touch = null;
+    };
+    const type = (/** @type {KeyboardEvent} */ event) =>
+      modeFor(event) === "story" && this.handleKey(event);
+    addEventListener("pointerdown", press, options);
+    addEventListener("pointerup", release, options);
+    addEventListener("keydown", type, options);
+  }
+
+  /** The lab's own keys do nothing in a story. @param {KeyboardEvent} event */
+  handleKey(event) {
+    if (event.ctrlKey || event.metaKey || event.altKey) return;
+    if (handlesKeysItself(event.target, event.key)) return;
+    const steps = MOVES.get(event.key);
+    if (steps || LAB_KEYS.has(event.key)) event.stopPropagation();
+    if (!steps) return;
+    event.preventDefault();
+    this.move(steps);
+  }
+
+  /** @param {number} steps */
+  move(steps) {
+    const index = Math.max(0, Math.min(this.index + steps, this.state.steps.length - 1));
+    const mayMove = !matchMedia("(prefers-reduced-motion: reduce)").matches;
+    if (index !== this.index) this.go(index, steps === 1 && mayMove);
+  }
+
+  /** @param {number} index @param {boolean} play */
+  go(index, play) {
+    this.index = index;
+    this.send({ type: "GoToStep", index, play });
+  }
+
+  /** @param {CaptionState} state */
+  update(state) {
+    const before = this.state;
+    this.state = state;
+    this.index = state.index;
+    const { steps, index, mode, arrived } = state;
+    const hadFocus = this.root.contains(document.activeElement);
+    setAttributes(this.root, { hidden: !mode, "data-mode": mode, "data-arrived": arrived });
+    if (!mode) return;
+    const step = steps[index];
+    setAttributes(this.root, { "data-show": step.show.join(" ") });
+    setAttributes(this.title, { text: state.title });
+    setAttributes(this.count, { text: STORY.count(index + 1, steps.length) });
+    setAttributes(this.link, { hidden: !step.link, href: step.link || null });
+    setAttributes(this.leave, { hidden: mode !== "story" || step.link !== "" });
+    setAttributes(this.resume, { hidden: mode !== "lab" });
+    // not `disabled`, which would take the focus away
+    setAttributes(this.back, { "aria-disabled": String(index === 0) });
+    setAttributes(this.next, { "aria-disabled": String(index === steps.length - 1) });
+    const place = STORY.place(index + 1, steps.length);
+    setAttributes(this.spoken, { text: `${place} ${step.caption} ${step.task}` });
+    this.drawSteps();
+    if (mode !== before?.mode && hadFocus) this.root.focus({ preventScroll: true });
+    if (mode === "story" || before?.mode === "story") this.highlight();
+  }
+
+  drawSteps() {
+    const { steps, index } = this.state;
+    const numbers = [...steps.keys()];
+    const makeText = (/** @type {number} */ number) =>
+      html(
+        "p",
+        {},
+        html("span", {}, steps[number].caption),
+        " ",
+        html("em", {}, steps[number].task),
+      );
+    reconcile(this.texts, numbers, String, makeText, (text, number) =>
+      setAttributes(text, { "data-current": number === index }),
+    );
+    const makeBar = (/** @type {number} */ number) => {
+      const { at_ms, from_ms, speed } = steps[number];
+      return html("i", { style: `--way: ${Math.round((at_ms - from_ms) / speed)}ms` });
+    };
+    reconcile(this.progress, numbers, String, makeBar, (bar, number) =>
+      setAttributes(bar, { "data-done": number < index, "data-current": number === index }),
+    );
+  }
+
+  highlight() {
+    if (!this.state?.mode || this.state.mode === "introduction") return;
+    const { steps, index, mode, arrived } = this.state;
+    const { servers = [], entry = 0 } = mode === "story" && arrived ? steps[index] : {};
+    shareInLab(this.root, "rl-highlight", { servers, entry: { servers, index: entry } });
+  }
+
+  stop() {
+    this.listening.abort();
+    this.observer.disconnect();
+  }
+}
+
+export default defineView("caption", (root, send) => new Caption(root, send));

@@ -1,0 +1,57 @@
+"""The caption of a story's step, and the way to the other steps."""
+
+from raftcore.trace.view import ClusterView
+from widgets.assets import read_assets
+from widgets.play.frame import Frame
+from widgets.play.telling import Telling
+from widgets.views.base import View
+from widgets.views.caption.state import CaptionState, StepState
+
+
+class Caption(View):
+    """Sends GoToStep, LeaveStory and Dismiss (play/commands.py)."""
+
+    _esm = read_assets("js/dist/caption.js")
+    _css = read_assets("views/caption/caption.css", "views/caption/stage.css")
+
+    def inputs(self, frame: Frame) -> object:
+        return frame.lab.telling, has_arrived(frame)
+
+    def view_state(self, frame: Frame) -> CaptionState:
+        if frame.lab.telling is None:
+            return {"title": "", "steps": [], "mode": "", "index": 0, "arrived": False}
+        return caption_state(frame.lab.telling, arrived=has_arrived(frame))
+
+    def static_svg(self, view: ClusterView) -> str:
+        return ""  # a ClusterView has no story
+
+
+def has_arrived(frame: Frame) -> bool:
+    """Whether the frame shows the moment of the story's step."""
+    return frame.lab.telling is not None and frame.view.at_ms == frame.lab.telling.step.at_ms
+
+
+def caption_state(telling: Telling, *, arrived: bool) -> CaptionState:
+    """The state for the browser."""
+    return {
+        "title": telling.title,
+        "steps": [_step_state(telling, index) for index in range(len(telling.steps))],
+        "mode": telling.mode,
+        "index": telling.index,
+        "arrived": arrived,
+    }
+
+
+def _step_state(telling: Telling, index: int) -> StepState:
+    step, (from_ms, speed) = telling.steps[index], telling.way_to(index)
+    return {
+        "at_ms": step.at_ms,
+        "from_ms": from_ms,
+        "speed": speed,
+        "caption": step.caption,
+        "show": list(step.show),
+        "servers": list(step.servers),
+        "entry": step.entry or 0,
+        "task": step.task,
+        "link": "",
+    }

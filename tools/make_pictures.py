@@ -76,7 +76,7 @@ def execute(page: Page, code: str, wait_ms: int = 1_500) -> None:
 def photograph_first_minute(page: Page) -> None:
     """The whole window at the end of the introduction."""
     run_cell(page, "introduction=True")
-    page.get_by_text("Your turn").wait_for(timeout=60_000)
+    page.locator(".rl-caption p[data-current]", has_text="Your turn").wait_for(timeout=90_000)
     page.locator(".jp-WindowedPanel-outer").evaluate("(notebook) => notebook.scrollTo(0, 0)")
     execute(page, "lab.pause()")
     page.screenshot(path=PICTURES / "tour.png")

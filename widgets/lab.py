@@ -25,6 +25,7 @@ from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import open_run, show_run
 from widgets.play.traits import PlayerTraits
 from widgets.timeline_view import Timeline
+from widgets.views.caption.caption import Caption
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import make_drawer
 from widgets.views.forks.fork_tree import ForkTree
@@ -48,9 +49,9 @@ class Lab(Unsendable, VBox, PlayerTraits):
     A new cluster skips ahead to 20 ms before its first election timeout, so that a
     leader appears within a few seconds.
 
-    introduction: the lab plays the first election slowly, lets a client set x to 1, and then
-        invites you to crash the leader. Any click or action ends this. Raises ConfigError unless
-        the cluster is new.
+    introduction: the lab slowly plays the first election and a write, explains them in captions,
+        and then invites you to crash the leader. Any click or action ends this. It is left out if
+        the cluster would not commit the write. Raises ConfigError unless the cluster is new.
     layout: as for any ipywidget.
 
     `playing`, `speed` and `shown_ms` are traits that you can set, observe and link. The traits
@@ -99,6 +100,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
                 open_run(self._player, run, playing=playing)
                 if introduction:
                     self._player.introduce()
+                    self._narration.children += (Caption().follow(self._player),)
                     # it begins when the browser shows it
                     self._player.note_shown(not cell_outputs.has_kernel())
         except BaseException:  # nobody has this lab, so nobody could close it
@@ -126,9 +128,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
         drawer = make_drawer(player, self._timeline)
         self._picture = StaticOutput(self._static_svg, "The lab")
         player.attach(self._picture)
+        self._narration = Box([narration, status], "rl-lab-narration")
         rows = [
             Box([bar], "rl-lab-transport"),
-            Box([narration, status], "rl-lab-narration"),
+            self._narration,
             runs.box,
             Box([commands, forks]),
             drawer,

@@ -50,13 +50,14 @@ def expect_in_sight(page: Page, parts: list[str]) -> None:
 def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(laptop: Page):
     expect(laptop.locator("#filebrowser")).to_be_hidden()
     run_cell(laptop, "introduction=True")
-    laptop.get_by_text("Your turn: click the leader, S2").wait_for(timeout=3 * LIMIT_MS)
+    caption = laptop.locator(".rl-caption p[data-current]")
+    expect(caption).to_contain_text("Your turn: click the leader, S2", timeout=4 * LIMIT_MS)
     expect_in_sight(laptop, [*RUN, *CONTROLS])
     expect(laptop.locator(".rl-kv [data-key=x]")).to_have_text(["1"] * 5)
     expect(laptop.get_by_role("img", name="commit index")).to_contain_text("at 3")
 
     server(laptop, "S2").click()
-    expect(laptop.locator(".rl-status")).not_to_contain_text("Your turn", timeout=LIMIT_MS)
+    expect(caption).to_be_hidden(timeout=LIMIT_MS)
     button(laptop, "crash").click()
     expect(laptop.get_by_role("img", name="commit index")).to_contain_text(
         "S2 crashed", timeout=LIMIT_MS

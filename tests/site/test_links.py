@@ -42,7 +42,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
 ):
     page = visit("lab/", permissions=["clipboard-read", "clipboard-write"])
     page.wait_for_selector("body[data-phase=live]")
-    shows(page, ".rl-status", "Your turn")
+    shows(page, ".rl-caption p[data-current]", "Your turn")
     plain = copy_link(page)
     assert plain.startswith(f"{site}lab/#")
     assert page.evaluate("navigator.clipboard.readText()") == plain

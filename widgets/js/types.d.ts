@@ -751,7 +751,6 @@ interface StatusState {
   question: string;
   forking: ForkProgressState | null;
   past: boolean;
-  introducing: boolean;
   text: string;
   tone: "calm" | "notable" | "alarm";
   unclear: boolean;

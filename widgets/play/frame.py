@@ -78,7 +78,6 @@ class LabState(Struct, frozen=True, kw_only=True):
     speed: simulated milliseconds per real millisecond. autopilot: its strength.
     notice: the latest error. confirmation: what was done.
     question: what the person is asked; "" stands for none. clipboard: the latest text to be copied.
-    introducing: whether the introduction runs. invitation: what it proposes at its end, or "".
     telling: the story or the introduction that the lab tells.
     branches: all runs. selected_run, compared_run: the numbers of those that are shown.
     first_difference: where the two runs shown first differ. why: the question that is open, with
@@ -91,8 +90,6 @@ class LabState(Struct, frozen=True, kw_only=True):
     notice: str = ""
     confirmation: str = ""
     question: str = ""
-    introducing: bool = False
-    invitation: str = ""
     telling: Telling | None = None
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()

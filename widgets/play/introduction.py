@@ -1,62 +1,126 @@
-"""The first minute of a new cluster: a slow election, one write, and then the invitation to crash
-the leader.
+"""The first minute of a new cluster, as a story that goes on by itself in the whole lab: an
+election, one write, and then the invitation to crash the leader.
+
+Its steps come from a rehearsal in a fork. The cluster itself stays live, so that a person can act
+at any time.
 """
+
+from collections.abc import Callable, Iterator
+
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.cluster.internals import given_actions
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.commands import Set
-from widgets.play.branch import Branch
-from widgets.play.commands import SubmitText
-from widgets.play.speed import DEFAULT_SPEED
+from widgets.play.commands import SubmitText, execute_command
+from widgets.play.playhead import Playhead
+from widgets.play.speed import DEFAULT_SPEED, clamp_speed
+from widgets.play.telling import PARTS, Step, Telling
 
-SLOW_SPEED = 1 / 75
-"""For the election and the write. From 20 ms before the first timeout to a leader it takes about
-50 ms, so four seconds; with pre-vote about seven.
-"""
-
-KEY, VALUE = "x", "1"
+READING_MS_PER_LETTER = 50
+"""Real time."""
+LONGEST_WAIT_MS = 2_000
+"""Simulated time, for each step of the rehearsal."""
+WRITE_STEP = 2
+"""The step at which there is a leader, and the client submits its write."""
 
 
 class Introduction:
-    """Follows a run that plays.
+    """Shows each caption from its step's moment on, and reaches the next one when it is read."""
 
-    speed: the one that suits this moment. invitation: "" until the write is applied everywhere.
-    """
-
-    def __init__(self, branch: Branch, cluster: Cluster) -> None:
-        self._branch, self._cluster = branch, cluster
+    def __init__(self, head: Playhead, cluster: Cluster, steps: tuple[Step, ...]) -> None:
+        self._head, self._branch, self._cluster = head, head.main.branch, cluster
         self._given = len(given_actions(cluster))
-        self._has_written = False
-        self.speed, self.invitation = SLOW_SPEED, ""
+        self.telling = Telling("Introduction", steps, "introduction")
 
-    def follow(self, selected: Branch) -> bool:
-        """Take the next step if the run is ready for it.
+    @property
+    def _next(self) -> Step | None:
+        return next(iter(self.telling.steps[self.telling.index + 1 :]), None)
 
-        False once somebody has acted on the cluster or selected another run.
-        """
-        if selected is not self._branch or len(given_actions(self._cluster)) != self._given:
-            return False
-        view = self._cluster.view
-        if view.leader is None or self.invitation:
-            return True
-        leader = view.servers[view.leader]
-        if all(server.kv_store.get(KEY) == VALUE for server in view.servers.values()):
-            self.speed, self.invitation = (
-                DEFAULT_SPEED,
-                f"Your turn: click the leader, {leader.id}, and then Crash.",
-            )
-        elif self._has_written:
-            self.speed = SLOW_SPEED if has_the_write(leader) else DEFAULT_SPEED
-        else:
-            self._branch.execute(SubmitText("C1", f"SET {KEY} {VALUE}", through=leader.id))
-            self._given, self._has_written = len(given_actions(self._cluster)), True
-        return True
+    @property
+    def speed(self) -> float:
+        """The one that suits this step."""
+        step, following = self.telling.step, self._next
+        if following is None:
+            return DEFAULT_SPEED
+        reading_ms = READING_MS_PER_LETTER * len(step.caption)
+        return clamp_speed((following.at_ms - step.at_ms) / reading_ms)
+
+    @property
+    def is_over(self) -> bool:
+        """Whether somebody has acted or shows something else, or the leader to crash is gone."""
+        head = self._head
+        return (
+            head.main.branch is not self._branch
+            or not head.is_live(head.main)
+            or len(given_actions(self._cluster)) != self._given
+            or (self._next is None and self._cluster.view.leader not in self.telling.step.servers)
+        )
+
+    def advance(self, span_ms: float) -> None:
+        """Let this simulated time pass, but no more than up to the next step."""
+        following = self._next
+        if following is None or self._cluster.now_ms + span_ms < following.at_ms:
+            self._head.advance(span_ms)
+            return
+        self._cluster.run_to(following.at_ms)
+        self.telling = replace(self.telling, index=self.telling.index + 1)
+        if self.telling.index == WRITE_STEP:
+            self._branch.execute(_write(following.servers[0]))
+            self._given = len(given_actions(self._cluster))
 
 
-def has_the_write(leader: ServerView) -> bool:
-    """Whether the write is in the log.
+def rehearse(cluster: Cluster) -> tuple[Step, ...]:
+    """The steps for this new cluster; none if it does not elect a leader and commit the write."""
+    try:
+        return tuple(_steps(cluster.fork()))
+    except Exception:  # noqa: BLE001  the lab reports a rule's error when its own run gets there
+        return ()
 
-    The entries before it, the no-op and a session, pass at the usual speed.
-    """
-    return len(leader.log) > 0 and leader.log[leader.log.last_index].command == Set(KEY, VALUE)
+
+def _write(leader: str) -> SubmitText:
+    return SubmitText("C1", "SET x 1", through=leader)
+
+
+def _steps(cluster: Cluster) -> Iterator[Step]:
+    def wait_for(holds: Callable[[ServerView], object]) -> ServerView:
+        for _ in range(LONGEST_WAIT_MS):
+            if found := next(filter(holds, cluster.view.servers.values()), None):
+                return found
+            cluster.run_for(1)
+        raise TimeoutError
+
+    def step(caption: str, *servers: str, entry: int | None = None) -> Step:
+        return Step(cluster.now_ms, caption, show=PARTS, servers=servers, entry=entry)
+
+    yield step("Raft keeps the same data on several servers. First they need a leader.")
+    name = wait_for(lambda server: server.role != "follower").id
+    yield step(f"{name}'s timer ran out first, so it asks the others to vote for it.", name)
+    leader = wait_for(lambda server: server.role == "leader")
+    name, entries = leader.id, leader.log.last_index
+    no_op = " It begins its log with an empty entry, the no-op." if entries else ""
+    yield step(f"A majority voted for {name}, so it leads.{no_op}", name, entry=entries or None)
+    execute_command(cluster, _write(name))
+    log = wait_for(lambda server: server.log.last_index > entries).log
+    if log[log.last_index].command != Set("x", "1"):
+        yield step(
+            f"Client C1 wants to write. Entry {log.last_index} opens its session, "
+            "so that a request that it repeats counts only once.",
+            entry=log.last_index,
+        )
+        entries = log.last_index
+    index = wait_for(lambda server: server.log.last_index > entries).log.last_index
+    yield step(
+        f"C1's write, x=1, is entry {index}. {name} copies it to the others. "
+        "It is dashed until a majority has it.",
+        entry=index,
+    )
+    wait_for(lambda server: server.kv_store)
+    yield step(
+        f"A majority has entry {index}, so it is committed: {name} puts x=1 into its store, "
+        "and then tells the others.",
+        entry=index,
+    )
+    wait_for(lambda _: all(server.kv_store for server in cluster.view.servers.values()))
+    yield step(f"Every store has x=1. Your turn: click the leader, {name}, and then Crash.", name)

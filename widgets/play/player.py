@@ -35,7 +35,7 @@ from raftcore.vocabulary.errors import ControlError
 from widgets.play.commands import ClusterCommand, Question
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, take_back
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
-from widgets.play.introduction import Introduction
+from widgets.play.introduction import Introduction, rehearse
 from widgets.play.known_violations import KnownViolations
 from widgets.play.pacer import start_pacer
 from widgets.play.pane import FrameObserver, Pane, RunMoment
@@ -208,8 +208,9 @@ class Player:
     def introduce(self) -> None:
         """Let an introduction set the speed and act while time passes (introduction.py)."""
         with self._lock:
-            self._introduction = Introduction(self.playhead.main.branch, self.cluster)
-            self.speed = self._introduction.speed
+            if steps := rehearse(self.cluster):
+                self._introduction = Introduction(self.playhead, self.cluster, steps)
+                self.speed = self._introduction.speed
 
     def end_introduction(self) -> None:
         """Leave the run to the person, at the usual speed."""
@@ -406,20 +407,20 @@ class Player:
             try:
                 if self._known_violations.branch is not self.playhead.main.branch:
                     self._known_violations.accept(self.playhead.moments[0])
-                if not self.playhead.advance(span_ms):
+                if self._introduction and self._introduction.is_over:
+                    self.end_introduction()
+                if self._introduction:
+                    self._introduction.advance(span_ms)
+                    self.speed = self._introduction.speed
+                elif not self.playhead.advance(span_ms):
                     self.playing = False
-                self._follow_introduction()
                 if violation := self._known_violations.accept(self.playhead.moments[0]):
                     self.playing, self.notice = False, violation
             except Exception as error:  # noqa: BLE001  a custom rule may raise anything
                 self.playing = False
                 self._report_error(error)
-
-    def _follow_introduction(self) -> None:
-        if self._introduction and self._introduction.follow(self.playhead.main.branch):
-            self.speed = self._introduction.speed
-        else:
-            self.end_introduction()
+            if self.notice:  # the caption would cover the status line
+                self.end_introduction()
 
     def _add_fork(self, builder: ForkBuilder) -> None:
         branch = self.playhead.add_fork(builder)
@@ -480,9 +481,7 @@ class Player:
             notice=self.notice,
             confirmation=self.confirmation,
             question=self.question,
-            introducing=self._introduction is not None,
-            invitation=self._introduction.invitation if self._introduction else "",
-            telling=self.telling,
+            telling=self._introduction.telling if self._introduction else self.telling,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
             branches=tuple(branch.info for branch in head.branches),

@@ -11,6 +11,7 @@ from helpers.mentions import Mentions
 
 from raftcore import BASIC, Cluster
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab
 from widgets.play import player as player_module
@@ -52,19 +53,43 @@ def watch(player: Player, until: Callable[[ClusterView], object], limit_s: float
     return seconds
 
 
-def invitation(player: Player) -> str:
-    return player.lab_state(player.playhead.moments).invitation
+def caption(player: Player) -> str:
+    telling = player.lab_state(player.playhead.moments).telling
+    return telling.step.caption if telling else ""
 
 
-def test_an_election_of_three_to_five_seconds_then_one_write_then_the_invitation(player: Player):
-    assert 3 <= watch(player, lambda view: view.leaders) <= 5
-    assert watch(player, lambda _: invitation(player)) < 15
-    assert invitation(player) == Mentions("leader … S2 … Crash")
-    assert [dict(server.kv_store) for server in player.cluster.view.servers.values()] == [
-        {"x": "1"}
-    ] * 5
+def is_my_turn(player: Player) -> bool:
+    return "Your turn" in caption(player)
+
+
+def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(player: Player):
+    def read(words: str) -> ClusterView:
+        text, view = caption(player), player.cluster.view
+        assert text == Mentions(words)
+        assert 3 <= watch(player, lambda _: caption(player) != text) <= 7
+        return view
+
+    assert not read("need a leader").leaders
+    assert read("S2 … vote").servers["S2"].role.value == "candidate"
+    view = read("S2 … leads … no-op")
+    assert (view.leader, view.servers["S2"].log.last_index) == ("S2", 1)
+    assert read("Entry 2 … session").servers["S2"].log.last_index == 2
+    leader = read("x=1 … entry 3 … dashed").servers["S2"]
+    assert (leader.log[3].command, leader.commit_index) == (Set("x", "1"), 2)
+    servers = read("entry 3 … committed … S2").servers
+    assert sum(server.log.last_index == 3 for server in servers.values()) >= 3
+    assert [name for name, server in servers.items() if server.kv_store] == ["S2"]
+    assert all(server.kv_store["x"] == "1" for server in player.cluster.view.servers.values())
     watch(player, lambda _: False, limit_s=30)
+    assert caption(player) == Mentions("Your turn … leader … S2 … Crash")
     assert (len(player.cluster.scenario.actions), player.speed) == (1, DEFAULT_SPEED)
+
+
+def test_it_is_left_out_if_the_cluster_would_elect_no_leader():
+    cluster = Cluster(size=2)
+    cluster.crash("S2")
+    with Lab(cluster, introduction=True):
+        assert caption(Player.of(cluster)) == ""
 
 
 def follow_the_readme(player: Player, pause_s: float) -> dict[str, float]:
@@ -81,7 +106,7 @@ def follow_the_readme(player: Player, pause_s: float) -> dict[str, float]:
     def stores_2(name: str) -> Callable[[ClusterView], bool]:
         return lambda view: view.servers[name].kv_store.get("x") == "2"
 
-    watch(player, lambda _: invitation(player))
+    watch(player, lambda _: is_my_turn(player))
     seconds = {"Crash": click(lambda view: view.leaders, type="Crash", server="S2")}
     new = player.cluster.view.leaders[0].id
     submit = {"type": "SubmitText", "client": "C1", "text": "SET x 2", "through": new}
@@ -113,7 +138,7 @@ def test_whatever_a_person_does_ends_it(player: Player, act: Callable[[Player], 
     watch(player, lambda _: False, limit_s=2)
     act(player)
     watch(player, lambda _: False, limit_s=30)
-    assert (invitation(player), player.speed) == ("", DEFAULT_SPEED)
+    assert (caption(player), player.speed) == ("", DEFAULT_SPEED)
     assert not any(server.kv_store for server in player.cluster.view.servers.values())
 
 

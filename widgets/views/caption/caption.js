@@ -29,6 +29,7 @@ class Caption {
   constructor(root, send) {
     this.root = root;
     this.send = send;
+    this.isHighlighting = false;
     this.index = 0; // ahead of the state's while the kernel has not answered
     const act = (/** @type {string} */ name, /** @type {() => void} */ onclick) => ({
       "data-do": `story-${name}`,
@@ -126,8 +127,9 @@ class Caption {
     this.state = state;
     this.index = state.index;
     const { steps, index, mode, arrived } = state;
-    const hadFocus = this.root.contains(document.activeElement);
+    const hadFocus = this.root.contains(document.activeElement); // perhaps on a button that goes
     setAttributes(this.root, { hidden: !mode, "data-mode": mode, "data-arrived": arrived });
+    this.highlight();
     if (!mode) return;
     const step = steps[index];
     setAttributes(this.root, { "data-show": step.show.join(" ") });
@@ -140,10 +142,10 @@ class Caption {
     setAttributes(this.back, { "aria-disabled": String(index === 0) });
     setAttributes(this.next, { "aria-disabled": String(index === steps.length - 1) });
     const place = STORY.place(index + 1, steps.length);
-    setAttributes(this.spoken, { text: `${place} ${step.caption} ${step.task}` });
+    const text = mode === "lab" ? step.task || step.caption : `${step.caption} ${step.task}`;
+    setAttributes(this.spoken, { text: `${place} ${text}` });
     this.drawSteps();
     if (mode !== before?.mode && hadFocus) this.root.focus({ preventScroll: true });
-    if (mode === "story" || before?.mode === "story") this.highlight();
   }
 
   drawSteps() {
@@ -170,10 +172,14 @@ class Caption {
   }
 
   highlight() {
-    if (!this.state?.mode || this.state.mode === "introduction") return;
+    if (!this.state) return;
     const { steps, index, mode, arrived } = this.state;
-    const { servers = [], entry = 0 } = mode === "story" && arrived ? steps[index] : {};
-    shareInLab(this.root, "rl-highlight", { servers, entry: { servers, index: entry } });
+    const isTrue = mode === "introduction" || (mode === "story" && arrived);
+    const { servers = [], entry = 0 } = isTrue ? steps[index] : {};
+    // in the whole lab, the narration highlights
+    if (isTrue || this.isHighlighting)
+      shareInLab(this.root, "rl-highlight", { servers, entry: { servers, index: entry } });
+    this.isHighlighting = isTrue;
   }
 
   stop() {

@@ -90,7 +90,8 @@ function startNarration(root, send) {
           entry: entry ? { servers: [servers[0]], index: entry } : null,
         };
     const key = JSON.stringify(detail);
-    if (root.closest(".rl-lab")?.querySelector("[data-mode=story]")) return; // it has its own
+    // a story highlights what its caption is about
+    if (root.closest(".rl-lab")?.querySelector("[data-mode=story], [data-mode=introduction]")) return;
     if (key !== highlighted) shareInLab(root, "rl-highlight", detail);
     highlighted = key;
   }

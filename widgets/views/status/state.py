@@ -23,7 +23,6 @@ class StatusState(TypedDict):
     question: str
     forking: ForkProgressState | None
     past: bool
-    introducing: bool
     text: str
     tone: Tone
     unclear: bool

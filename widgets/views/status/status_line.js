@@ -27,17 +27,10 @@ function startStatusLine(root, send) {
   });
   const line = html("div", { class: "rl-line" }, text, why, toNow);
   root.append(line);
-  const clicks = new AbortController();
-  let isIntroducing = false;
-  // Any click in the lab ends its introduction, even one that only selects something.
-  const endIntroduction = (/** @type {any} */ { target }) =>
-    isIntroducing && root.closest(".rl-lab")?.contains(target) && send({ type: "Dismiss" });
-  addEventListener("pointerdown", endIntroduction, { capture: true, signal: clicks.signal });
 
   /** @param {StatusState} state */
   function update(state) {
     toasts.update(state);
-    isIntroducing = state.introducing;
     setHidden(toNow, !state.past);
     // An election changes the text several times a second; what happens is spoken by the narration.
     setAttributes(text, {
@@ -50,12 +43,7 @@ function startStatusLine(root, send) {
     root.closest(".rl-lab")?.classList.toggle("rl-past", state.past);
   }
 
-  function stop() {
-    toasts.stop();
-    clicks.abort();
-  }
-
-  return { update, stop };
+  return { update, stop: () => toasts.stop() };
 }
 
 export default defineView("status", startStatusLine);

@@ -34,16 +34,14 @@ def status_state(frame: Frame) -> StatusState:
     )
     # the line may stand above the other run
     whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
-    invitation = "" if finding else frame.lab.invitation
     return {
         "notice": frame.lab.notice,
         "confirmation": frame.lab.confirmation,
         "question": frame.lab.question,
         "forking": {"share": fork.done, "text": fork.text} if fork else None,
         "past": frame.past and frame.can_continue,
-        "introducing": frame.lab.introducing,
-        "text": invitation or f"{whose}{finding}{status.text}",
-        "tone": "alarm" if finding else "notable" if invitation else status.tone,
+        "text": f"{whose}{finding}{status.text}",
+        "tone": "alarm" if finding else status.tone,
         "unclear": status.unclear,
     }
 

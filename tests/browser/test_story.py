@@ -1,0 +1,88 @@
+"""A story as a reader follows it: in its exported page, and in a notebook."""
+
+from pathlib import Path
+
+from playwright.sync_api import Browser, Page, expect
+
+from browser.lab_page import LIMIT_MS, button, clock_ms, opened, server
+
+STORY = """
+from raftcore import BASIC, Cluster
+from widgets import Step, Story
+cluster = Cluster(seed=2, config=BASIC)
+cluster.run_for(300)
+story = Story("An election", cluster, [
+    Step(10, "No <b>leader</b> yet. " * 8),
+    Step(290, "S2 leads.", show=["ring", "logs"], servers=["S2"], entry=1, task="Crash it."),
+    Step(300, "Nothing is stored.", show=["stores"]),
+])
+"""
+
+
+def expect_step(page: Page, caption: str, *views: str) -> None:
+    """The step has reached its moment, and shows only these views and the story's controls."""
+    current = page.locator("[data-mode=story][data-arrived] p[data-current]")
+    expect(current).to_contain_text(caption, timeout=LIMIT_MS)
+    shown = page.locator(".rl-lab .rl-view:visible")
+    expect(shown).to_have_class([f"rl-view rl-{name}" for name in ("caption", *views)])
+    expect(page.locator(".rl-lab :is(button, a, input, select):visible")).to_have_count(3)
+
+
+def test_an_exported_story(browser: Browser, tmp_path: Path):
+    names = {}
+    exec(STORY, names)
+    path = tmp_path / "story.html"
+    names["story"].to_html(path)
+    assert path.stat().st_size < 300_000
+    laptop = {"width": 1366, "height": 768}
+    with browser.new_context(viewport=laptop, offline=True, has_touch=True) as context:
+        page, errors = context.new_page(), []
+        page.on("pageerror", lambda error: errors.append(error))
+        page.goto(path.as_uri())
+        expect_step(page, "No <b>leader</b> yet.", "ring")
+        assert page.locator(".rl-ring").bounding_box()["height"] >= 400
+        next_box = button(page, "story-next").bounding_box()
+
+        page.keyboard.press("ArrowRight")
+        expect_step(page, "S2 leads.", "ring", "log")
+        assert page.url.endswith("#2")
+        assert button(page, "story-next").bounding_box() == next_box
+        expect(page.locator(".server.highlighted.leader")).to_have_attribute("data-server", "S2")
+        expect(page.locator("[data-log]:has(.rl-highlighted)")).to_have_attribute("data-log", "S2")
+        expect(page.get_by_role("status")).to_contain_text("Step 2 of 3. S2 leads.")
+
+        button(page, "story-leave").click()
+        expect(page.locator(".rl-commit")).to_be_visible()
+        assert clock_ms(page) == 290
+        button(page, "story-resume").click()
+
+        page.set_viewport_size({"width": 390, "height": 760})
+        session = context.new_cdp_session(page)
+        for kind, xs in (("Start", [300]), ("Move", [200]), ("Move", [100]), ("End", [])):
+            points = [{"x": x, "y": 500} for x in xs]
+            session.send("Input.dispatchTouchEvent", {"type": f"touch{kind}", "touchPoints": points})
+        expect_step(page, "Nothing is stored.", "kv")
+        assert page.evaluate("document.documentElement.scrollWidth") == 390
+
+        names["story"].to_html(path, links=["lab/#a", "lab/#b", "lab/#c"])
+        page.goto("about:blank")
+        page.goto(f"{path.as_uri()}#2")
+        expect_step(page, "S2 leads.", "ring", "log")
+        expect(page.get_by_role("link")).to_have_attribute("href", "lab/#b")
+        assert errors == []
+
+
+def test_a_story_in_a_notebook_leads_into_the_live_lab(notebook: Page):
+    page = opened(notebook, f"{STORY}story")
+    expect_step(page, "No <b>leader</b> yet.", "ring")
+    page.locator(".rl-lab-runs").click()
+    page.keyboard.press("ArrowRight")
+    expect_step(page, "S2 leads.", "ring", "log")
+    expect(page.locator(".server.highlighted")).to_have_attribute("data-server", "S2")
+    button(page, "story-leave").click()
+    server(page, "S2").click()
+    button(page, "crash").click()
+    expect(server(page, "S2")).to_contain_text("crashed", timeout=LIMIT_MS)
+    button(page, "story-resume").click()
+    expect_step(page, "S2 leads.", "ring", "log")
+    expect(server(page, "S2")).to_contain_text("term 1")

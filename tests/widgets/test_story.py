@@ -1,0 +1,117 @@
+"""A story in a lab: its steps, the way out and back, and the errors that its author gets."""
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from helpers.mentions import Mentions
+
+from raftcore import BASIC, Cluster
+from raftcore.bugs import PLANTED_BUGS
+from raftcore.vocabulary.errors import ConfigError
+from widgets import Lab, Step, Story
+from widgets.play import player as player_module
+from widgets.play.pacer import start_pacer
+from widgets.play.player import Player
+from widgets.play.player_commands import handle_command
+
+STEPS = [Step(100, "No leader."), Step(300, "S2 leads.", servers=["S2"]), Step(900, "S2 is down.")]
+
+
+@pytest.fixture(autouse=True)
+def _time_passes_only_in_play(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(player_module, "start_pacer", lambda _: start_pacer(lambda _: None))
+
+
+@pytest.fixture
+def cluster() -> Cluster:
+    cluster = Cluster(seed=2, config=BASIC)
+    cluster.run_for(400)
+    cluster.crash("S2")
+    cluster.run_for(500)
+    return cluster
+
+
+@pytest.fixture
+def lab(cluster: Cluster) -> Iterator[Lab]:
+    with Story("A crash", cluster, STEPS).lab() as lab:
+        yield lab
+
+
+def play(player: Player) -> float:
+    """The real seconds until it stops."""
+    ticks = 0
+    while player.playing and ticks < 1000:
+        player.advance(20 * player.speed)
+        ticks += 1
+    return ticks / 50
+
+
+@pytest.mark.parametrize("as_recording", [False, True])
+def test_next_plays_to_the_moment_of_the_step_and_back_jumps(cluster: Cluster, as_recording: bool):
+    run = cluster.recording if as_recording else cluster
+    with Story("A crash", run, STEPS).lab(2) as lab:
+        player = Player.of(run)
+        assert (lab.shown_ms, lab.playing) == (300, False)
+        handle_command(player, {"type": "GoToStep", "index": 2, "play": True})
+        assert (lab.shown_ms, lab.playing) == (300, True)
+        assert 1 < play(player) < 5.1
+        assert (lab.shown_ms, run.now_ms) == (900, 900)
+        handle_command(player, {"type": "GoToStep", "index": 0, "play": False})
+        assert (lab.shown_ms, lab.playing) == (100, False)
+
+
+def test_a_violation_does_not_stop_the_way_to_a_step():
+    broken = next(iter(PLANTED_BUGS.values())).cluster()
+    broken.run_for(100)
+    assert broken.violations
+    with Story("A bug", broken, [Step(broken.now_ms, "Broken.")]).lab() as lab:
+        play(Player.of(broken))
+        assert lab.shown_ms == broken.now_ms
+
+
+def test_the_reader_continues_the_run_at_the_step_and_the_story_stays(cluster: Cluster, lab: Lab):
+    player, before = Player.of(cluster), cluster.trace.to_bytes()
+    handle_command(player, {"type": "GoToStep", "index": 1, "play": True})
+    handle_command(player, {"type": "LeaveStory"})
+    assert lab.cluster.now_ms == 300
+    assert list(lab.cluster.trace) == list(cluster.trace[: cluster.trace.position_at(300)])
+    handle_command(player, {"type": "Crash", "server": "S1"})
+    assert not lab.view.servers["S1"].alive
+    handle_command(player, {"type": "GoToStep", "index": 1, "play": False})
+    assert lab.view.servers["S1"].alive
+    assert cluster.trace.to_bytes() == before
+
+
+def test_a_step_that_the_story_lacks_is_refused(cluster: Cluster, lab: Lab):
+    handle_command(Player.of(cluster), {"type": "GoToStep", "index": 3, "play": True})
+    assert lab.notice == Mentions("1 to 3 … 4")
+
+
+@pytest.mark.parametrize(
+    ("make", "facts"),
+    [
+        (lambda _: Step(-1, "A"), "-1 … negative"),
+        (lambda _: Step("A", 0), "'A' … number"),
+        (lambda _: Step(0, " "), "caption … text"),
+        (lambda _: Step(0, "\ud800"), "caption … text"),
+        (lambda _: Step(0, "A", show=["log"]), "log … ring, logs, stores, plot"),
+        (lambda _: Step(0, "A", show=[]), "show … one or more"),
+        (lambda _: Step(0, "A", servers=[2]), "servers … S1"),
+        (lambda _: Step(0, "A", entry=0), "entry … 1 or more"),
+        (lambda _: Step(0, "A", entry=1), "entry … logs"),
+        (lambda _: Step(0, "A", shows="logs"), "shows … show"),
+        (lambda run: Story(run, "T", STEPS), "title"),
+        (lambda run: Story("T", run, []), "one or more steps"),
+        (lambda run: Story("T", run, [(0, "A")]), "steps … Step"),
+        (lambda run: Story("T", run, STEPS[::-1]), "step 2 … 300 … 900"),
+        (lambda run: Story("T", run, [Step(901, "A")]), "step 1 … 901 … end … 900"),
+        (lambda run: Story("T", run, [Step(0, "A", servers="S6")]), "S6 … S1, S2"),
+        (lambda run: Story("T", run, [Step(300, "A", show="logs", entry=2)]), "entry 2 … 1"),
+        (lambda run: Story("T", run, STEPS).lab(0), "step=0 … 1 to 3"),
+        (lambda run: Story("T", run, STEPS).to_html("x.html", links=["a"]), "links … 3 steps"),
+    ],
+)
+def test_bad_input_is_named(cluster: Cluster, make: Callable[[Cluster], object], facts: str):
+    with pytest.raises(ConfigError) as raised:
+        make(cluster)
+    assert str(raised.value) == Mentions(facts)

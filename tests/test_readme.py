@@ -45,6 +45,17 @@ def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     assert names["run"].elections["winner"].nunique() == 2
 
 
+def test_the_example_story_is_written_and_its_captions_are_true(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (example,) = examples((ROOT / "docs" / "stories.md").read_text(encoding="utf-8"))
+    names: dict[str, object] = {}
+    exec(example, names)
+    waiting, elected, written = (names["cluster"].fork(step.at_ms).view for step in names["steps"])
+    assert (waiting.leader, elected.leader) == (None, names["leader"])
+    assert all(one.kv_store["x"] == one.log[3].command.value for one in written.servers.values())
+    assert (tmp_path / "first_write.html").is_file()
+
+
 def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     page = (ROOT / "docs" / "python.md").read_text(encoding="utf-8")

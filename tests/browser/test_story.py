@@ -37,7 +37,7 @@ def test_an_exported_story(browser: Browser, tmp_path: Path):
     laptop = {"width": 1366, "height": 768}
     with browser.new_context(viewport=laptop, offline=True, has_touch=True) as context:
         page, errors = context.new_page(), []
-        page.on("pageerror", lambda error: errors.append(error))
+        page.on("pageerror", lambda error: errors.append(str(error)))
         page.goto(path.as_uri())
         expect_step(page, "No <b>leader</b> yet.", "ring")
         assert page.locator(".rl-ring").bounding_box()["height"] >= 400
@@ -60,7 +60,9 @@ def test_an_exported_story(browser: Browser, tmp_path: Path):
         session = context.new_cdp_session(page)
         for kind, xs in (("Start", [300]), ("Move", [200]), ("Move", [100]), ("End", [])):
             points = [{"x": x, "y": 500} for x in xs]
-            session.send("Input.dispatchTouchEvent", {"type": f"touch{kind}", "touchPoints": points})
+            session.send(
+                "Input.dispatchTouchEvent", {"type": f"touch{kind}", "touchPoints": points}
+            )
         expect_step(page, "Nothing is stored.", "kv")
         assert page.evaluate("document.documentElement.scrollWidth") == 390
 

@@ -61,7 +61,7 @@ def test_next_plays_to_the_moment_of_the_step_and_back_jumps(cluster: Cluster, a
 
 
 def test_a_violation_does_not_stop_the_way_to_a_step():
-    broken = next(iter(PLANTED_BUGS.values())).cluster()
+    broken = PLANTED_BUGS["9"].reproduce()
     broken.run_for(100)
     assert broken.violations
     with Story("A bug", broken, [Step(broken.now_ms, "Broken.")]).lab() as lab:
@@ -88,7 +88,7 @@ def test_a_step_that_the_story_lacks_is_refused(cluster: Cluster, lab: Lab):
 
 
 @pytest.mark.parametrize(
-    ("make", "facts"),
+    "make, facts",
     [
         (lambda _: Step(-1, "A"), "-1 … negative"),
         (lambda _: Step("A", 0), "'A' … number"),

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from raftcore import Cluster
 from raftcore.cluster.internals import given_actions
 from raftcore.trace.view import ServerView
+from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
 from widgets.play.commands import SubmitText, execute_command
 from widgets.play.playhead import Playhead
@@ -95,9 +96,9 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
         return Step(cluster.now_ms, caption, show=PARTS, servers=servers, entry=entry)
 
     yield step("Raft keeps the same data on several servers. First they need a leader.")
-    name = wait_for(lambda server: server.role != "follower").id
+    name = wait_for(lambda server: server.role is not Role.FOLLOWER).id
     yield step(f"{name}'s timer ran out first, so it asks the others to vote for it.", name)
-    leader = wait_for(lambda server: server.role == "leader")
+    leader = wait_for(lambda server: server.role is Role.LEADER)
     name, entries = leader.id, leader.log.last_index
     no_op = " It begins its log with an empty entry, the no-op." if entries else ""
     yield step(f"A majority voted for {name}, so it leads.{no_op}", name, entry=entries or None)

@@ -1,14 +1,13 @@
 """The steps of a story, and where in it a lab is."""
 
 from collections.abc import Sequence
-from dataclasses import KW_ONLY, dataclass
 from typing import Literal, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.validation import as_list, check_time
 
@@ -21,7 +20,6 @@ LONGEST_WAY_MS = 5_000.0
 StoryMode: TypeAlias = Literal["story", "lab", "introduction"]
 
 
-@dataclass(frozen=True)
 class Step:
     """A moment of a `Story`, and what to say about it. Raises ConfigError.
 
@@ -35,24 +33,23 @@ class Step:
     Step(162.5, "S2 has won the election.", show=["ring", "logs"], servers=["S2"])
     """
 
-    at_ms: float
-    caption: str
-    _: KW_ONLY
-    show: Sequence[str] = ("ring",)
-    servers: Sequence[str] = ()
-    entry: int | None = None
-    task: str = ""
-
-    def __post_init__(self) -> None:
-        checked = {
-            "at_ms": check_time("show a step at", self.at_ms),
-            "caption": check_text("caption", self.caption),
-            "show": _names("show", self.show, '["ring", "logs"]'),
-            "servers": _names("servers", self.servers, '["S1", "S2"]'),
-            "entry": None if self.entry is None else check_count("entry", self.entry),
-            "task": check_text("task", self.task, may_be_empty=True),
-        }
-        vars(self).update(checked)
+    @checks_keywords
+    def __init__(
+        self,
+        at_ms: float,
+        caption: str,
+        *,
+        show: Sequence[str] = ("ring",),
+        servers: Sequence[str] = (),
+        entry: int | None = None,
+        task: str = "",
+    ) -> None:
+        self.at_ms = check_time("show a step at", at_ms)
+        self.caption = check_text("caption", caption)
+        self.show = _names("show", show, '["ring", "logs"]')
+        self.servers = _names("servers", servers, '["S1", "S2"]')
+        self.entry = None if entry is None else check_count("entry", entry)
+        self.task = check_text("task", task, may_be_empty=True)
         if not self.show or not set(self.show) <= set(PARTS):
             raise ConfigError(
                 f"show={short_repr(list(self.show))} must name one or more of {', '.join(PARTS)}"
@@ -60,12 +57,15 @@ class Step:
         if self.entry and "logs" not in self.show:
             raise ConfigError(f'entry={self.entry} is highlighted in the logs; add "logs" to show')
 
+    def __repr__(self) -> str:
+        return f"Step({self.at_ms!r}, {self.caption!r})"
+
 
 def check_text(name: str, text: object, *, may_be_empty: bool = False) -> str:
     """The text, if a page can show it. Raises ConfigError."""
-    if isinstance(text, str) and (words := " ".join(text.split())).isprintable():
-        if words or may_be_empty:
-            return words
+    words = " ".join(text.split()) if isinstance(text, str) else None
+    if words is not None and words.isprintable() and (words or may_be_empty):
+        return words
     raise ConfigError(f"{name}={short_repr(text)} must be a string with printable text")
 
 

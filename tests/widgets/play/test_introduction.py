@@ -72,7 +72,7 @@ def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(p
     assert not read("need a leader").leaders
     assert read("S2 … vote").servers["S2"].role.value == "candidate"
     view = read("S2 … leads … no-op")
-    assert (view.leader, view.servers["S2"].log.last_index) == ("S2", 1)
+    assert [(one.id, one.log.last_index) for one in view.leaders] == [("S2", 1)]
     assert read("Entry 2 … session").servers["S2"].log.last_index == 2
     leader = read("x=1 … entry 3 … dashed").servers["S2"]
     assert (leader.log[3].command, leader.commit_index) == (Set("x", "1"), 2)

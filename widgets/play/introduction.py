@@ -107,7 +107,7 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
     if log[log.last_index].command != Set("x", "1"):
         yield step(
             f"Client C1 wants to write. Entry {log.last_index} opens its session, "
-            "so that a request that it repeats counts only once.",
+            "so that a repeated request counts only once.",
             entry=log.last_index,
         )
         entries = log.last_index

@@ -12,7 +12,7 @@ RUN = ("the cluster", "commit index", "logs", "key–value stores")
 def open_without_python(visit: Callable[..., Page]) -> tuple[Page, Route]:
     """The page, and the request for which its Python waits."""
     page, held = visit("about:blank"), []
-    page.context.route("**/library.bin", lambda route: held.append(route))  # noqa: PLW0108
+    page.context.route("**/library-*.bin", lambda route: held.append(route))  # noqa: PLW0108
     page.goto("lab/")
     server(page, "S1").wait_for()
     for _ in range(LIMIT_MS // 100):
@@ -86,4 +86,4 @@ def test_the_run_is_in_sight_in_each_size_and_a_failed_download_gets_a_sentence(
     expect(page.locator(".rl-lab")).to_have_css("background-color", "rgb(255, 255, 255)")
 
     python.fulfill(status=404)
-    shows(page, "#problem", "Python could not be started (Error: library.bin: status 404).")
+    shows(page, "#problem", "status 404")

@@ -1,12 +1,15 @@
-"""Links and the rule editor on the page, with two starts of Python."""
+"""Links and the rule editor on the page, with three starts of Python."""
 
 import re
 from collections.abc import Callable
 
 import pytest
+from msgspec.structs import replace
 from playwright.sync_api import Page, expect
 
 from raftcore import Cluster
+from raftcore.cluster.link import Link
+from raftcore.course.challenges import CHALLENGES
 
 pytestmark = pytest.mark.slow
 
@@ -18,16 +21,18 @@ def click(page: Page, name: str) -> None:
     page.locator(f"[data-do={name}]").click()
 
 
-def copy_link(page: Page) -> str:
+def copy_link(page: Page, caption: str = "") -> str:
     if page.locator("[data-do=more-controls]").is_visible():
         click(page, "more-controls")
     click(page, "share")
     expect(page.locator("[data-do=save]")).to_be_hidden()
+    page.get_by_label("A caption for the link").press_sequentially(caption)
     text = page.get_by_label("the run as text")
     text.evaluate("(text) => { text.value = ''; }")
     click(page, "copy-link")
     expect(text).not_to_have_value("", timeout=WAIT_MS)
     link = text.input_value()
+    shows(page, ".rl-share [role=status]", re.compile("cop", re.IGNORECASE))
     for _ in range(2):
         page.keyboard.press("Escape")
     return link
@@ -84,7 +89,9 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
 
     other.goto(with_code)
     other.locator("#code").wait_for()
-    assert other.locator("#code").text_content() == code
+    assert "".join(other.locator("#code > :not(del)").all_text_contents()) == f"{code}\n"
+    expect(other.locator("#code ins")).to_have_text(["up_to_date = True"])
+    expect(other.locator("#code del")).to_contain_text(["up_to_date ="])
     other.get_by_role("button", name="Don't run it").click()
     assert copy_link(other) == plain
     other.evaluate("dispatchEvent(new Event('hashchange'))")  # as if it were opened again
@@ -104,3 +111,44 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     assert continued.now_ms > ahead.now_ms
     ahead.run_to(continued.now_ms)
     assert continued.trace.to_bytes() == ahead.trace.to_bytes()
+
+
+# As in Safari, only the click itself may copy.
+STRICT_CLIPBOARD = """
+navigator.clipboard.writeText = () => Promise.reject(new Error("not allowed"));
+navigator.clipboard.write = async ([item]) => {
+    if (window.event?.type !== "click") throw new Error("not allowed");
+    window.copied = await (await item.getType("text/plain")).text();
+};"""
+
+
+def test_a_link_shows_its_caption_and_challenge_before_python_and_keeps_them(
+    visit: Callable[..., Page], site: str
+):
+    caption = "Make <b>S3</b> the leader & say why."
+    cluster = CHALLENGES["Chosen leader"].start(7)
+    cluster.crash("S1")
+    link = replace(Link.read(cluster.to_url(site, caption=caption)), challenge="Chosen leader")
+    page, held = visit("about:blank"), []
+    page.context.route("**/library-*.bin", lambda route: held.append(route))  # noqa: PLW0108
+    page.goto(f"lab/{link.fragment()}).")
+    shows(page, "#caption", caption)
+    for fact in ("Chosen leader", "5 servers", re.compile(r"[1-9]\d%")):
+        shows(page, "#preview", fact)
+
+    held[0].continue_()
+    shows(page, ".rl-challenge", "1 of 3 actions")
+    expect(page.locator("#preview")).to_be_hidden()
+    expect(page.locator("#caption-text")).to_have_text(caption)
+    expect(page.get_by_label("challenge", exact=True)).to_have_value("Chosen leader")
+
+    page.evaluate(f"() => {{ {STRICT_CLIPBOARD} }}")
+    copied = copy_link(page, "Is this right?")
+    assert page.evaluate("window.copied") == copied
+    assert Link.read(copied) == replace(link, caption="Is this right?")
+
+    page.evaluate("delete Navigator.prototype.clipboard")
+    copy_link(page)
+    said = page.locator(".rl-share [role=status]").text_content()
+    assert "yourself" in said
+    assert "Ctrl" not in said

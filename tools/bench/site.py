@@ -81,7 +81,7 @@ def page_measurements() -> list[Measurement]:
         page.evaluate(NEXT_MOMENT)
         start_s = browser_time_s(page) - before_s
         frames = page.evaluate(FRAMES, 5_000)
-    first = fetched[: fetched.index(SITE / "lab" / "worker.js")]
+    first = [file for file in fetched if file.suffix in (".html", ".json")]
     return [
         at_most("the page: a moving picture", moving_s, 1, "{:.2f} s"),
         at_most("  its download", size(first) / 1e3, 300, "{:.0f} kB"),

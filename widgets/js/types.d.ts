@@ -52,7 +52,7 @@ type KernelCommand =
   | { type: "GoToTime"; at_ms: number }
   | { type: "GoToEvent"; position: number }
   | { type: "GoToEnd" }
-  | { type: "CopyRun"; what: "link" | "code" | "test" }
+  | { type: "CopyRun"; what: "link" | "code" | "test"; caption?: string }
   | { type: "SaveRun" }
   | { type: "SelectRun"; run: number }
   | { type: "OpenRecipe"; name: string }

@@ -124,6 +124,7 @@ class CopyRun(Struct, frozen=True, tag=True):
     """Offer the run up to the moment shown as text to be copied."""
 
     what: Literal["link", "code", "test"]
+    caption: str = ""
 
 
 class SaveRun(Struct, frozen=True, tag=True):

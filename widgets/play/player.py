@@ -32,6 +32,7 @@ from itertools import count
 from raftcore import Cluster
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.scenario import Scenario
 from widgets.play.commands import ClusterCommand, Question
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, take_back
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
@@ -90,6 +91,7 @@ class Player:
         self.closed = self._resumes_when_shown = False
         self._started = 0  # the later `play` was called, the higher
         self.clipboard = ClipboardText()
+        self.challenge_of: Callable[[Scenario], str] = lambda _: ""  # its name, for a link
         self._forks = Forks()
         self._open_question: OpenQuestion | None = None
         self._introduction: Introduction | None = None

@@ -46,12 +46,11 @@ def _dispatch(player: Player, data: commands.UiCommand, compared: bool) -> None:
         PLAYER_HANDLERS[type(command)](player, command)
 
 
-def copy_run(player: Player, what: str) -> None:
+def copy_run(player: Player, what: str, caption: str) -> None:
     """Offer the selected run up to the moment shown as text: "link", "code" or "test"."""
     shown = player.playhead.moments[0]
-    player.clipboard = ClipboardText(
-        share.run_as_text(shown.branch.run, shown.at_ms, what), player.clipboard.number + 1
-    )
+    text = share.run_as_text(shown.branch.run, shown.at_ms, what, caption, player.challenge_of)
+    player.clipboard = ClipboardText(text, player.clipboard.number + 1)
 
 
 def save_run(player: Player) -> None:
@@ -162,7 +161,7 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
         partial(player.playhead.go_to_event, command.position)
     ),
     commands.GoToEnd: lambda player, _: go_to_end(player),
-    commands.CopyRun: lambda player, command: copy_run(player, command.what),
+    commands.CopyRun: lambda player, command: copy_run(player, command.what, command.caption),
     commands.SaveRun: lambda player, _: save_run(player),
     commands.SelectRun: lambda player, command: player.playhead.select(command.run),
     commands.OpenRecipe: lambda player, command: open_recipe(player, command.name),

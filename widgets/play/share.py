@@ -1,25 +1,36 @@
 """Sharing a run: as a link, as code for a notebook cell, as a test for pytest, or as files."""
 
+from collections.abc import Callable
 from importlib.util import find_spec
 from itertools import count
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scenario import Scenario
 from widgets.play.run_adapter import adapt_run
 
 
-def run_as_text(run: Run, at_ms: float, what: object) -> str:
+def run_as_text(
+    run: Run,
+    at_ms: float,
+    what: object,
+    caption: str = "",
+    challenge_of: Callable[[Scenario], str] = lambda _: "",
+) -> str:
     """A text that repeats the run up to `at_ms`.
 
     what: "link" for the fragment of an address, "code" for a notebook cell, or "test" for pytest.
-    Raises ControlError.
+    A link carries the caption and its scenario's challenge. Raises ControlError and ConfigError.
     """
     adapter = adapt_run(run)
     match what:
         case "link":
-            return adapter.link(at_ms).fragment()
+            link = adapter.link(at_ms)
+            return replace(link, caption=caption, challenge=challenge_of(link.scenario)).fragment()
         case "code":
             return adapter.as_code(at_ms)
         case "test":

@@ -156,7 +156,8 @@ export const SHARE = {
   copiedFragment:
     "Copied the end of a link. Put it after the address of the lab's page on a site, " +
     "or give it to Cluster.from_url.",
-  refused: "The browser refused to copy: press Ctrl+C.",
+  refused: "The browser did not let the page copy. Copy the text below yourself.",
+  caption: "A caption for the link, such as a task (optional)",
 };
 
 export const EVENTS = {
@@ -210,7 +211,7 @@ export const PAGE = {
   readOnly:
     "This is a recorded run: it can't be changed. Its scenario, below, repeats it in the lab.",
   copied: "Copied.",
-  selected: "The text is selected: copy it with Ctrl+C.",
+  selected: "The text is selected: copy it yourself.",
   tooOld: "This browser is too old for this page: it needs a version from mid-2024 or later.",
 };
 

@@ -5,6 +5,8 @@ from collections.abc import Iterator
 import pytest
 from helpers.mentions import Mentions
 
+from raftcore import Cluster
+from raftcore.cluster.link import Link
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.recipes import RECIPES
 from raftcore.vocabulary.errors import ConfigError
@@ -125,3 +127,16 @@ def test_a_seed_must_be_a_whole_number() -> None:
 def test_an_unknown_challenge_opens_no_lab() -> None:
     with pytest.raises(ConfigError, match="there is no challenge 'Two'"):
         Challenge("Two")
+
+
+def test_a_link_names_the_challenge_only_for_a_run_that_began_as_it_does():
+    lab = Challenge("Chosen leader", seed=7)
+
+    def copied() -> Link:
+        handle_command(lab._player, {"type": "CopyRun", "what": "link", "caption": "Try it."})
+        return Link.read(lab._player.clipboard.text)
+
+    assert (copied().challenge, copied().caption) == ("Chosen leader", "Try it.")
+    lab.show(Cluster(size=3), 0, playing=False)
+    assert copied().challenge == ""
+    lab.close()

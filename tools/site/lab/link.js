@@ -1,33 +1,120 @@
-// Opens the run in the page's address. Only Python reads the link. If it carries code, the visitor
-// sees that code, and it runs only after a click.
+// Opens the run in the page's address. Only Python checks and opens the link; until then the page
+// shows what it can read of it. If it carries code, the visitor sees all of that code, and it runs
+// only after a click. Whatever comes from a link is shown as plain text.
 
-/** @typedef {{ number: number, fragment: string, code?: string, problem?: string }} LinkAnswer */
+/** @typedef {["same" | "added" | "removed", string]} Line */
+/**
+ * @typedef {{ number: number, fragment: string, problem?: string, caption?: string,
+ *   challenge?: string, rule?: string, lines?: Line[] }} LinkAnswer
+ */
+
+/** LARGEST_LINK and LONGEST_CAPTION of raftcore/cluster/link.py. */
+const LARGEST_LINK = 1 << 20;
+const LONGEST_CAPTION = 500;
+const MOST_SERVERS_DRAWN = 15;
 
 const element = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));
 
+/** @param {number} count @param {string} noun */
+const counted = (count, noun) => `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+
+/** @param {string} tag @param {string} textContent */
+const make = (tag, textContent) => Object.assign(document.createElement(tag), { textContent });
+
+/** @param {string} text "" removes it */
+export function showCaption(text) {
+  element("caption").hidden = !text.trim();
+  element("caption-text").textContent = text;
+}
+
+/** The JSON in a fragment, as in link.py. Throws if there is none. @param {string} fragment */
+async function read(fragment) {
+  const base64 = decodeURIComponent(fragment.replaceAll("%20", "")).replace(/[^\w-]/g, "");
+  const packed = atob(base64.replaceAll("-", "+").replaceAll("_", "/"));
+  const bytes = new Blob([Uint8Array.from(packed, (sign) => sign.charCodeAt(0))]);
+  let size = 0;
+  const bounded = new TransformStream({
+    transform(chunk, output) {
+      size += chunk.length;
+      if (size > LARGEST_LINK) throw new RangeError("the link is too large");
+      output.enqueue(chunk);
+    },
+  });
+  const text = bytes.stream().pipeThrough(new DecompressionStream("deflate")).pipeThrough(bounded);
+  return new Response(text).json();
+}
+
+/** @param {any} link as `read` gives it; null: nothing is known of it */
+function showPreview(link) {
+  const isKnown = [...element("challenge").options].some(
+    ({ value }) => value && value === link?.challenge,
+  );
+  element("preview-title").textContent = isKnown
+    ? `Opening the challenge “${link.challenge}”`
+    : "Opening a run of Raft";
+  const size = Number.isInteger(link?.scenario?.size) ? link.scenario.size : 0;
+  const servers = Array.from({ length: size <= MOST_SERVERS_DRAWN ? size : 0 }, (_, place) => {
+    const server = make("span", `S${place + 1}`);
+    server.style.setProperty("--turn", `${place / size}turn`);
+    return server;
+  });
+  element("preview-ring").replaceChildren(...servers);
+  const moment = Math.round(link?.at_ms).toLocaleString("en");
+  element("preview-facts").textContent = size
+    ? `The run starts with ${counted(size, "server")}, and opens paused at ${moment} ms.` +
+      (link.edited ? " It has a changed rule, which you can read before it runs." : "")
+    : "";
+  const caption = typeof link?.caption === "string" ? link.caption : "";
+  showCaption([...caption].slice(0, LONGEST_CAPTION).join(""));
+}
+
+/** @param {string} rule @param {Line[]} lines */
+function showCode(rule, lines) {
+  const count = (/** @type {Line[0]} */ wanted) => lines.filter(([kind]) => kind === wanted).length;
+  const [added, removed] = [count("added"), count("removed")];
+  element("rule").textContent = rule;
+  element("difference").textContent =
+    added + removed
+      ? `it adds ${counted(added, "line")} (+) and removes ${counted(removed, "line")} (−)`
+      : "it changes nothing";
+  const tags = { same: "span", added: "ins", removed: "del" };
+  element("code").replaceChildren();
+  for (const [kind, text] of lines) element("code").append(make(tags[kind], `${text}\n`));
+}
+
 /** @param {(command: { type: string, fragment: string, run_code: boolean }) => void} send */
 export function followLinks(send) {
+  let awaited = ""; // the fragment that Python has yet to answer
   const open = (/** @type {string} */ fragment, /** @type {boolean} */ run_code) => {
+    awaited = fragment;
     element("question").close();
-    element("problem").textContent = "";
+    if (document.body.dataset.phase !== "failed") element("problem").textContent = "";
     document.body.classList.add("opening");
+    showPreview(null);
+    read(fragment).then(
+      (link) => awaited === fragment && showPreview(link),
+      () => {}, // Python says what is wrong with it
+    );
     send({ type: "OpenLink", fragment, run_code });
   };
   const openAddress = () => location.hash && open(location.hash, false);
   addEventListener("hashchange", openAddress);
   element("refuse").addEventListener("click", () => element("question").close());
+  element("close-caption").addEventListener("click", () => showCaption(""));
   openAddress();
 
   /** @param {LinkAnswer} answer */
-  return function showAnswer({ fragment, code, problem }) {
+  return function showAnswer({ fragment, problem, caption = "", challenge = "", rule, lines }) {
+    if (fragment !== awaited) return;
+    awaited = "";
     document.body.classList.remove("opening");
+    showCaption(caption);
     if (problem) element("problem").textContent = `The link was not opened: ${problem}.`;
-    else if (code) {
-      element("code").textContent = code;
-      element("lines").textContent = code.split("\n").length;
+    else if (rule && lines) {
+      showCode(rule, lines);
       // the link whose code is shown, whatever the address is by then
       element("accept").onclick = () => open(fragment, true);
       element("question").showModal();
-    } else element("challenge").value = "";
+    } else element("challenge").value = challenge;
   };
 }

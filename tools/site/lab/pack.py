@@ -20,13 +20,19 @@ import kernel
 
 # isort: split
 import traitlets.config  # noqa: F401  ipywidgets imports it to log an exception
+from msgspec.structs import astuple
 from page import Page
+
+from raftcore import Rules
 
 WORK = Path("/mount")
 FRAMES = 600
 
-SHOWN_SOURCE = "raftcore/consensus/"
-"""The editor and error messages show these files."""
+SHOWN_SOURCE = (
+    "raftcore/consensus/",
+    *(f"{rule.__module__.replace('.', '/')}.py" for rule in astuple(Rules())),
+)
+"""The editor, error messages and the question about a link's code show Raft's own rules."""
 
 UNCHECKED = MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
 """The header of bytecode that is not compared with its source (PEP 552)."""

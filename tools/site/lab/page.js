@@ -1,9 +1,11 @@
 // The page: its header, and the widgets of python/page.py. Until Python has started, their models
 // get recorded changes. Python follows the recording frame by frame, and continues where it stops.
 
-import { followLinks } from "./link.js";
+import { download, FILES, LoadError } from "./files.js";
+import { followLinks, showCaption } from "./link.js";
 import { Models } from "./models.js";
 
+/** @import { FileId } from "./files.js" */
 /** @import { Changes } from "./models.js" */
 /** @import { Command, FromWorker, ToWorker } from "./worker.js" */
 /** @typedef {Record<string, Changes[string][]>} Recording As in pack.py. */
@@ -11,32 +13,48 @@ import { Models } from "./models.js";
 /** FRAME_INTERVAL_S of widgets/play/schedule.py. */
 const FRAME_MS = 100;
 
+/** @type {FileId[]} */
+const PYTHON_FILES = ["wasm", "packages", "library", "runtime", "loader"];
+
+/** Python's download would delay the first picture, so it waits this long for the recording. */
+const HEAD_START_MS = 3000;
+
+/** After this time without a byte, the page says what it is waiting for. */
+const STALL_S = 8;
+
 /** What views send without a person's click. */
 const AUTOMATIC = ["OpenView", "CloseView", "ConfirmFrame"];
 
 const TEXT = {
   recorded: "This is a recording, until Python has started.",
-  opening: "Python is starting, to open the link …",
   pending: "Your click is kept. Python is starting …",
-  failed: (/** @type {string} */ why) =>
-    `Python could not be started (${why}). Check the connection, and reload the page.`,
+  loading: (/** @type {number} */ part) =>
+    part < 1 ? `Downloading Python: ${Math.floor(100 * part)}%` : "Python is starting …",
+  stalled: (/** @type {string[]} */ names) =>
+    `Nothing has arrived for ${STALL_S} s: the connection or the server has stalled. ` +
+    `The page is still waiting for ${names.join(", ")}. You can wait, or reload it.`,
+  noRecording: (/** @type {Error} */ why) =>
+    `There is no recording, so the lab opens only once Python has started. ${why.message}`,
+  failed: (/** @type {string} */ why) => `Python could not be started (${why}).`,
   error: (/** @type {string} */ why) =>
     `The lab ran into an error (${why}). If it does not continue, reload the page.`,
 };
 
 const element = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));
 const models = new Models(send);
-/** @type {Worker} */
-let worker;
+// @ts-expect-error __init__.py defines it, as the text of worker.js
+// biome-ignore lint/correctness/noUndeclaredVariables: as above
+const script = new Blob([BUILT_WORKER], { type: "text/javascript" });
+const worker = new Worker(URL.createObjectURL(script), { type: "module" });
 /** @type {Command[]} Those that wait for Python. */
 const kept = [];
 /** @type {"starting" | "live" | "failed"} */
 let phase = "starting";
 let isRecordingStopped = false;
 
-/** @param {ToWorker} message */
-function post(message) {
-  worker.postMessage(message);
+/** @param {ToWorker} message @param {Transferable[]} transferred */
+function post(message, transferred = []) {
+  worker.postMessage(message, transferred);
 }
 
 /** @param {string} model @param {{ type: string, [field: string]: unknown }} command */
@@ -62,7 +80,7 @@ function show(changes) {
 function enter(next) {
   phase = next;
   document.body.dataset.phase = next;
-  element("status").textContent = "";
+  element("status").textContent = element("problem").textContent = "";
 }
 
 /** @param {(why: string) => string} sentence @param {string} error with its traceback, if any */
@@ -71,38 +89,63 @@ function report(sentence, error) {
   element("problem").textContent = sentence(error.trim().split("\n").at(-1) ?? "");
 }
 
-/** @param {string} error */
+/** Only the first failure is reported, since others may follow from it. @param {unknown} error */
 function fail(error) {
+  if (phase === "failed") return;
   enter("failed");
-  report(TEXT.failed, error);
+  if (error instanceof LoadError)
+    element("problem").textContent = `Python could not be started. ${error.message}`;
+  else report(TEXT.failed, String(error));
 }
 
 /** @returns {Promise<Recording>} */
 async function loadRecording() {
-  const response = await fetch("introduction.json");
-  if (!response.ok) throw new Error(`introduction.json: status ${response.status}`);
-  return response.json();
+  const content = await download(FILES.introduction, () => {});
+  return JSON.parse(new TextDecoder().decode(content));
+}
+
+/** Download its files, and hand them to the worker. */
+function loadPython() {
+  const arrived = new Map(PYTHON_FILES.map((id) => [FILES[id], 0]));
+  const sum = (/** @type {number[]} */ sizes) => sizes.reduce((one, other) => one + other);
+  const total = sum(PYTHON_FILES.map((id) => FILES[id].size));
+  let quietS = 0;
+  const watch = setInterval(() => {
+    const names = [...arrived].filter(([file, size]) => size < file.size).map(([{ name }]) => name);
+    quietS += 1;
+    if (phase !== "starting") clearInterval(watch);
+    else if (names.length && quietS === STALL_S) element("problem").textContent = TEXT.stalled(names);
+  }, 1000);
+  for (const id of PYTHON_FILES) {
+    const showProgress = (/** @type {number} */ size) => {
+      if (phase !== "starting") return;
+      if (quietS >= STALL_S) element("problem").textContent = "";
+      quietS = 0;
+      const part = sum([...arrived.set(FILES[id], size).values()]) / total;
+      element("progress-text").textContent = TEXT.loading(part);
+      if (part < 1) element("progress").value = part;
+      else element("progress").removeAttribute("value");
+    };
+    download(FILES[id], showProgress)
+      .then((content) => post({ type: "File", id, content, page: location.href }, [content.buffer]))
+      .catch(fail);
+  }
 }
 
 /** @param {Recording} recording */
 function playRecording(recording) {
+  if (phase === "live") return;
   const tracks = Object.entries(recording);
   let frame = 0;
   const showFrame = () => show(Object.fromEntries(tracks.map(([id, all]) => [id, all[frame]])));
   showFrame();
-  if (!isRecordingStopped) element("status").textContent = TEXT.recorded;
+  if (!isRecordingStopped && phase === "starting") element("status").textContent = TEXT.recorded;
   const timer = setInterval(() => {
     frame += 1;
     if (isRecordingStopped || frame === recording.root.length) return clearInterval(timer);
     showFrame();
     post({ type: "RecordedFrame" });
   }, FRAME_MS);
-}
-
-function startPython() {
-  worker = new Worker("worker.js", { type: "module" });
-  worker.addEventListener("message", receive);
-  worker.addEventListener("error", ({ message }) => fail(message ?? "worker.js was not loaded"));
 }
 
 /** @param {MessageEvent<FromWorker>} event */
@@ -113,6 +156,8 @@ function receive({ data }) {
     enter("live");
   } else if (data.type === "Changes") show(JSON.parse(data.text));
   else if (data.type === "Failed") fail(data.text);
+  else if (data.type === "Status") element("status").textContent = data.text;
+  else if (data.type === "Problem") element("problem").textContent = data.text;
   else report(TEXT.error, data.text);
 }
 
@@ -126,17 +171,24 @@ function toggleEditor() {
   element("edit").ariaPressed = String(document.body.classList.toggle("editing"));
 }
 
+element("unstarted").remove();
+worker.addEventListener("message", receive);
+worker.addEventListener("error", ({ message }) => fail(message ?? "the browser refused its worker"));
 const showLinkAnswer = followLinks((command) => send("root", command));
 element("theme").addEventListener("click", changeTheme);
 element("edit").addEventListener("click", toggleEditor);
-element("challenge").addEventListener("change", () =>
-  send("root", { type: "ChooseChallenge", name: element("challenge").value }),
-);
-if (location.hash) {
-  element("status").textContent = TEXT.opening;
-  startPython();
-} else
-  loadRecording()
+element("challenge").addEventListener("change", () => {
+  showCaption("");
+  send("root", { type: "ChooseChallenge", name: element("challenge").value });
+});
+if (location.hash) loadPython();
+else {
+  const playing = loadRecording()
     .then(playRecording)
-    .catch((error) => report(TEXT.error, String(error)))
-    .finally(startPython); // afterwards, or its download would delay the first picture
+    .catch((error) => {
+      console.error(error);
+      if (phase === "starting") element("problem").textContent = TEXT.noRecording(error);
+    });
+  const waited = new Promise((resolve) => setTimeout(resolve, HEAD_START_MS));
+  Promise.race([playing, waited]).then(loadPython);
+}

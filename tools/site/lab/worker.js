@@ -1,22 +1,48 @@
 // Starts Python, makes its `Page`, and passes on the messages of page.js in their order.
 
-export {}; // a module, whose types page.js imports
+import { checkStart, checkStatus, connectionError, damageError, FILES } from "./files.js";
 
+/** @import { FileId } from "./files.js" */
 /**
  * @typedef {{ model: string, json: string }} Command
- * @typedef {{ type: "RecordedFrame" } | { type: "TakeOver" | "Commands", commands: Command[] }}
- *   ToWorker The commands of TakeOver are carried out before any time passes.
- * @typedef {{ type: "Ready" } | { type: "Changes" | "Failed" | "Error", text: string }} FromWorker
+ * @typedef {{ type: "File", id: FileId, content: Uint8Array<ArrayBuffer>, page: string }
+ *   | { type: "RecordedFrame" } | { type: "TakeOver" | "Commands", commands: Command[] }}
+ *   ToWorker The commands of TakeOver are carried out before any time passes. page: its address.
+ * @typedef {{ type: "Ready" }
+ *   | { type: "Changes" | "Failed" | "Error" | "Status" | "Problem", text: string }} FromWorker
  */
+
+const STDLIB_LIMIT_S = 25;
 
 /** @param {FromWorker} message */
 const post = (message) => postMessage(message);
 
-/** @param {string} name */
-async function unpacked(name) {
-  const response = await fetch(name);
-  if (!response.ok) throw new Error(`${name}: status ${response.status}`);
-  return new Response(response.body?.pipeThrough(new DecompressionStream("gzip"))).blob();
+/** The address of the page. This script has none of its own. */
+let pageAddress = "";
+
+/** A file that the page downloads. @param {FileId} id @returns {Promise<Uint8Array<ArrayBuffer>>} */
+function arrival(id) {
+  return new Promise((resolve) =>
+    addEventListener("message", ({ data }) => data.id === id && resolve(data.content)),
+  );
+}
+
+/** @template T @param {FileId} id @param {(content: Uint8Array<ArrayBuffer>) => Promise<T>} read */
+async function opened(id, read) {
+  return read(await arrival(id)).catch((error) => {
+    throw new Error(`this browser can't read ${FILES[id].name}: ${error.message}`);
+  });
+}
+
+/** @param {Uint8Array<ArrayBuffer>} content */
+async function unpack(content) {
+  const packed = new Response(content).body;
+  return new Response(packed?.pipeThrough(new DecompressionStream("gzip"))).blob();
+}
+
+/** @param {Uint8Array<ArrayBuffer>} content */
+function importScript(content) {
+  return import(URL.createObjectURL(new Blob([content], { type: "text/javascript" })));
 }
 
 /**
@@ -24,12 +50,30 @@ async function unpacked(name) {
  * @param {any} python @param {string} path
  */
 function downloadLibrary(python, path) {
+  const file = FILES.stdlib;
   const request = new XMLHttpRequest();
-  request.open("GET", "pyodide/python_stdlib.zip", false);
+  request.open("GET", new URL(file.name, pageAddress), false);
   request.responseType = "arraybuffer";
-  request.send();
-  if (request.status !== 200) throw new Error(`python_stdlib.zip: status ${request.status}`);
-  python.FS.writeFile(path, new Uint8Array(request.response));
+  request.timeout = 1000 * STDLIB_LIMIT_S;
+  post({ type: "Status", text: "Loading more of Python's standard library …" });
+  try {
+    try {
+      request.send();
+    } catch (/** @type {any} */ error) {
+      const isLate = error.name === "TimeoutError";
+      throw connectionError(file, isLate ? `took more than ${STDLIB_LIMIT_S} s` : "failed");
+    }
+    checkStatus(file, request.status);
+    const content = new Uint8Array(request.response);
+    checkStart(file, content);
+    if (content.length !== file.size) throw damageError(file);
+    python.FS.writeFile(path, content);
+  } catch (/** @type {any} */ error) {
+    post({ type: "Problem", text: `The rule's import could not be loaded. ${error.message}` });
+    throw error;
+  } finally {
+    post({ type: "Status", text: "" });
+  }
 }
 
 /** Into the working directory. @param {any} python @param {Uint8Array} packed as by pack.py */
@@ -44,15 +88,33 @@ function writeFiles({ FS }, packed) {
 }
 
 async function loadPython() {
-  const [{ loadPyodide }, library] = await Promise.all([
-    import(new URL("pyodide/pyodide.mjs", location.href).href),
-    unpacked("library.bin"),
+  const [{ loadPyodide }, runtime, wasm, library] = await Promise.all([
+    opened("loader", importScript),
+    opened("runtime", importScript),
+    opened("wasm", (content) => WebAssembly.compile(content)),
+    opened("library", unpack),
   ]);
-  return loadPyodide({ stdLibURL: URL.createObjectURL(library) });
+  return new Promise((resolve, reject) => {
+    // Pyodide has no option for a compiled module. It fetches its own from indexURL, here an empty
+    // one, and would wait for ever if that could not be instantiated (its issue 6296).
+    WebAssembly.instantiateStreaming = async (_, imports) => {
+      const instance = WebAssembly.instantiate(wasm, imports);
+      instance.catch(reject);
+      return { module: wasm, instance: await instance };
+    };
+    loadPyodide({
+      indexURL: "data:,/",
+      createPyodideModule: runtime.default,
+      stdLibURL: URL.createObjectURL(library),
+      // @ts-expect-error __init__.py defines it
+      // biome-ignore lint/correctness/noUndeclaredVariables: as above
+      lockFileContents: BUILT_LOCK,
+    }).then(resolve, reject);
+  });
 }
 
 async function start() {
-  const [python, packages] = await Promise.all([loadPython(), unpacked("packages.bin")]);
+  const [python, packages] = await Promise.all([loadPython(), opened("packages", unpack)]);
   writeFiles(python, new Uint8Array(await packages.arrayBuffer()));
   const kernel = python.pyimport("kernel");
   kernel.report_errors((/** @type {string} */ text) => post({ type: "Error", text }));
@@ -70,6 +132,10 @@ started.then(
 );
 
 addEventListener("message", async (/** @type {MessageEvent<ToWorker>} */ { data }) => {
+  if (data.type === "File") {
+    pageAddress = data.page;
+    return;
+  }
   const { kernel, page } = await started;
   try {
     if (data.type === "RecordedFrame") return page.follow_recording();

@@ -73,6 +73,7 @@ def build(folder: Path) -> None:
     shutil.move(source / "pyodide", folder)
     _leave_file_browser_closed(folder)
     _name_the_labs_page(folder / "lab" / "index.html")
+    _check_host(folder / "lab" / "index.html")
 
 
 def _leave_file_browser_closed(folder: Path) -> None:
@@ -90,6 +91,14 @@ def _name_the_labs_page(index: Path) -> None:
     page = index.read_text(encoding="utf-8")
     assert page.count("<html>") == 1, "this version of JupyterLite begins its page in another way"
     index.write_text(page.replace("<html>", '<html data-rl-page="../../lab/">'), encoding="utf-8")
+
+
+def _check_host(index: Path) -> None:
+    """JupyterLite itself does not say what its host lacks."""
+    script = Path(__file__).with_name("check_host.js").read_text(encoding="utf-8")
+    page = index.read_text(encoding="utf-8")
+    checked = page.replace("</body>", f'<script type="module">{script}</script></body>')
+    index.write_text(checked, encoding="utf-8")
 
 
 def _copy_course(files: Path) -> None:

@@ -31,11 +31,19 @@ export class ShareMenu {
       hidden: true,
     });
     this.result = html("span", { class: "rl-soft", role: "status" });
+    const caption = html("input", {
+      maxlength: "500", // LONGEST_CAPTION of link.py
+      placeholder: SHARE.caption,
+      "aria-label": SHARE.caption,
+    });
     const copies = COPIES.map(({ label, what, title }) =>
       button(label, {
         "data-do": `copy-${what}`,
         title,
-        onclick: () => send({ type: "CopyRun", what }),
+        onclick: () => {
+          this.reserveClipboard();
+          send({ type: "CopyRun", what, caption: caption.value });
+        },
       }),
     );
     const save = button("Save", {
@@ -45,8 +53,27 @@ export class ShareMenu {
       onclick: () => send({ type: "SaveRun" }),
     });
     const row = html("div", { class: "rl-row" }, ...copies, save, this.result);
-    this.panel = makePopover(this.opener, html("div", { class: "rl-share" }, row, this.text));
+    this.panel = makePopover(this.opener, html("div", { class: "rl-share" }, caption, row, this.text));
     this.number = 0; // of the text that was copied last
+    /** @type {((text: string) => Promise<void>) | undefined} Completes the latest click's copy. */
+    this.write = undefined;
+  }
+
+  /** Safari lets only the click itself copy, but the text comes later, from Python. */
+  reserveClipboard() {
+    setAttributes(this.result, { text: "" });
+    if (!navigator.clipboard?.write || !globalThis.ClipboardItem) return;
+    /** @type {(content: Blob) => void} */
+    let deliver;
+    const content = new Promise((resolve) => {
+      deliver = resolve;
+    });
+    const written = navigator.clipboard.write([new ClipboardItem({ "text/plain": content })]);
+    written.catch(() => {}); // `copy` handles it, if a text comes
+    this.write = (text) => {
+      deliver(new Blob([text], { type: "text/plain" }));
+      return written.catch(() => navigator.clipboard.writeText(text));
+    };
   }
 
   /**
@@ -67,8 +94,10 @@ export class ShareMenu {
   /** @param {string} done What it says then. */
   async copy(done) {
     this.text.select();
+    const { write } = this;
+    this.write = undefined;
     try {
-      await navigator.clipboard.writeText(this.text.value);
+      await (write?.(this.text.value) ?? navigator.clipboard.writeText(this.text.value));
       setAttributes(this.result, { text: done });
     } catch {
       setAttributes(this.result, { text: SHARE.refused });

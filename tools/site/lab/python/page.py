@@ -1,5 +1,7 @@
 """The widgets of the page. worker.js makes one `Page`."""
 
+from collections.abc import Iterator
+from difflib import SequenceMatcher
 from typing import Any
 
 import ipywidgets
@@ -13,6 +15,7 @@ from widgets import Lab, RuleEditor
 from widgets.course import Challenge
 from widgets.play.player import Player
 from widgets.play.schedule import FRAME_INTERVAL_S
+from widgets.rule_editor import source_of
 
 
 class Root(ipywidgets.Box):
@@ -58,31 +61,46 @@ class Page:
         editor.close()
         before.remove()
 
-    def _open_link(self, fragment: str, run_code: bool) -> dict[str, str]:
-        """Show the run of a link, or return the code to ask about, or the problem."""
+    def _open_link(self, fragment: str, run_code: bool) -> dict[str, object]:
+        """Show the run of a link, unless its code must be accepted first. Returns a LinkAnswer."""
         try:
             link = Link.read(fragment)
             if link.edited and not run_code:
-                return {"code": link.edited.source or " "}
+                return {"rule": link.edited.rule, "lines": list(difference(link.edited))}
             cluster = Cluster.from_url(fragment, run_code=run_code)
+            lab = (
+                Challenge(link.challenge, link.scenario.seed, attempt=cluster)
+                if link.challenge
+                else Lab(cluster, playing=False)
+            )
         except RaftLabError as error:
             return {"problem": str(error)}
-        self.show(Lab(cluster, playing=False), link.edited)
+        self.show(lab, link.edited)
         if cluster.now_ms > link.at_ms:  # a lab lets the first milliseconds of a new cluster pass
             self.lab.show(cluster, link.at_ms, playing=False)
-        return {}
+        return {"caption": link.caption, "challenge": link.challenge}
 
     def _on_command(self, _root: object, command: dict[str, Any], _buffers: object) -> None:
         match command:
             case {"type": "ChooseChallenge", "name": name}:
                 self.show(Challenge(name) if name else introduction())
             case {"type": "OpenLink", "fragment": fragment, "run_code": run_code}:
-                answer = {"problem": "the lab ran into an error"}
+                answer: dict[str, object] = {"problem": "the lab ran into an error"}
                 try:
                     answer = self._open_link(fragment, run_code)
                 finally:  # the page waits for it
                     number = self._root.link["number"] + 1
                     self._root.link = {"number": number, "fragment": fragment, **answer}
+
+
+def difference(edited: EditedRule) -> Iterator[tuple[str, str]]:
+    """Every line of the text as "same" or "added", and those of Raft's own rule that it lacks."""
+    own, given = source_of(edited.rule).split("\n"), edited.source.rstrip("\n").split("\n")
+    matcher = SequenceMatcher(a=own, b=given, autojunk=False)
+    for change, own_start, own_end, start, end in matcher.get_opcodes():
+        if change != "equal":
+            yield from (("removed", line) for line in own[own_start:own_end])
+        yield from (("same" if change == "equal" else "added", line) for line in given[start:end])
 
 
 def introduction() -> Lab:

@@ -90,7 +90,7 @@ def test_python_starts_without_media_types_or_a_recording_and_after_a_stall(host
     expect(page.locator("#problem")).to_be_empty()
 
     page.get_by_role("button", name="Edit a rule").click()
-    page.get_by_label("the rule in Python").fill("import statistics")
+    page.get_by_label("the rule in Python").fill("import wave")
     page.locator("[data-do=run-rule]").click()
     says(page, library, "web page")
 

@@ -135,6 +135,7 @@ def test_a_link_shows_its_caption_and_challenge_before_python_and_keeps_them(
     shows(page, "#caption", caption)
     for fact in ("Chosen leader", "5 servers", re.compile(r"[1-9]\d%")):
         shows(page, "#preview", fact)
+    expect(page.locator("#status")).to_be_empty()
 
     held[0].continue_()
     shows(page, ".rl-challenge", "1 of 3 actions")

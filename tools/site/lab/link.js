@@ -22,7 +22,7 @@ const counted = (count, noun) => `${count.toLocaleString("en")} ${noun}${count =
 const make = (tag, textContent) => Object.assign(document.createElement(tag), { textContent });
 
 /** @param {string} text "" removes it */
-export function showCaption(text) {
+function showCaption(text) {
   element("caption").hidden = !text.trim();
   element("caption-text").textContent = text;
 }
@@ -98,17 +98,21 @@ export function followLinks(send) {
     send({ type: "OpenLink", fragment, run_code });
   };
   const openAddress = () => location.hash && open(location.hash, false);
+  const stopOpening = (caption = "") => {
+    awaited = "";
+    document.body.classList.remove("opening");
+    showCaption(caption);
+  };
   addEventListener("hashchange", openAddress);
+  element("challenge").addEventListener("change", () => stopOpening());
   element("refuse").addEventListener("click", () => element("question").close());
   element("close-caption").addEventListener("click", () => showCaption(""));
   openAddress();
 
   /** @param {LinkAnswer} answer */
-  return function showAnswer({ fragment, problem, caption = "", challenge = "", rule, lines }) {
+  return function showAnswer({ fragment, problem, caption, challenge = "", rule, lines }) {
     if (fragment !== awaited) return;
-    awaited = "";
-    document.body.classList.remove("opening");
-    showCaption(caption);
+    stopOpening(caption);
     if (problem) element("problem").textContent = `The link was not opened: ${problem}.`;
     else if (rule && lines) {
       showCode(rule, lines);

@@ -2,7 +2,7 @@
 // get recorded changes. Python follows the recording frame by frame, and continues where it stops.
 
 import { download, FILES, LoadError } from "./files.js";
-import { followLinks, showCaption } from "./link.js";
+import { followLinks } from "./link.js";
 import { Models } from "./models.js";
 
 /** @import { FileId } from "./files.js" */
@@ -66,7 +66,7 @@ function send(model, command) {
   if (AUTOMATIC.includes(command.type)) return;
   // so that the command is carried out in the situation that the person saw
   isRecordingStopped = true;
-  element("status").textContent = TEXT.pending;
+  if (command.type !== "OpenLink") element("status").textContent = TEXT.pending;
 }
 
 /** @param {Changes} changes */
@@ -177,10 +177,9 @@ worker.addEventListener("error", ({ message }) => fail(message ?? "the browser r
 const showLinkAnswer = followLinks((command) => send("root", command));
 element("theme").addEventListener("click", changeTheme);
 element("edit").addEventListener("click", toggleEditor);
-element("challenge").addEventListener("change", () => {
-  showCaption("");
-  send("root", { type: "ChooseChallenge", name: element("challenge").value });
-});
+element("challenge").addEventListener("change", () =>
+  send("root", { type: "ChooseChallenge", name: element("challenge").value }),
+);
 if (location.hash) loadPython();
 else {
   const playing = loadRecording()

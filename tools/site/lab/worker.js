@@ -55,6 +55,7 @@ function downloadLibrary(python, path) {
   request.open("GET", new URL(file.name, pageAddress), false);
   request.responseType = "arraybuffer";
   request.timeout = 1000 * STDLIB_LIMIT_S;
+  post({ type: "Problem", text: "" }); // of an earlier try
   post({ type: "Status", text: "Loading more of Python's standard library …" });
   try {
     try {

@@ -6,7 +6,6 @@
 
 /** @type {Record<FileId, SiteFile>} */
 // @ts-expect-error __init__.py defines it
-// biome-ignore lint/correctness/noUndeclaredVariables: as above
 export const FILES = BUILT_FILES;
 
 /** Its message is a sentence for the visitor. */

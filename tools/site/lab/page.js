@@ -43,7 +43,6 @@ const TEXT = {
 const element = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));
 const models = new Models(send);
 // @ts-expect-error __init__.py defines it, as the text of worker.js
-// biome-ignore lint/correctness/noUndeclaredVariables: as above
 const script = new Blob([BUILT_WORKER], { type: "text/javascript" });
 const worker = new Worker(URL.createObjectURL(script), { type: "module" });
 /** @type {Command[]} Those that wait for Python. */
@@ -114,7 +113,8 @@ function loadPython() {
     const names = [...arrived].filter(([file, size]) => size < file.size).map(([{ name }]) => name);
     quietS += 1;
     if (phase !== "starting") clearInterval(watch);
-    else if (names.length && quietS === STALL_S) element("problem").textContent = TEXT.stalled(names);
+    else if (names.length && quietS === STALL_S)
+      element("problem").textContent = TEXT.stalled(names);
   }, 1000);
   for (const id of PYTHON_FILES) {
     const showProgress = (/** @type {number} */ size) => {
@@ -173,7 +173,9 @@ function toggleEditor() {
 
 element("unstarted").remove();
 worker.addEventListener("message", receive);
-worker.addEventListener("error", ({ message }) => fail(message ?? "the browser refused its worker"));
+worker.addEventListener("error", ({ message }) =>
+  fail(message ?? "the browser refused its worker"),
+);
 const showLinkAnswer = followLinks((command) => send("root", command));
 element("theme").addEventListener("click", changeTheme);
 element("edit").addEventListener("click", toggleEditor);

@@ -108,7 +108,6 @@ async function loadPython() {
       createPyodideModule: runtime.default,
       stdLibURL: URL.createObjectURL(library),
       // @ts-expect-error __init__.py defines it
-      // biome-ignore lint/correctness/noUndeclaredVariables: as above
       lockFileContents: BUILT_LOCK,
     }).then(resolve, reject);
   });

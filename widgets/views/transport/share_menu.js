@@ -53,7 +53,10 @@ export class ShareMenu {
       onclick: () => send({ type: "SaveRun" }),
     });
     const row = html("div", { class: "rl-row" }, ...copies, save, this.result);
-    this.panel = makePopover(this.opener, html("div", { class: "rl-share" }, caption, row, this.text));
+    this.panel = makePopover(
+      this.opener,
+      html("div", { class: "rl-share" }, caption, row, this.text),
+    );
     this.number = 0; // of the text that was copied last
     /** @type {((text: string) => Promise<void>) | undefined} Completes the latest click's copy. */
     this.write = undefined;

@@ -16,13 +16,14 @@ from tools.site.paths import SITE
 LAB = SITE / "lab"
 LIMIT_MS = 120_000
 LINK = Cluster(size=3).to_url("site").removeprefix("site/lab/")
-NEEDED = ("pyodide-*.js", "pyodide.asm-*.js", "*.wasm", "library-*", "packages-*")
+NEEDED = ("pyodide-*.js", "pyodide.asm-*.js", "*.wasm", "library-*", "packages-*", "*.wasm")
 FACTS = {
     "missing": "404",
     "refused": "503",
     "broken off": "broke off",
     "shortened": "incomplete",
     "replaced": "web page",
+    "garbled": "damaged",
 }
 
 
@@ -46,6 +47,8 @@ def host(browser: Browser) -> Iterator[Callable[..., tuple[Page, Event]]]:
             content, fault = (LAB / name).read_bytes(), faults.get(name)
             if fault == "replaced":
                 content = b"\n<!doctype html><p>Please sign in."
+            if fault == "garbled":
+                content = bytes(len(content))
             half = len(content) // 2
             self.send_response({"missing": 404, "refused": 503}.get(fault or "", 200))
             self.send_header("Content-Type", "text/html" if "html" in name else "text/plain")

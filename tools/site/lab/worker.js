@@ -30,7 +30,9 @@ function arrival(id) {
 /** @template T @param {FileId} id @param {(content: Uint8Array<ArrayBuffer>) => Promise<T>} read */
 async function opened(id, read) {
   return read(await arrival(id)).catch((error) => {
-    throw new Error(`this browser can't read ${FILES[id].name}: ${error.message}`);
+    throw new Error(
+      `${FILES[id].name} is damaged, or this browser can't read it: ${error.message}`,
+    );
   });
 }
 

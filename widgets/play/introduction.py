@@ -113,8 +113,8 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
         entries = log.last_index
     index = wait_for(lambda server: server.log.last_index > entries).log.last_index
     yield step(
-        f"C1's write, x=1, is entry {index}. {name} copies it to the others. "
-        "It is dashed until a majority has it.",
+        f"C1's write, x=1, is entry {index}. {name} copies it to the others, "
+        "and waits until a majority has it.",
         entry=index,
     )
     wait_for(lambda server: server.kv_store)

@@ -74,7 +74,7 @@ def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(p
     view = read("S2 … leads … no-op")
     assert [(one.id, one.log.last_index) for one in view.leaders] == [("S2", 1)]
     assert read("Entry 2 … session").servers["S2"].log.last_index == 2
-    leader = read("x=1 … entry 3 … dashed").servers["S2"]
+    leader = read("x=1 … entry 3 … waits").servers["S2"]
     assert (leader.log[3].command, leader.commit_index) == (Set("x", "1"), 2)
     servers = read("entry 3 … committed … S2").servers
     assert sum(server.log.last_index == 3 for server in servers.values()) >= 3

@@ -1,0 +1,170 @@
+"""Each caption of the two stories is true at its moment, and each task can be done."""
+
+import re
+from collections.abc import Callable
+
+import pytest
+
+from raftcore import Cluster
+from raftcore.staging import elect
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.messages import AppendEntries, RequestVote
+from widgets import Story
+from widgets.stories import figure_8, raft_in_five_minutes
+
+
+class Moment:
+    """What a reader sees at a step. A text has one word for each server, from S1 to S5."""
+
+    def __init__(self, story: Story, at_ms: float) -> None:
+        trace = story.run.trace
+        position = trace.position_at(at_ms)
+        self.view: ClusterView = trace.view_after(position)
+        self.servers = servers = self.view.servers
+        self.events = [trace[before] for before in range(position)]
+        every = servers.values()
+        # Leader, Candidate or Follower, with its term
+        self.roles = " ".join(
+            f"{one.role.name[0]}{one.current_term}" if one.alive else "down" for one in every
+        )
+        # the terms of the entries
+        self.logs = " ".join(
+            "".join(str(entry.term) for entry in one.log.window(1, 9)) or "-" for one in every
+        )
+        self.commits = " ".join(str(one.commit_index) for one in every)
+        self.x = " ".join(one.kv_store.get("x", "-") for one in every)
+        self.sent = {type(sent.message) for sent in self.view.messages.values()}
+        self.answered = [
+            event.command.value for event in self.events if isinstance(event, Completed)
+        ]
+        self.cut_from_s1 = {
+            target
+            for (source, target), link in self.view.links.items()
+            if source == "S1" and not link.up
+        }
+
+    def voters(self, candidate: str) -> set[str]:
+        term = self.servers[candidate].current_term
+        return {
+            name
+            for name, one in self.servers.items()
+            if (one.voted_for, one.current_term) == (candidate, term)
+        }
+
+    def refused_for_its_log(self, candidate: str) -> set[str]:
+        denied = self.servers[candidate].denied
+        return {name for name, reason in denied.items() if reason.name == "LOG_BEHIND"}
+
+
+Claims = dict[str, Callable[[Moment], bool]]
+"""For each step in its order, some words of its caption, and whether the caption is true."""
+
+FIVE_MINUTES: Claims = {
+    "five servers": lambda m: m.logs == "- - - - -",
+    "none yet": lambda m: m.roles == "F0 F0 F0 F0 F0",
+    "S1's time": lambda m: m.roles == "C1 F0 F0 F0 F0" and m.sent == {RequestVote},
+    "majority": lambda m: m.roles == "L1 F1 F1 F1 F1" and len(m.voters("S1")) >= 3,
+    "heartbeats": lambda m: m.roles == "L1 F1 F1 F1 F1" and m.sent == {AppendEntries},
+    "no-op": lambda m: m.logs == "1 1 1 1 1" and m.x == "- - - - -",
+    "x=1": lambda m: m.logs == "11 1 1 1 1" and m.cut_from_s1 == {"S4", "S5"} and not m.answered,
+    "committed": lambda m: m.logs == "11 11 11 1 1" and m.commits == "2 1 1 1 1",
+    "store": lambda m: m.x == "1 1 1 - -" and m.answered == ["1"],
+    "S1 crashes": lambda m: m.roles == "down F1 F1 F1 F1" and m.logs == "11 11 11 1 1",
+    "refuse": lambda m: (
+        m.voters("S4") == {"S4", "S5"} and m.refused_for_its_log("S4") == {"S2", "S3"}
+    ),
+    "why a write": lambda m: m.logs == "11 11 11 1 1" and not m.view.leaders,
+    "survived": lambda m: m.roles == "down L3 F3 F3 F3" and m.x == "- 1 1 1 1",
+    "restarts": lambda m: m.logs == "113 113 113 113 113" and m.x == "1 1 1 1 1",
+    "splits": lambda m: m.logs == "1133 1133 113 113 113" and m.commits == "3 3 3 3 3",
+    "two leaders": lambda m: m.roles == "F3 L3 L4 F4 F4",
+    "x=3": lambda m: m.commits == "3 3 5 5 5" and m.x == "1 1 3 3 3",
+    "repaired": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.logs.startswith("1133 1133 "),
+    "replace": lambda m: m.logs == "11344 11344 11344 11344 11344" and m.answered == ["1", "3"],
+    "agree": lambda m: m.x == "3 3 3 3 3" and m.commits == "5 5 5 5 5",
+}
+
+FIGURE_8: Claims = {
+    "entry 1": lambda m: m.logs == "1 1 1 1 1" and m.commits == "1 1 1 1 1",
+    "(a)": lambda m: m.roles.startswith("L2") and m.logs == "12 12 1 1 1",
+    "(b)": lambda m: (
+        m.roles == "down F3 F3 F3 L3"
+        and m.voters("S5") == {"S3", "S4", "S5"}
+        and m.logs == "12 12 1 1 13"
+    ),
+    "term 4": lambda m: m.roles == "L4 F4 F4 F4 down" and m.logs == "124 12 1 1 13",
+    "(c)": lambda m: (
+        m.logs == "124 12 12 1 13"
+        and [m.servers["S1"].progress[name].match_index for name in ("S2", "S3")] == [2, 2]
+        and m.servers["S1"].commit_index < 2
+    ),
+    "term 5": lambda m: m.roles == "down F5 F5 F5 L5" and m.voters("S5") >= {"S2", "S3"},
+    "(d)": lambda m: m.logs == "124 13 13 13 135" and m.commits == "0 1 1 1 0",
+    "own term": lambda m: m.logs == "124 135 135 135 135" and m.commits == "0 3 3 3 3",
+    "refuse": lambda m: (
+        m.roles == "C6 F6 F6 F6 down" and m.refused_for_its_log("S1") == {"S2", "S3", "S4"}
+    ),
+}
+
+
+@pytest.mark.parametrize("make, claims", [(raft_in_five_minutes, FIVE_MINUTES), (figure_8, FIGURE_8)])
+def test_each_caption_is_true_at_its_moment(make: Callable[[], Story], claims: Claims):
+    story = make()
+    assert not story.run.violations
+    for step, (words, holds) in zip(story.steps, claims.items(), strict=True):
+        assert words in step.caption
+        assert holds(Moment(story, step.at_ms)), step.caption
+
+
+@pytest.mark.parametrize(
+    "word, explanation",
+    [
+        ("leader", "in charge"),
+        ("term", "called a term"),
+        ("majority", "three of the five"),
+        ("heartbeat", "called heartbeats"),
+        ("log", "list of changes"),
+        ("entry", "list of changes"),
+        ("no-op", "changes nothing"),
+        ("commit", "never be lost"),
+        ("store", "copy of the data"),
+    ],
+)
+def test_the_first_story_explains_a_word_where_it_first_uses_it(word: str, explanation: str):
+    texts = (f"{step.caption} {step.task}" for step in raft_in_five_minutes().steps)
+    assert explanation in next(text for text in texts if re.search(rf"\b{word}", text))
+
+
+def at_tasks(story: Story) -> list[Cluster]:
+    return [story.run.fork(step.at_ms) for step in story.steps if step.task]
+
+
+def test_the_tasks_of_the_first_story_turn_out_as_it_teaches():
+    takeover, behind, crashes, split = at_tasks(raft_in_five_minutes())
+    takeover.crash("S1")
+    assert takeover.run_until_elected() != "S1"
+
+    behind.time_out("S4")
+    assert behind.run_until_elected() in ("S2", "S3")
+
+    crashes.crash("S4")
+    crashes.crash("S5")
+    assert crashes.client("C1").set("x", "5").ok
+    crashes.crash("S3")
+    assert not crashes.client("C1").set("x", "6").ok
+
+    split.submit("C2", "SET y 2", through="S2")
+    split.submit("C3", "SET z 3", through="S3")
+    split.run_for(200)
+    stores = split.view.servers.values()
+    assert {key for server in stores for key in server.kv_store} == {"x", "z"}
+
+
+def test_s5_cannot_win_once_entry_3_of_figure_8_is_committed():
+    [cluster] = at_tasks(figure_8())
+    cluster.run_until(lambda view: view.servers["S1"].commit_index == 3, 200)
+    cluster.crash("S1")
+    cluster.restart("S5")
+    elect(cluster, "S5")
+    assert cluster.leader is None

@@ -1,0 +1,49 @@
+"""The front page and its sibling: each is an exported story, within front.html.
+
+Below the story is the text of pages/index.md, as Sphinx has rendered it.
+"""
+
+import re
+from html import escape
+from pathlib import Path
+from string import Template
+
+from msgspec.structs import replace
+
+from widgets import Story
+from widgets.page.html_export import POLICY
+from widgets.play.run_adapter import adapt_run
+from widgets.stories import figure_8, raft_in_five_minutes
+
+HERE = Path(__file__).parent
+LAB = '<a href="lab/">Play in the lab</a>'
+TOUR = '<a href="labs/00_tour.html">Take the tour</a>'
+STORIES = {
+    "index.html": (raft_in_five_minutes, f'<a href="figure-8.html">A harder case</a>{LAB}{TOUR}'),
+    "figure-8.html": (figure_8, f'<a href="labs/05_safety.html">More on safety</a>{LAB}{TOUR}'),
+}
+"""For each page, its story and the links that appear at the last step."""
+
+
+def write(folder: Path) -> None:
+    """Replace the front page that Sphinx has written to this folder."""
+    rendered = (folder / "index.html").read_text(encoding="utf-8")
+    [text] = re.findall(r"<article[^>]*>(.*)</article>", rendered, re.DOTALL)
+    frame = Template((HERE / "front.html").read_text(encoding="utf-8"))
+    for name, (make_story, onward) in STORIES.items():
+        story, file = make_story(), folder / name
+        story.to_html(file, links=lab_links(story))
+        page = file.read_text(encoding="utf-8")
+        page = page.replace(escape(POLICY), escape(f"{POLICY}; img-src 'self'"), 1)  # the icon
+        head, main, scripts = re.split(r"</head>\s*<body>|(?<=</main>)", page, maxsplit=2)
+        parts = {"head": head, "main": main, "scripts": scripts}
+        file.write_text(frame.substitute(parts, onward=onward, text=text), encoding="utf-8")
+
+
+def lab_links(story: Story) -> list[str]:
+    """For each step, the address of its moment in the lab."""
+    run = adapt_run(story.run)
+    return [
+        f"lab/{replace(run.link(step.at_ms), caption=step.task or step.caption).fragment()}"
+        for step in story.steps
+    ]

@@ -47,7 +47,7 @@ def raft_in_five_minutes() -> Story:
 
     steps = [
         Step(
-            60,
+            40,
             "Data that lives on one server is gone when that server fails. So these five servers "
             "will each keep a copy, and the hard part is to keep the copies the same.",
             show=RING,
@@ -115,7 +115,6 @@ def raft_in_five_minutes() -> Story:
             "them became the leader, the write would be lost.",
             show=STORES,
             servers=["S4", "S5"],
-            entry=2,
             task="Try to make S4 the leader: click it, let it time out, and press Play.",
         ),
         Step(
@@ -124,7 +123,6 @@ def raft_in_five_minutes() -> Story:
             "which leaves S4 with only two votes.",
             show=STORES,
             servers=["S4"],
-            entry=2,
         ),
         Step(
             700,

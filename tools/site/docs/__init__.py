@@ -10,7 +10,7 @@ from pathlib import Path
 
 from sphinx.cmd.build import build_main
 
-from tools.site.docs import api, documents, notebooks
+from tools.site.docs import api, documents, front, notebooks
 from tools.site.paths import WORK
 
 HERE = Path(__file__).parent
@@ -30,4 +30,5 @@ def build(folder: Path) -> None:
     options = ["--quiet", "--fail-on-warning", "--conf-dir", str(HERE)]
     if build_main([*options, "--doctree-dir", str(HTML.parent / "trees"), str(SOURCES), str(HTML)]):
         raise SystemExit("The documents were not built: see the warnings above.")
+    front.write(HTML)
     shutil.copytree(HTML, folder, dirs_exist_ok=True)

@@ -15,10 +15,8 @@ from raftcore.staging import MANUAL_ELECTIONS, elect
 from raftcore.vocabulary.messages import AppendEntries
 from widgets import Step, Story
 
-RING = ["ring"]
 LOGS = ["ring", "logs"]
 STORES = ["ring", "logs", "stores"]
-PLOT = ["ring", "logs", "plot"]
 
 
 def raft_in_five_minutes() -> Story:
@@ -48,56 +46,54 @@ def raft_in_five_minutes() -> Story:
     steps = [
         Step(
             40,
-            "Data that lives on one server is gone when that server fails. So these five servers "
-            "will each keep a copy, and the hard part is to keep the copies the same.",
-            show=RING,
+            "If your data is on one server, you lose it when that server fails. So these five "
+            "servers will each keep a copy, and the hard part is keeping the copies the same.",
         ),
         Step(
             150,
-            "They need one server to be in charge: a leader. There is none yet, so each server "
-            "waits for a random time, shown by the shrinking arc around it.",
-            show=RING,
+            "The servers need one of them to be in charge: a leader. There isn't one yet, so each "
+            "server sets a timer for a random time, shown by the shrinking arc.",
         ),
         Step(
             177,
-            "S1's time runs out first, so it starts an election and asks the others for their "
-            "votes. Each election begins a new numbered period, called a term.",
-            show=RING,
+            "S1's timer runs out first, so it becomes a candidate (C) and asks the others to vote "
+            "for it. Each election starts a new numbered period, called a term.",
             servers=["S1"],
         ),
         Step(
             195,
-            "Each server has one vote per term, so only one can get a majority: three of the "
-            "five. S1 has three votes, counting its own, and is now the leader (L).",
-            show=RING,
+            "Each server votes once per term, so only one candidate can get a majority: three of "
+            "the five. S1 has three votes, counting its own, and is now the leader (L).",
             servers=["S1"],
         ),
         Step(
             352,
-            "The leader keeps sending small messages, called heartbeats. Each one restarts a "
-            "server's timer, so nobody starts another election.",
-            show=RING,
-            task="Click S1, crash it, and press Play. Who takes over?",
+            "The other servers are now followers. The leader keeps sending them small messages, "
+            "called heartbeats, which restart their timers and so prevent another election.",
+            task="In the whole lab, click S1, crash it and press Play. Who takes over?",
         ),
         Step(
             390,
-            "Each server keeps a log: a numbered list of changes to the data. Every new leader "
-            "adds an entry that changes nothing, a “no-op”; t1 means that this one is from term 1.",
+            "Each server keeps a log: a numbered list of changes to the data, called entries. A "
+            "new leader starts with an entry that changes nothing, a “no-op”, marked here t1 for "
+            "term 1.",
             show=LOGS,
             entry=1,
         ),
         Step(
             424,
-            "A user's program, C1, asks the leader to write x=1. S1 adds that to its log and sends "
-            "it to the others, but its connections to S4 and S5 have just failed.",
+            "A client, C1, is a program that uses the data, and it asks the leader to write x=1. "
+            "S1 adds that to its log and sends it to the others, but its connections to S4 and S5 "
+            "have just failed.",
             show=LOGS,
             servers=["S1"],
             entry=2,
         ),
         Step(
             448,
-            "S2 and S3 confirm that they have the entry, so a majority has it. Only now does S1 "
-            "call it committed (a solid box), and promise C1 that the write will never be lost.",
+            "S2 and S3 confirm that they have the entry, which makes a majority with S1. Only now "
+            "does S1 mark it as committed (a solid box) and promise C1 that the write will never "
+            "be lost.",
             show=LOGS,
             servers=["S1", "S2", "S3"],
             entry=2,
@@ -115,91 +111,102 @@ def raft_in_five_minutes() -> Story:
             "them became the leader, the write would be lost.",
             show=STORES,
             servers=["S4", "S5"],
-            task="Try to make S4 the leader: click it, let it time out, and press Play.",
+            task="In the whole lab, click S4, then Time out, then Play. Can S4 win?",
         ),
         Step(
             640,
-            "S4 tries, but no server votes for one whose log is behind its own. S2 and S3 refuse, "
-            "which leaves S4 with only two votes.",
+            "S4 becomes a candidate, but a server never votes for a candidate whose log is behind "
+            "its own. S2 and S3 refuse, which leaves S4 with only two votes.",
             show=STORES,
             servers=["S4"],
         ),
         Step(
             700,
-            "This is why a write needs a majority. Three servers have x=1 and a winner needs three "
-            "votes, so with only five servers, it always needs a vote from one that has the write.",
+            "This is why a write needs a majority: the servers that lack it are too few to elect a "
+            "leader. If only two servers had x=1, the other three could elect one of their own and "
+            "lose the write.",
             show=STORES,
             servers=["S1", "S2", "S3"],
             entry=2,
         ),
         Step(
             880,
-            "S2 has the write, and wins the next election. It adds its no-op and sends S4 and S5 "
-            "what they missed, so x=1 has survived the crash.",
+            "S2 has the write, and it wins the next election. It adds its no-op and sends S4 and "
+            "S5 what they missed, so x=1 has survived the crash.",
             show=STORES,
             servers=["S2"],
             entry=2,
         ),
         Step(
             1000,
-            "S1 restarts with the log that it had saved on its disk. It hears from the new leader, "
-            "and catches up.",
+            "S1 restarts with the log that it saved on its disk. It hears from the new leader and "
+            "catches up.",
             show=STORES,
             servers=["S1"],
-            task="Crash two servers, submit a write, and press Play. Does it work with three down?",
+            task="In the whole lab, crash two servers, send a write and press Play. Does it still "
+            "work with three down?",
         ),
         Step(
             1200,
-            "Next the network splits, and S1 and S2 can't reach the others. S2 accepts the write "
-            "x=2 but can't commit it, because two servers are not a majority.",
+            "Next, the network splits, and S1 and S2 can't reach the others. S2 adds a new write, "
+            "x=2, to its log but can't commit it, because two servers are not a majority.",
             show=STORES,
             servers=["S1", "S2"],
             entry=4,
         ),
         Step(
             1360,
-            "The other three hear no heartbeats, so they elect S3. Now there are two leaders: S2 "
-            "of term 3, which doesn't know that it has been replaced, and S3 of term 4.",
+            "The other three hear no heartbeats, so they elect S3 in term 4. Now there are two "
+            "leaders, because S2 doesn't know that it has been replaced.",
             show=STORES,
             servers=["S2", "S3"],
-            task="Submit a write to S2 and another to S3, and press Play. Which one is committed?",
+            task="In the whole lab, crash S5, send a write and press Play. Can either leader "
+            "commit it?",
         ),
         Step(
             1540,
-            "Only the side with a majority can commit: S3 commits x=3 for another program, C2. The "
-            "plot counts each server's committed entries, and S1 and S2 are stuck at three.",
-            show=PLOT,
+            "Two leaders do no harm, because only the one with a majority can commit. S3 commits "
+            "x=3 for another client, while S2 is still stuck with x=2.",
+            show=STORES,
             servers=["S3", "S4", "S5"],
             entry=5,
         ),
         Step(
             1600,
-            "The network is repaired. S2 hears of term 4, which is later than its own, and stops "
-            "being a leader.",
+            "The network is repaired. S2 hears about term 4, which is newer than its own term, and "
+            "becomes a follower.",
             show=STORES,
             servers=["S2"],
             entry=4,
         ),
         Step(
             1680,
-            "S1 and S2 replace x=2 with the leader's entries. That breaks no promise, because x=2 "
-            "was never committed, and C1 was never told that it was.",
+            "S1 and S2 replace x=2 with the leader's entries, and all five copies agree again. No "
+            "promise is broken: x=2 was never committed, so its client was never told that it was "
+            "safe.",
             show=STORES,
             servers=["S1", "S2"],
             entry=4,
         ),
         Step(
             1700,
-            "All five copies agree again. That is Raft: it takes a majority to elect a leader and "
-            "a majority to commit a write, and any two majorities have a server in common.",
-            show=STORES,
+            "This plot shows how many entries each server knew to be committed, over time. S1 and "
+            "S2 fell behind during the split, but the majority kept working.",
+            show=["ring", "plot"],
+            servers=["S1", "S2"],
+        ),
+        Step(
+            1700,
+            "That is Raft: it takes a majority to elect a leader, and a majority to commit a "
+            "write. Any two majorities share a server, so every new leader has every committed "
+            "write.",
         ),
     ]
     return Story("Raft in five minutes", cluster, steps)
 
 
 def figure_8() -> Story:
-    """Figure 8 of the Raft paper: why a leader commits only entries of its own term by counting."""
+    """Figure 8 of the Raft paper: why a majority is not enough for an entry of an earlier term."""
     config = replace(
         MANUAL_ELECTIONS,
         election_timeout_ms=(2000, 3000),
@@ -247,8 +254,8 @@ def figure_8() -> Story:
         ),
         Step(
             175,
-            "(a) S1 is elected in term 2, and adds entry 2: a no-op, as every new leader does. "
-            "Messages get lost, and the entry reaches only S2.",
+            "(a) S1 is elected in term 2 and adds entry 2, its no-op. Some messages get lost, and "
+            "the entry reaches only S2.",
             show=LOGS,
             servers=["S1", "S2"],
             entry=2,
@@ -270,42 +277,44 @@ def figure_8() -> Story:
         ),
         Step(
             445,
-            "(c) S1 copies its old entry 2 to S3, and knows that three of the five servers have "
-            "it. Yet S1 does not commit it, and the next steps show why.",
+            "(c) S1 copies its old entry 2 to S3, so three of the five servers have it. Yet S1 "
+            "does not commit it, and the next steps show why.",
             show=LOGS,
             servers=["S1", "S2", "S3"],
             entry=2,
-            task="The paper's (e): play until entry 3 is committed. Then crash S1, restart S5, and "
-            "let S5 time out. Can it still win?",
+            task="In the whole lab, play until entry 3 is committed. Then crash S1, restart S5 and "
+            "make it time out. Can S5 win?",
         ),
         Step(
             525,
-            "S1 crashes, and S5 restarts and wins term 5. Voters compare the terms of the last "
-            "entries first, and S5's term 3 beats the term 2 of S2 and S3.",
+            "S1 crashes, and S5 restarts and wins term 5. S2 and S3 vote for it because its log "
+            "ended with an entry from term 3, which is newer than their last entry, from term 2.",
             show=LOGS,
             servers=["S5"],
             entry=2,
         ),
         Step(
             655,
-            "(d) S5 copies its own entry 2 to the others, and overwrites the one that a majority "
-            "had. If S1 had committed that one, a committed entry would now be lost.",
+            "(d) S5 copies its own entry 2 to the others, overwriting the one that a majority had. "
+            "If S1 had committed that one, a committed entry would now be lost.",
             show=LOGS,
             servers=["S2", "S3"],
             entry=2,
         ),
         Step(
             795,
-            "So a leader counts copies only of entries from its own term. Once S5's entry 3, of "
-            "term 5, is on a majority, it is committed, and with it every entry before it.",
+            "That is why a majority is enough only for an entry from the leader's own term. Once a "
+            "majority has S5's entry 3, from term 5, it is committed, along with every entry "
+            "before it.",
             show=LOGS,
             servers=["S5"],
             entry=3,
         ),
         Step(
             900,
-            "Now those entries are safe, as in the paper's (e). S5 crashes and S1 tries again, but "
-            "its log ends in term 4 and the voters' logs end in term 5, so they all refuse.",
+            "Now these entries are safe, as in part (e) of the figure. S5 crashes and S1 runs for "
+            "leader again, but its log ends in term 4 and the others' logs end in term 5, so they "
+            "all refuse.",
             show=LOGS,
             servers=["S1"],
             entry=3,

@@ -26,12 +26,6 @@ def fits_the_window(page: Page) -> bool:
 
 def test_a_visitor_goes_from_the_front_page_to_a_lab_and_searches_the_api(visit):
     page = visit("")
-    box = page.get_by_title("The Raft lab").bounding_box()
-    assert box["width"] > 1000
-    assert 600 < box["height"] <= 768 - box["y"]
-    lab = page.frame_locator("iframe")
-    expect(lab.get_by_role("button", name=re.compile(r"^S1\b")).first).to_be_visible(**PATIENT)
-
     page.get_by_role("link", name="Learn Raft").click()
     page.get_by_role("main").get_by_role("link", name="Elections", exact=True).click()
     page.wait_for_url("**/labs/01_elections.html")

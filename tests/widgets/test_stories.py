@@ -8,7 +8,7 @@ import pytest
 from raftcore import Cluster
 from raftcore.staging import elect
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.events import Completed, VoteCounted
 from raftcore.vocabulary.messages import AppendEntries, RequestVote
 from widgets import Story
 from widgets.stories import figure_8, raft_in_five_minutes
@@ -38,6 +38,7 @@ class Moment:
         self.answered = [
             event.command.value for event in self.events if isinstance(event, Completed)
         ]
+        self.counted = {event.voter for event in self.events if isinstance(event, VoteCounted)}
         self.cut_from_s1 = {
             target
             for (source, target), link in self.view.links.items()
@@ -62,9 +63,9 @@ Claims = dict[str, Callable[[Moment], bool]]
 
 FIVE_MINUTES: Claims = {
     "five servers": lambda m: m.logs == "- - - - -",
-    "none yet": lambda m: m.roles == "F0 F0 F0 F0 F0",
+    "isn't one yet": lambda m: m.roles == "F0 F0 F0 F0 F0",
     "S1's time": lambda m: m.roles == "C1 F0 F0 F0 F0" and m.sent == {RequestVote},
-    "majority": lambda m: m.roles == "L1 F1 F1 F1 F1" and len(m.voters("S1")) >= 3,
+    "three votes": lambda m: m.roles == "L1 F1 F1 F1 F1" and m.counted == {"S1", "S2", "S5"},
     "heartbeats": lambda m: m.roles == "L1 F1 F1 F1 F1" and m.sent == {AppendEntries},
     "no-op": lambda m: m.logs == "1 1 1 1 1" and m.x == "- - - - -",
     "x=1": lambda m: m.logs == "11 1 1 1 1" and m.cut_from_s1 == {"S4", "S5"} and not m.answered,
@@ -81,8 +82,13 @@ FIVE_MINUTES: Claims = {
     "two leaders": lambda m: m.roles == "F3 L3 L4 F4 F4",
     "x=3": lambda m: m.commits == "3 3 5 5 5" and m.x == "1 1 3 3 3",
     "repaired": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.logs.startswith("1133 1133 "),
-    "replace": lambda m: m.logs == "11344 11344 11344 11344 11344" and m.answered == ["1", "3"],
-    "agree": lambda m: m.x == "3 3 3 3 3" and m.commits == "5 5 5 5 5",
+    "replace": lambda m: (
+        m.logs == "11344 11344 11344 11344 11344"
+        and m.x == "3 3 3 3 3"
+        and m.answered == ["1", "3"]
+    ),
+    "plot": lambda m: m.commits == "5 5 5 5 5",
+    "every committed write": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.x == "3 3 3 3 3",
 }
 
 FIGURE_8: Claims = {
@@ -108,7 +114,9 @@ FIGURE_8: Claims = {
 }
 
 
-@pytest.mark.parametrize("make, claims", [(raft_in_five_minutes, FIVE_MINUTES), (figure_8, FIGURE_8)])
+@pytest.mark.parametrize(
+    "make, claims", [(raft_in_five_minutes, FIVE_MINUTES), (figure_8, FIGURE_8)]
+)
 def test_each_caption_is_true_at_its_moment(make: Callable[[], Story], claims: Claims):
     story = make()
     assert not story.run.violations
@@ -121,11 +129,14 @@ def test_each_caption_is_true_at_its_moment(make: Callable[[], Story], claims: C
     "word, explanation",
     [
         ("leader", "in charge"),
+        ("candidate", "asks the others to vote"),
         ("term", "called a term"),
+        ("follower", "The other servers"),
+        ("client", "a program"),
         ("majority", "three of the five"),
         ("heartbeat", "called heartbeats"),
         ("log", "list of changes"),
-        ("entry", "list of changes"),
+        ("entr", "called entries"),
         ("no-op", "changes nothing"),
         ("commit", "never be lost"),
         ("store", "copy of the data"),
@@ -154,11 +165,11 @@ def test_the_tasks_of_the_first_story_turn_out_as_it_teaches():
     crashes.crash("S3")
     assert not crashes.client("C1").set("x", "6").ok
 
+    split.crash("S5")
     split.submit("C2", "SET y 2", through="S2")
     split.submit("C3", "SET z 3", through="S3")
-    split.run_for(200)
-    stores = split.view.servers.values()
-    assert {key for server in stores for key in server.kv_store} == {"x", "z"}
+    split.run_for(1000)
+    assert {key for server in split.view.servers.values() for key in server.kv_store} == {"x"}
 
 
 def test_s5_cannot_win_once_entry_3_of_figure_8_is_committed():

@@ -72,6 +72,17 @@ def size(files: Iterable[Path]) -> int:
     return sum(len(gzip.compress(file.read_bytes(), 6)) for file in files)
 
 
+def front_measurements() -> list[Measurement]:
+    with visitor() as (page, fetched):
+        page.goto("index.html", wait_until="commit")
+        moving_s = page.evaluate(NEXT_MOMENT)
+        page.locator("[data-arrived]").wait_for()
+    return [
+        at_most("the front page: a moving picture", moving_s, 1, "{:.2f} s"),
+        at_most("  all that it downloads", size(fetched) / 1e3, 300, "{:.0f} kB"),
+    ]
+
+
 def page_measurements() -> list[Measurement]:
     with visitor() as (page, fetched):
         empty, before_s = page.evaluate(FRAMES, 2_000), browser_time_s(page)
@@ -104,4 +115,4 @@ def tour_measurement() -> Measurement:
 def measurements() -> list[Measurement]:
     if not all((SITE / part).is_dir() for part in ("lab", "lite")):
         raise FileNotFoundError("build the site first: make site")
-    return [*page_measurements(), tour_measurement()]
+    return [*front_measurements(), *page_measurements(), tour_measurement()]

@@ -1,4 +1,4 @@
-"""The front page and its sibling: each is an exported story, within front.html.
+"""The front page and the page of Figure 8. Each is an exported story inside front.html.
 
 Below the story is the text of pages/index.md, as Sphinx has rendered it.
 """
@@ -19,7 +19,10 @@ HERE = Path(__file__).parent
 LAB = '<a href="lab/">Play in the lab</a>'
 TOUR = '<a href="labs/00_tour.html">Take the tour</a>'
 STORIES = {
-    "index.html": (raft_in_five_minutes, f'<a href="figure-8.html">A harder case</a>{LAB}{TOUR}'),
+    "index.html": (
+        raft_in_five_minutes,
+        f'<a href="figure-8.html">Next story: Figure 8</a>{LAB}{TOUR}',
+    ),
     "figure-8.html": (figure_8, f'<a href="labs/05_safety.html">More on safety</a>{LAB}{TOUR}'),
 }
 """For each page, its story and the links that appear at the last step."""

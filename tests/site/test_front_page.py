@@ -1,0 +1,63 @@
+"""The two stories of the site, and the way from a step into the lab, with one start of Python."""
+
+from collections.abc import Callable
+
+import pytest
+from browser.lab_page import button, clock_ms, leader, server
+from playwright.sync_api import Page, expect
+
+from raftcore import Cluster
+from widgets import Story
+from widgets.stories import figure_8, raft_in_five_minutes
+
+PATIENT = {"timeout": 120_000}
+FITS = """() => document.documentElement.scrollWidth <= innerWidth
+    && document.querySelector(".front").offsetHeight <= innerHeight"""
+
+
+def arrives_at(page: Page, caption: str) -> None:
+    shown = page.locator(".rl-caption[data-arrived] .rl-texts [data-current]")
+    expect(shown).to_contain_text(caption, **PATIENT)
+
+
+@pytest.mark.parametrize("width, height", [(1366, 768), (390, 844)])
+@pytest.mark.parametrize("address, make", [("", raft_in_five_minutes), ("figure-8.html", figure_8)])
+def test_each_step_fits_the_window_and_links_to_its_moment_without_loading_python(
+    visit: Callable[..., Page], address: str, make: Callable[[], Story], width: int, height: int
+):
+    story = make()
+    page = visit(address, viewport={"width": width, "height": height}, reduced_motion="reduce")
+    onward = page.get_by_role("navigation", name="Where to go next")
+    for number, step in enumerate(story.steps, 1):
+        if number > 1:
+            expect(onward).to_be_hidden()
+            page.keyboard.press("ArrowRight")  # with no click before it
+            page.wait_for_url(f"**/{address}#{number}")
+        arrives_at(page, step.caption)
+        assert page.evaluate(FITS), number
+        linked = Cluster.from_url(page.locator("[data-do=story-link]").evaluate("a => a.href"))
+        assert linked.view == story.run.fork(step.at_ms).view
+    expect(onward).to_be_in_viewport()
+    loaded = page.evaluate("performance.getEntriesByType('resource').map(file => file.name)")
+    assert [name for name in loaded if not name.endswith("icon.svg")] == []
+
+
+@pytest.mark.slow
+def test_a_reader_does_a_task_in_the_lab_and_comes_back_to_the_step(visit: Callable[..., Page]):
+    steps = raft_in_five_minutes().steps
+    page = visit("#4")
+    arrives_at(page, steps[3].caption)
+    page.get_by_role("button", name="Next").click()
+    arrives_at(page, steps[4].task)
+
+    page.locator("[data-do=story-link]").click()
+    page.wait_for_selector("body[data-phase=live]")
+    expect(page.get_by_text(steps[4].task)).to_be_visible(**PATIENT)
+    assert (leader(page), clock_ms(page)) == ("S1", steps[4].at_ms)
+    server(page, "S1").click()
+    button(page, "crash").click()
+    button(page, "play").click()
+    leader(page, other_than="S1")
+
+    page.go_back()
+    arrives_at(page, steps[4].caption)

@@ -11,6 +11,7 @@ from widgets import Story
 from widgets.stories import figure_8, raft_in_five_minutes
 
 PATIENT = {"timeout": 120_000}
+WINDOWS = [(1366, 768), (390, 750)]
 FITS = """() => document.documentElement.scrollWidth <= innerWidth
     && document.querySelector(".front").offsetHeight <= innerHeight"""
 
@@ -20,13 +21,12 @@ def arrives_at(page: Page, caption: str) -> None:
     expect(shown).to_contain_text(caption, **PATIENT)
 
 
-@pytest.mark.parametrize("width, height", [(1366, 768), (390, 844)])
 @pytest.mark.parametrize("address, make", [("", raft_in_five_minutes), ("figure-8.html", figure_8)])
 def test_each_step_fits_the_window_and_links_to_its_moment_without_loading_python(
-    visit: Callable[..., Page], address: str, make: Callable[[], Story], width: int, height: int
+    visit: Callable[..., Page], address: str, make: Callable[[], Story]
 ):
     story = make()
-    page = visit(address, viewport={"width": width, "height": height}, reduced_motion="reduce")
+    page = visit(address, reduced_motion="reduce")
     onward = page.get_by_role("navigation", name="Where to go next")
     for number, step in enumerate(story.steps, 1):
         if number > 1:
@@ -34,7 +34,9 @@ def test_each_step_fits_the_window_and_links_to_its_moment_without_loading_pytho
             page.keyboard.press("ArrowRight")  # with no click before it
             page.wait_for_url(f"**/{address}#{number}")
         arrives_at(page, step.caption)
-        assert page.evaluate(FITS), number
+        for width, height in WINDOWS:
+            page.set_viewport_size({"width": width, "height": height})
+            assert page.evaluate(FITS), (number, width)
         linked = Cluster.from_url(page.locator("[data-do=story-link]").evaluate("a => a.href"))
         assert linked.view == story.run.fork(step.at_ms).view
     expect(onward).to_be_in_viewport()

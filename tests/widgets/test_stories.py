@@ -62,7 +62,7 @@ Claims = dict[str, Callable[[Moment], bool]]
 """For each step in its order, some words of its caption, and whether the caption is true."""
 
 FIVE_MINUTES: Claims = {
-    "five servers": lambda m: m.logs == "- - - - -",
+    "five in this story": lambda m: m.logs == "- - - - -",
     "isn't one yet": lambda m: m.roles == "F0 F0 F0 F0 F0",
     "S1's time": lambda m: m.roles == "C1 F0 F0 F0 F0" and m.sent == {RequestVote},
     "three votes": lambda m: m.roles == "L1 F1 F1 F1 F1" and m.counted == {"S1", "S2", "S5"},

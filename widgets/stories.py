@@ -46,8 +46,8 @@ def raft_in_five_minutes() -> Story:
     steps = [
         Step(
             40,
-            "If your data is on one server, you lose it when that server fails. So these five "
-            "servers will each keep a copy, and the hard part is keeping the copies the same.",
+            "Data on a single server is lost when that server fails. Raft keeps a copy on several "
+            "servers, five in this story, and the hard part is keeping the copies the same.",
         ),
         Step(
             150,
@@ -68,8 +68,8 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             352,
-            "The other servers are now followers. The leader keeps sending them small messages, "
-            "called heartbeats, which restart their timers and so prevent another election.",
+            "The other servers are followers. The leader keeps sending them small messages, called "
+            "heartbeats, that restart their timers.",
             task="In the whole lab, click S1, crash it and press Play. Who takes over?",
         ),
         Step(
@@ -143,8 +143,8 @@ def raft_in_five_minutes() -> Story:
             "catches up.",
             show=STORES,
             servers=["S1"],
-            task="In the whole lab, crash two servers, send a write and press Play. Does it still "
-            "work with three down?",
+            task="In the whole lab, crash two servers, send a write and press Play. Then try it "
+            "with three.",
         ),
         Step(
             1200,
@@ -156,12 +156,11 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             1360,
-            "The other three hear no heartbeats, so they elect S3 in term 4. Now there are two "
-            "leaders, because S2 doesn't know that it has been replaced.",
+            "The other three hear no heartbeats and elect S3. Now there are two leaders, because "
+            "S2 doesn't know that it has been replaced.",
             show=STORES,
             servers=["S2", "S3"],
-            task="In the whole lab, crash S5, send a write and press Play. Can either leader "
-            "commit it?",
+            task="In the whole lab, crash S5 and send a write. Can either leader commit it?",
         ),
         Step(
             1540,
@@ -277,13 +276,13 @@ def figure_8() -> Story:
         ),
         Step(
             445,
-            "(c) S1 copies its old entry 2 to S3, so three of the five servers have it. Yet S1 "
-            "does not commit it, and the next steps show why.",
+            "(c) S1 copies its old entry 2 to S3. Now a majority has it, yet S1 does not commit "
+            "it. The next steps show why.",
             show=LOGS,
             servers=["S1", "S2", "S3"],
             entry=2,
-            task="In the whole lab, play until entry 3 is committed. Then crash S1, restart S5 and "
-            "make it time out. Can S5 win?",
+            task="In the whole lab, play until entry 3 is committed. Can S5 still win if you crash "
+            "S1 and restart S5?",
         ),
         Step(
             525,
@@ -320,7 +319,7 @@ def figure_8() -> Story:
             entry=3,
         ),
     ]
-    return Story("Figure 8: when a majority is not enough", cluster, steps)
+    return Story("Figure 8 of the paper", cluster, steps)
 
 
 def _run_losing_entries(cluster: Cluster, until_ms: float, **lost: Collection[int]) -> None:

@@ -75,25 +75,24 @@ def raft_in_five_minutes() -> Story:
         Step(
             390,
             "Each server keeps a log: a numbered list of changes to the data, called entries. A "
-            "new leader starts with an entry that changes nothing, a “no-op”, marked here t1 for "
-            "term 1.",
+            "new leader first adds a “no-op”, an entry that changes nothing (t1 stands for term "
+            "1).",
             show=LOGS,
             entry=1,
         ),
         Step(
             424,
-            "A client, C1, is a program that uses the data, and it asks the leader to write x=1. "
-            "S1 adds that to its log and sends it to the others, but its connections to S4 and S5 "
-            "have just failed.",
+            "A program that uses the data, the client C1, asks the leader to write x=1. S1 adds "
+            "that to its log and sends it to the others, but its connections to S4 and S5 have "
+            "just failed.",
             show=LOGS,
             servers=["S1"],
             entry=2,
         ),
         Step(
             448,
-            "S2 and S3 confirm that they have the entry, which makes a majority with S1. Only now "
-            "does S1 mark it as committed (a solid box) and promise C1 that the write will never "
-            "be lost.",
+            "S2 and S3 confirm the entry, so a majority has it. Only now does S1 mark it as "
+            "committed (full colour) and promise C1 that the write will never be lost.",
             show=LOGS,
             servers=["S1", "S2", "S3"],
             entry=2,
@@ -189,8 +188,8 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             1700,
-            "This plot shows how many entries each server knew to be committed, over time. S1 and "
-            "S2 fell behind during the split, but the majority kept working.",
+            "The solid lines show how many entries each server knew to be committed. S1 and S2 "
+            "fell behind during the split, but the majority kept working.",
             show=["ring", "plot"],
             servers=["S1", "S2"],
         ),

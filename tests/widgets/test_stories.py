@@ -87,7 +87,7 @@ FIVE_MINUTES: Claims = {
         and m.x == "3 3 3 3 3"
         and m.answered == ["1", "3"]
     ),
-    "plot": lambda m: m.commits == "5 5 5 5 5",
+    "solid lines": lambda m: m.commits == "5 5 5 5 5",
     "every committed write": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.x == "3 3 3 3 3",
 }
 
@@ -132,7 +132,7 @@ def test_each_caption_is_true_at_its_moment(make: Callable[[], Story], claims: C
         ("candidate", "asks the others to vote"),
         ("term", "called a term"),
         ("follower", "The other servers"),
-        ("client", "a program"),
+        ("client", "program that uses the data"),
         ("majority", "three of the five"),
         ("heartbeat", "called heartbeats"),
         ("log", "list of changes"),

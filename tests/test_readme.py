@@ -9,6 +9,7 @@ from helpers.plain_raft import PlainRaft
 
 from raftcore import Cluster
 from raftcore.course.challenges import CHALLENGES, verify
+from raftcore.course.challenges.catalogue import BY_LAB
 from raftcore.course.copy_labs import LABS
 from raftcore.staging import cluster_with_leader
 from raftcore.study import LocalProcesses
@@ -163,8 +164,16 @@ def test_challenges_page_examples_run():
 
 def test_challenges_page_lists_all():
     page = (ROOT / "docs" / "challenges.md").read_text(encoding="utf-8")
-    rows = [f"| {it.name} | {it.section} | {it.par} | {it.teaches} |" for it in CHALLENGES.values()]
-    assert [line for line in page.splitlines() if line.startswith("| ")][2:] == rows
+    listed = {
+        f"{number} {title}": table.strip().splitlines()[2:]
+        for number, title, table in re.findall(r"### Lab (\d+): (.*)\n([^#]*)", page)
+    }
+    assert listed == {
+        lab: [f"| {it.name} | {it.section} | {it.par} | {it.teaches} |" for it in challenges]
+        for lab, challenges in BY_LAB.items()
+    }
+    for lab in BY_LAB:
+        assert (ROOT / "labs" / f"{lab.lower().replace(' ', '_')}.ipynb").is_file()
 
 
 def test_every_make_command_exists():

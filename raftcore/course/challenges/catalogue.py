@@ -13,20 +13,21 @@ from raftcore.course.challenges.timing import TIMING
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 
-TOPICS = (
-    ELECTIONS,
-    REPLICATION,
-    PARTITIONS,
-    SAFETY,
-    PERSISTENCE,
-    SNAPSHOTS,
-    MEMBERSHIP,
-    CLIENTS,
-    TIMING,
-)
+BY_LAB = {
+    "01 Elections": ELECTIONS,
+    "02 Replication": REPLICATION,
+    "04 Partitions": PARTITIONS,
+    "05 Safety": SAFETY,
+    "06 Persistence": PERSISTENCE,
+    "07 Snapshots": SNAPSHOTS,
+    "08 Membership": MEMBERSHIP,
+    "09 Clients": CLIENTS,
+    "12 Election timing": TIMING,
+}
+"""The built-in challenges, by the lab that teaches their topic."""
 
 CHALLENGES: dict[str, ChallengeSpec] = {
-    challenge.name: challenge for topic in TOPICS for challenge in topic
+    challenge.name: challenge for topic in BY_LAB.values() for challenge in topic
 }
 
 

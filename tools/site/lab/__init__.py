@@ -23,7 +23,7 @@ from pathlib import Path
 from string import Template
 from zipfile import ZipFile
 
-from raftcore.course.challenges import CHALLENGES
+from raftcore.course.challenges.catalogue import BY_LAB
 from tools.site.paths import ROOT, WORK
 from tools.site.pyodide import RUNTIME, wheel
 
@@ -54,7 +54,12 @@ def build(folder: Path) -> None:
     lock = json.loads((RUNTIME / "pyodide-lock.json").read_bytes()) | {"packages": {}}
     worker = _bundle("worker.js", BUILT_FILES=files, BUILT_LOCK=lock)
     script = _bundle("page.js", BUILT_FILES=files, BUILT_WORKER=worker)
-    challenges = "".join(f"<option>{escape(name)}</option>" for name in CHALLENGES)
+    challenges = "".join(
+        f'<optgroup label="Lab {lab}">'
+        + "".join(f"<option>{escape(challenge.name)}</option>" for challenge in group)
+        + "</optgroup>"
+        for lab, group in BY_LAB.items()
+    )
     page = Template((HERE / "index.html").read_text(encoding="utf-8"))
     text = page.substitute(challenges=challenges, style=_bundle("page.css"), script=script)
     (folder / "index.html").write_text(text, encoding="utf-8")

@@ -1,4 +1,7 @@
-"""The notebooks in `labs` run from top to bottom in a real kernel."""
+"""The notebooks in `labs` run from top to bottom in a real kernel.
+
+The studies are run by the build of the site, which `make test-all` includes.
+"""
 
 import os
 import shutil
@@ -21,9 +24,6 @@ def notebooks(pattern: str) -> list[str]:
 def run(name: str, folder: Path) -> None:
     """Run a notebook in this folder, where it saves its files. Raise the error of a cell."""
     notebook = nbformat.read(LABS / name, as_version=4)
-    for cell in notebook.cells:
-        if "runs_in_tests" in cell.metadata:
-            cell.source += f"\nRUNS = {cell.metadata.runs_in_tests}"
     NotebookClient(notebook, timeout=120, record_timing=False).execute(cwd=folder)
 
 
@@ -33,8 +33,8 @@ def test_a_lab_runs(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", notebooks(EXERCISES) + notebooks("studies/*.ipynb"))
-def test_an_exercise_or_a_study_runs(name: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize("name", notebooks(EXERCISES))
+def test_an_exercise_runs(name: str, tmp_path: Path) -> None:
     run(name, tmp_path)
 
 

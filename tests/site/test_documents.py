@@ -1,23 +1,35 @@
 """The documents of the site, as a visitor reads them."""
 
+import json
 import re
-from html import unescape
+from html import escape, unescape
 from importlib import import_module
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
+import pytest
 from helpers.public_modules import PUBLIC
 from playwright.sync_api import Page, expect
 
+from raftcore import Cluster
 from tools.site.lite import LABS
-from tools.site.paths import SITE
+from tools.site.paths import ROOT, SITE
 
 PATIENT = {"timeout": 60_000}
 
 
 def pages() -> list[Path]:
-    others = (SITE / "lab", SITE / "lite")
+    others = (SITE / "lab", SITE / "lite", SITE / "_runs")
     return [page for page in SITE.rglob("*.html") if not any(map(page.is_relative_to, others))]
+
+
+def article(page: Path) -> str:
+    """The HTML of a page without its navigation."""
+    return page.read_text(encoding="utf-8").partition("<article")[2].partition("</article>")[0]
+
+
+def words(html: str) -> list[str]:
+    return re.findall(r"[^\W_]+|%", unescape(re.sub(r"(?s)<script.*?</script>|<[^>]*>", "", html)))
 
 
 def fits_the_window(page: Page) -> bool:
@@ -38,7 +50,7 @@ def test_a_visitor_goes_from_the_front_page_to_a_lab_and_searches_the_api(visit)
     page.get_by_placeholder("Search").fill("run_until_elected")
     page.keyboard.press("Enter")
     page.get_by_role("link", name="raftcore.Cluster.run_until_elected").click()
-    page.wait_for_url("**/api/raftcore.html#*")
+    page.wait_for_url("**/api/raftcore.Cluster.html#*")
     expect(page.get_by_role("listitem").filter(has_text="size: 1 to 9 servers")).to_be_visible()
     expect(page.locator("pre").first).to_contain_text("cluster.crash(cluster.leader)")
 
@@ -81,7 +93,8 @@ def test_each_tutorial_has_a_picture_and_says_how_to_run_it():
 
 def test_the_reference_has_each_public_name():
     for module in PUBLIC:
-        text = (SITE / "api" / f"{module}.html").read_text(encoding="utf-8")
+        parts = (SITE / "api").glob(f"{module}.[A-Z]*.html")
+        text = "".join(map(article, (SITE / "api" / f"{module}.html", *parts)))
         names = import_module(module).__all__
         assert [name for name in names if f">{name}<" not in text] == []
 
@@ -89,3 +102,87 @@ def test_the_reference_has_each_public_name():
 def test_the_site_has_no_model_solution():
     solutions = ("tests/helpers", "tests/nodes/go_raft", "tests/nodes/article")
     assert [name for name in solutions if (SITE / name).exists()] == []
+
+
+def test_the_reference_begins_with_cluster_and_lab_and_has_no_long_page():
+    listed = re.findall(r'toctree-l1"><a [^>]*>([^<]*)', article(SITE / "api.html"))
+    assert listed[:2] == ["Cluster", "Lab"]
+    lengths = {page.name: len(words(article(page))) for page in (SITE / "api").glob("*.html")}
+    assert {name: length for name, length in lengths.items() if length > 4_000} == {}
+
+
+NOT_TEXT = re.compile(
+    r"!\[[^]]*\]\([^)]*\)"  # a picture
+    r"|(?<=\])\([^)\s]*\)"  # where a link leads
+    r"|^ *```\w+$|^ *\d+\. "  # the language of a block, the number of an item
+    r"|</?(details|summary|b|br|img|picture|source)\b[^>]*>|<!--.*?-->|&\w+;",
+    re.MULTILINE,
+)
+
+
+def test_each_word_of_a_document_or_notebook_is_on_its_page():
+    """Sphinx gives a meaning to some plain Markdown, such as "%" at the start of a line."""
+    lost = {}
+    for pattern in ("*.md", "docs/**/*.md", "tests/transcripts/*.md", "labs/**/*.ipynb"):
+        for source in ROOT.glob(pattern):
+            if ".ipynb_checkpoints" in source.parts:
+                continue
+            text = source.read_text(encoding="utf-8")
+            if source.suffix == ".ipynb":
+                text = "\n".join("".join(cell["source"]) for cell in json.loads(text)["cells"])
+            shown = "".join(words(article(SITE / source.relative_to(ROOT).with_suffix(".html"))))
+            position = 0
+            for line in NOT_TEXT.sub("", text).splitlines():
+                wanted = "".join(words(escape(line)))
+                if (found := shown.find(wanted, position)) < 0:
+                    lost[source.name] = line
+                    break
+                position = found + len(wanted)
+    assert lost == {}
+
+
+def test_each_study_shows_results_and_only_pages_with_figures_load_plotly():
+    for notebook in LABS.glob("studies/*.ipynb"):
+        text = article(SITE / "labs" / "studies" / f"{notebook.stem}.html")
+        assert re.search('class="(plot|dataframe)"', text), notebook
+    for page in pages():
+        text = page.read_text(encoding="utf-8")
+        assert ("data-plotly=" in text) == ('<div class="plot"' in text), page
+
+
+def test_an_exercise_shows_no_output_but_its_stills():
+    for page in (*SITE.glob("labs/exercises/*.html"), *SITE.glob("labs/project/0*.html")):
+        text = article(page)
+        assert text.count('<div class="output ') == text.count("<figure>"), page
+
+
+def test_each_still_leads_to_its_run():
+    ways = [
+        unescape(address)
+        for page in SITE.glob("labs/**/*.html")
+        for address in re.findall(r'(?:<a href="([^"]*)">)?<img alt="A still', article(page))
+    ]
+    links = [way for way in ways if "lab/#" in way]
+    assert len(links) > 50
+    assert all("_runs/" in way for way in ways if way not in links)
+    for link in links:
+        Cluster.from_url(link)  # raises if the run turns out differently
+
+
+@pytest.mark.parametrize("width", [1366, 390])
+def test_a_visitor_sees_the_figures_of_a_study(visit, width):
+    page = visit("labs/studies/figure_16.html", viewport={"width": width, "height": 768})
+    page.locator(".plot").first.scroll_into_view_if_needed()
+    expect(page.locator(".plot:has(.scatterlayer .trace)")).to_have_count(2, **PATIENT)
+    expect(page.get_by_role("columnheader", name="published_ms")).to_be_visible()
+    assert fits_the_window(page)
+
+
+def test_a_visitor_uncovers_a_predicted_result_and_watches_a_replay(visit):
+    page = visit("labs/01_elections.html")
+    result = page.get_by_text("150 to 150 ms: 0 of 20")
+    expect(result).to_be_hidden()
+    page.get_by_text("Predict first").click()
+    expect(result).to_be_visible()
+    page.get_by_role("link", name="Watch a replay").click()
+    expect(page.locator(".replay-violation").first).to_be_visible(**PATIENT)

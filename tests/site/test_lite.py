@@ -98,3 +98,25 @@ def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[
     expect(run_in_first_cell(page, "cluster.recording")).to_have_text(
         "This cell needs the installed lab: in the browser, Python has no pandas.", timeout=LIMIT_MS
     )
+
+
+def test_renaming_a_saved_notebook_brings_back_the_original(visit: Callable[..., Page]) -> None:
+    """As docs/site.md and docs/troubleshooting.md say."""
+    name, mine = "01_elections.ipynb", "# my own work"
+    page = visit(f"lite/lab/index.html?path={name}")
+    first = page.locator(".jp-CodeCell .cm-content:visible").first
+    first.fill(mine)
+    page.keyboard.press("Control+s")
+    page.get_by_text("Saving completed").wait_for()
+    page.reload()
+    shows(first, mine)
+
+    page.get_by_role("menuitem", name="File", exact=True).click()
+    page.get_by_role("menuitem", name="Rename Notebook").click()
+    page.get_by_role("dialog").get_by_role("textbox").fill("mine.ipynb")
+    page.keyboard.press("Enter")
+    page.get_by_role("tab", name="mine.ipynb").wait_for()
+    page.goto(f"lite/lab/index.html?path={name}")
+    shows(first, "Cluster(seed=8")
+    page.goto("lite/lab/index.html?path=mine.ipynb")
+    shows(first, mine)

@@ -24,7 +24,7 @@ def build(folder: Path) -> None:
     shutil.rmtree(SOURCES.parent, ignore_errors=True)
     shutil.copytree(HERE / "pages", SOURCES)
     documents.write(SOURCES)
-    notebooks.write(SOURCES)
+    notebooks.write(SOURCES, HTML)
     documents.write_linked_files(SOURCES)
     api.write(SOURCES)
     options = ["--quiet", "--fail-on-warning", "--conf-dir", str(HERE)]

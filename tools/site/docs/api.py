@@ -1,8 +1,9 @@
-"""The API reference: a page for each module that ARCHITECTURE.md calls public."""
+"""The API reference: the modules that ARCHITECTURE.md calls public."""
 
 import inspect
 import re
 import sys
+from collections.abc import Iterator
 from importlib import import_module
 from pathlib import Path
 from textwrap import indent
@@ -19,10 +20,56 @@ from widgets.views.base import View
 OURS = ("raftcore", "widgets")
 
 
+FIRST = ("raftcore.Cluster", "widgets.Lab")
+"""The pages with which the reference begins."""
+
+PARTS = {
+    "raftcore": {
+        "Cluster": "Cluster",
+        "Config": "Config|BASIC|FIGURE_2",
+        "Server": "Server|Role",
+        "Rules": "Rules|Rulebook",
+        "Recording": "Recording|Scenario|diff",
+        "Commands": r".*\.commands",
+        "Messages": r".*messages|Reason",
+        "Actions": r".*\.actions",
+        "Errors": r".*\.errors",
+    },
+    "raftcore.consensus": {
+        "NodeState": "NodeState",
+        "RaftNode": "RaftNode|Ready",
+        "Elections": "election|pre_vote|stickiness|transfer",
+        "Replication": "replication|reads|await_round",
+        "Snapshots": "snapshots|install_snapshot|Snapshot.*",
+        "Membership": "membership",
+    },
+    "raftcore.course": {
+        "Challenges": r"CHALLENGES|.*\.challenges\..*",
+        "Predictions": r"QUESTIONS|Answer|.*\.predictions\..*",
+        "Grading": r"EXERCISES|.*\.(grading|classroom|project)\..*",
+    },
+    "raftcore.study": {
+        "Measures": r".*\.measures",
+        "Networks": r".*_NETWORK|.*\.networks",
+        "Experiments": r"[A-Z_\d]+|.*\.(?!campaign|parameters|workload|executor)\w+",
+    },
+    "widgets": {"Lab": "Lab", "Views": r"Timeline|.*Plot|widgets\.views\..*"},
+}
+"""The pages into which a long module is split, by title.
+
+A name goes to the first page whose pattern matches it or the module that defines it. Other names
+stay on the module's page.
+"""
+
+
 def write(sources: Path) -> None:
     (sources / "api").mkdir()
     for module in public_modules():
-        (sources / "api" / f"{module}.rst").write_text(_page(module), encoding="utf-8")
+        for name, text in _pages(module):
+            (sources / "api" / f"{name}.rst").write_text(text, encoding="utf-8")
+    with (sources / "api.md").open("a", encoding="utf-8") as index:
+        pages = "\n".join(f"api/{name}" for name in (*FIRST, *public_modules()))
+        index.write(f"\n```{{toctree}}\n:maxdepth: 2\n:titlesonly:\n\n{pages}\n```\n")
 
 
 def public_modules() -> list[str]:
@@ -31,25 +78,53 @@ def public_modules() -> list[str]:
     return re.findall(r"`([\w.]+)`", " ".join(re.findall(r"(?m)^\| (.*?) \|", section)))
 
 
-def _page(name: str) -> str:
-    module = import_module(name)
+def _pages(module: str) -> Iterator[tuple[str, str]]:
+    """The name and text of the module's page, and of its parts."""
+    imported = import_module(module)
+    left = {name: getattr(imported, name) for name in sorted(imported.__all__)}
+    head = [_heading(module, "="), f".. automodule:: {module}"]
+    listed = []
+    for title, pattern in PARTS.get(module, {}).items():
+        members = {
+            name: left.pop(name)
+            for name, value in list(left.items())
+            if any(re.fullmatch(pattern, it) for it in (name, getattr(value, "__module__", "")))
+        }
+        assert members, f"no name of {module} belongs on the page {title}"
+        page = f"{module}.{title}"
+        start = [_heading(title, "="), f".. currentmodule:: {module}", f"From :py:mod:`{module}`."]
+        yield page, _page(start, module, members)
+        if page in FIRST:
+            head.append(f"Begin with :doc:`{page}`.")
+        else:
+            listed.append(page)
+    if listed:
+        head.append(".. toctree::\n   :titlesonly:\n\n" + indent("\n".join(listed), "   "))
+    yield module, _page(head, module, left)
+
+
+def _page(head: list[str], module: str, members: dict[str, object]) -> str:
     groups: dict[str, list[str]] = {
         title: [] for title in ("Classes", "Functions", "Values", "Errors", "Modules")
     }
-    for member in sorted(module.__all__):
-        title, entry = _entry(name, member, getattr(module, member))
+    for name, value in members.items():
+        title, entry = _entry(module, name, value)
         groups[title].append(entry)
-    parts = [f"{name}\n{'=' * len(name)}", f".. automodule:: {name}"]
-    for title, entries in groups.items():
-        if entries:
-            parts += [f"{title}\n{'-' * len(title)}", *entries]
+    filled = {title: entries for title, entries in groups.items() if entries}
+    parts = list(head)
+    for title, entries in filled.items():
+        parts += [_heading(title, "-"), *entries] if len(filled) > 1 else entries
     return "\n\n".join(parts) + "\n"
+
+
+def _heading(title: str, line: str) -> str:
+    return f"{title}\n{line * len(title)}"
 
 
 def _entry(module: str, name: str, value: object) -> tuple[str, str]:
     """The title of its group, and its directive."""
     if inspect.ismodule(value):
-        heading = f"{name}\n{'~' * len(name)}"
+        heading = _heading(name, "~")
         return "Modules", f"{heading}\n\n.. automodule:: {value.__name__}\n   :members:"
     if inspect.isfunction(value):
         return "Functions", f".. autofunction:: {name}"

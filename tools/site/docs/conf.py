@@ -5,12 +5,16 @@ import re
 from sphinx.application import Sphinx
 
 from tools.site.docs.docstrings import as_rst
+from tools.site.docs.outputs import PLOTLY
 
 project = html_title = "Raft lab"
 extensions = ["myst_nb", "sphinx.ext.autodoc"]
 
 myst_heading_anchors = 4
-nb_execution_mode = "off"  # notebooks.py has added the pictures
+# In plain Markdown, a line that begins with "%" or "+++", or looks like "(a)=", is text.
+myst_disable_syntax = ["myst_line_comment", "myst_block_break", "myst_target"]
+nb_execution_mode = "off"  # notebooks.py has added the outputs
+nb_code_prompt_show, nb_code_prompt_hide = "Predict first, then see the result", "Result"
 highlight_language = "text"  # of indented blocks, which are commands and diagrams
 smartquotes = False  # it would turn --option into a dash
 
@@ -53,7 +57,14 @@ def omit_navigation(app: Sphinx, page: str, _template: str, context: dict, _tree
         del context["toctree"]
 
 
+def add_plots(app: Sphinx, _page: str, _template: str, context: dict, _tree: object) -> None:
+    """Only to the pages that have a figure."""
+    if 'class="plot"' in context.get("body", ""):
+        app.add_js_file("plots.js", loading_method="defer", **{"data-plotly": PLOTLY})
+
+
 def setup(app: Sphinx) -> None:
     app.connect("autodoc-process-docstring", convert_docstring)
     app.connect("html-page-context", omit_navigation, priority=400)  # before furo
+    app.connect("html-page-context", add_plots)
     app.connect("autodoc-process-signature", shorten_defaults)

@@ -1,0 +1,36 @@
+"""Runs a notebook in a kernel, so that its cells have their outputs."""
+
+import shutil
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import nbformat
+from nbclient import NotebookClient
+from nbformat import NotebookNode
+
+FOR_STUDENTS_TO_SOLVE = ("exercises", "project")
+
+
+def execute(file: Path) -> NotebookNode:
+    """The notebook with its outputs, and with those of tools/site/stills.py.
+
+    An exercise runs only up to its last lab, since the rest would grade an empty solution.
+    """
+    notebook = nbformat.read(file, as_version=4)
+    cells = [cell for cell in notebook.cells if cell.cell_type == "code"]
+    if file.parent.name in FOR_STUDENTS_TO_SOLVE:
+        while cells and "lab = " not in cells[-1].source:
+            cells.pop()
+    running = nbformat.v4.new_notebook()
+    running.cells = [nbformat.v4.new_code_cell("%load_ext tools.site.stills"), *cells]
+    with TemporaryDirectory() as folder:
+        for starter in file.parent.glob("*.py"):
+            shutil.copy(starter, folder)
+        NotebookClient(
+            running,
+            timeout=600,
+            coalesce_streams=True,
+            store_widget_state=False,
+            extra_arguments=["--IPKernelApp.log_level=ERROR"],
+        ).execute(cwd=folder)
+    return notebook

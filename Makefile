@@ -109,8 +109,9 @@ PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0 --i
 test: $(TOOLS)
 	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m 'not slow'
 
+# Building the site has run the labs.
 test-all: $(TOOLS) site
-	@$(PYTEST)
+	@$(PYTEST) --deselect=tests/labs/test_notebooks.py::test_a_lab_runs
 
 # check and tidy leave a user's own files alone: they take only those that git tracks.
 tracked = $(or $(wildcard $(shell git ls-files $(1))),$(error make $@ needs a clone of the git repository))
@@ -137,7 +138,7 @@ build/course/.ready: $(READY)
 
 # Only the tests that do more here than in make test-all.
 COURSE_TESTS := tests/course/test_solutions.py tests/course/test_integrations.py tests/course/test_exercise_notebooks.py \
-    tests/course/project/test_points.py tests/course/predictions tests/labs/test_notebooks.py::test_an_exercise_or_a_study_runs
+    tests/course/project/test_points.py tests/course/predictions tests/labs/test_notebooks.py::test_an_exercise_runs
 
 course-check: $(TOOLS) build/course/.ready
 	@COURSE_TOOLS='$(CURDIR)/build/course/bin' COURSE_SEEDS=$(SEEDS) $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 $(COURSE_TESTS)

@@ -46,12 +46,12 @@ def prepare(notebook: NotebookNode, file: Path, html: Path) -> None:
             elif file.parent.name not in FOR_STUDENTS_TO_SOLVE:
                 results += _results(output)
         cell.outputs = results + stills + figures
-        if is_predicted and results and not (stills or figures):
+        if is_predicted and cell.outputs and not stills:
             cell.metadata["tags"] = [*cell.metadata.get("tags", []), "hide-output"]
 
 
 def _results(output: NotebookNode) -> list[NotebookNode]:
-    """A printed text, a table or a value, without widgets and lines of progress."""
+    """A printed text, a table or a value, without widgets and warnings."""
     if output.output_type == "stream":
         return [output] if output.name == "stdout" else []
     data = output.data
@@ -85,8 +85,8 @@ def _figure(figure: dict) -> str:
     height = layout.get("height") or layout["template"]["layout"].get("height", 450)
     data = json.dumps(figure, separators=(",", ":")).replace("<", r"\u003c")
     return (
-        f'<div class="wide"><div class="plot" style="height: {height}px"></div>'
-        f'<script type="application/json">{data}</script></div>'
+        f'<div class="plot" style="height: {height}px"></div>'
+        f'<script type="application/json">{data}</script>'
     )
 
 

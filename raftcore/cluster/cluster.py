@@ -174,6 +174,7 @@ class Cluster(ActionMethods):
 
         site: the address of its front page, such as "https://example.org/raft/".
         caption: plain text of at most 500 characters, such as a task, shown above the lab.
+
         Raises ControlError for a run that uses your own functions or nodes, or without a trace.
         """
         given: object = site

@@ -412,7 +412,7 @@ def section(name: str) -> str:
     """The section of a table in docs/data.md."""
     head = " ".join(getattr(Recording, name).__doc__.split("\n\n")[0].split())
     rows = [
-        f"| `{column}` | {schema.dtype} | {schema.meaning} |"
+        f"| `{column}` | {schema.dtype} | " + schema.meaning.replace("|", r"\|") + " |"
         for column, schema in TABLES[name].items()
     ]
     return "\n".join(

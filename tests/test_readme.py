@@ -173,7 +173,7 @@ def test_challenges_page_lists_all():
         for lab, challenges in BY_LAB.items()
     }
     for lab in BY_LAB:
-        assert (ROOT / "labs" / f"{lab.lower().replace(' ', '_')}.ipynb").is_file()
+        assert (LABS / f"{lab.lower().replace(' ', '_')}.ipynb").is_file()
 
 
 def test_every_make_command_exists():

@@ -52,7 +52,7 @@ def test_a_visitor_goes_from_the_front_page_to_a_lab_and_searches_the_api(visit)
     page.get_by_role("link", name="raftcore.Cluster.run_until_elected").click()
     page.wait_for_url("**/api/raftcore.Cluster.html#*")
     expect(page.get_by_role("listitem").filter(has_text="size: 1 to 9 servers")).to_be_visible()
-    page.get_by_role("article").get_by_role("link", name="raftcore", exact=True).first.click()
+    page.get_by_role("main").get_by_role("link", name="raftcore", exact=True).first.click()
     expect(page.locator("pre").first).to_contain_text("cluster.crash(cluster.leader)")
 
     page.set_viewport_size({"width": 390, "height": 844})
@@ -116,7 +116,7 @@ NOT_TEXT = re.compile(
     r"!\[[^]]*\]\([^)]*\)"  # a picture
     r"|(?<=\])\([^)\s]*\)"  # where a link leads
     r"|^ *```\w+$|^ *\d+\. "  # the language of a block, the number of an item
-    r"|</?(details|summary|b|br|img|picture|source)\b[^>]*>|<!--.*?-->|&\w+;",
+    r"|</?(details|summary|b|br|sup|img|picture|source)\b[^>]*>|<!--.*?-->|&\w+;",
     re.MULTILINE,
 )
 

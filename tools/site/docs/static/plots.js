@@ -26,6 +26,7 @@
     // Beside the axes, a legend would take a third of a phone's width.
     if (plot.clientWidth < NARROW_PX) {
       layout.legend = { ...layout.legend, orientation: "h", x: 0, xanchor: "left", y: 0, yanchor: "bottom", yref: "container" };
+      layout.legend.title = { ...layout.legend.title, side: "top" };
       layout.height = plot.clientHeight + LEGEND_PX;
       plot.style.height = `${layout.height}px`;
     }

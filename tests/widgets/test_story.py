@@ -87,6 +87,16 @@ def test_a_step_that_the_story_lacks_is_refused(cluster: Cluster, lab: Lab):
     assert lab.notice == Mentions("1 to 3 … 4")
 
 
+@pytest.mark.parametrize("text", ["👩\u200d💻", "می\u200cخواهم", "\u200fשלום", "Mehr\xadheit"])
+def test_a_caption_may_have_joiners_and_marks(text: str):
+    assert Step(0, text).caption == text
+
+
+def test_a_step_shows_the_actions_of_its_own_moment(cluster: Cluster):
+    with Story("A crash", cluster, [STEPS[1], Step(400, "S2 is down.")]).lab(2) as lab:
+        assert not lab.view.servers["S2"].alive
+
+
 @pytest.mark.parametrize(
     "make, facts",
     [

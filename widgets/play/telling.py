@@ -1,5 +1,6 @@
 """The steps of a story, and where in it a lab is."""
 
+import re
 from collections.abc import Sequence
 from typing import Literal, TypeAlias
 
@@ -16,6 +17,8 @@ SLOWEST_SPEED = 1 / 75
 """Of the way to a step: a message takes about half a second."""
 LONGEST_WAY_MS = 5_000.0
 """Real time."""
+_UNPRINTABLE = re.compile(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
+"""`str.isprintable` would also refuse the joiners and marks that emoji, Persian and Hebrew need."""
 
 StoryMode: TypeAlias = Literal["story", "lab", "introduction"]
 
@@ -64,7 +67,7 @@ class Step:
 def check_text(name: str, text: object, *, may_be_empty: bool = False) -> str:
     """The text, if a page can show it. Raises ConfigError."""
     words = " ".join(text.split()) if isinstance(text, str) else None
-    if words is not None and words.isprintable() and (words or may_be_empty):
+    if words is not None and not _UNPRINTABLE.search(words) and (words or may_be_empty):
         return words
     raise ConfigError(f"{name}={short_repr(text)} must be a string with printable text")
 

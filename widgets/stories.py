@@ -57,7 +57,8 @@ def raft_in_five_minutes() -> Story:
         Step(
             177,
             "S1's timer runs out first, so it becomes a candidate (C) and asks the others to vote "
-            "for it. Each election starts a new numbered period, called a term.",
+            "for it. Each election starts a new numbered period, called a term, with its own "
+            "colour.",
             servers=["S1"],
         ),
         Step(
@@ -106,8 +107,8 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             560,
-            "Now S1 crashes, and the heartbeats stop. S4 and S5 have never heard of x=1: if one of "
-            "them became the leader, the write would be lost.",
+            "Now S1 crashes; its log fades but is still on its disk. S4 and S5 never got x=1: if "
+            "one of them became the leader, the write would be lost.",
             show=STORES,
             servers=["S4", "S5"],
             task="In the whole lab, click S4, then Time out, then Play. Can S4 win?",

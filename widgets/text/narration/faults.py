@@ -98,7 +98,7 @@ def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
 
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
-    return Narration("All links work again: the leader sends what others have missed. §5.3")
+    return Narration("All links work again: a leader can send what others have missed. §5.3")
 
 
 def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:

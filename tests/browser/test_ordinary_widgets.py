@@ -16,9 +16,10 @@ SPECIAL = {
     "Lab": "Lab(led(), playing=False)",
     "ModelExplorer": "ModelExplorer(ModelPath(Bounds(terms=1)))",
     "RuleEditor": "RuleEditor(Lab(led(), playing=False))",
+    "Story": 'Story("A leader", led(), [Step(500, "One server leads.")]).lab()',
     "predict": 'predict("Who can win the election?", seed=3)',
 }
-PUBLIC = [*widgets.__all__, *widgets.course.__all__]
+PUBLIC = sorted({*widgets.__all__, *widgets.course.__all__} - {"Step"})  # a step is not a widget
 NAMES = [name for name in PUBLIC if name[0].isupper() or name in SPECIAL]
 SETUP = f"""from ipywidgets import *
 from raftcore import Cluster

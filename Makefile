@@ -22,15 +22,7 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-# Do not ask new users about Jupyter's newsletter.
-NO_NEWS := .venv/etc/jupyter/labconfig
-
-# Jupyter refuses to run as root, as in a container, without this option.
-AS_ROOT := $(shell test "$$(id -u)" != 0 || echo --allow-root)
-# Without a screen no browser can open; Jupyter prints the address.
-SCREEN  := $(shell test "$$(uname)" != Linux || test -n "$$DISPLAY$$WAYLAND_DISPLAY$$BROWSER" || echo --no-browser)
-
-.PHONY: help setup lab go-nodes test test-all check course-check site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab go-nodes test test-all check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
@@ -39,6 +31,7 @@ help:
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
+	@echo 'make dist     build the wheel and the source archive in dist, from the files that are committed or staged'
 	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
 	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
@@ -66,9 +59,7 @@ $(READY): pyproject.toml constraints.txt
 	    { echo '$(PYTHON) comes without venv or ensurepip. On Debian and Ubuntu: apt install python3-venv' >&2; exit 1; }
 	@echo 'Installing the lab in .venv. This takes a minute or two, once …'
 	@test -x $(HERE)/python || '$(PYTHON)' -m venv .venv || { rm -rf .venv; exit 1; }
-	@$(GET) .
-	@mkdir -p $(NO_NEWS)
-	@echo '{"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": true}}' > $(NO_NEWS)/page_config.json
+	@$(GET) '.[pysyncobj]'
 	@touch $@
 
 $(TOOLS): $(READY)
@@ -90,14 +81,8 @@ $(NODE_TOOLS): package.json
 	@npm install --no-audit --no-fund --loglevel=error
 	@touch $@
 
-# The workspace has the file browser closed, which leaves more room for the lab.
-JUPYTERLAB = JUPYTERLAB_WORKSPACES_DIR=.venv/workspaces $(HERE)/python -m jupyterlab
-
 lab: $(READY)
-	@echo 'The lab opens in your browser. If it does not, open the address shown below. Press Ctrl-C twice to stop it.'
-	@$(JUPYTERLAB) workspaces import widgets/jupyterlab_workspace.json >/dev/null
-	@$(JUPYTERLAB) --ip=127.0.0.1 --port=$(PORT) $(AS_ROOT) $(SCREEN) \
-	    --log-level=WARN --LabApp.default_url=/lab/tree/labs/00_tour.ipynb
+	@$(HERE)/raft-lab --port=$(PORT)
 
 go-nodes: $(READY)
 	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd, Hashicorp; Etcd.build(); Hashicorp.build()'
@@ -143,11 +128,15 @@ COURSE_TESTS := tests/course/test_solutions.py tests/course/test_integrations.py
 course-check: $(TOOLS) build/course/.ready
 	@COURSE_TOOLS='$(CURDIR)/build/course/bin' COURSE_SEEDS=$(SEEDS) $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 $(COURSE_TESTS)
 
+dist: $(TOOLS)
+	@rm -rf dist
+	@$(HERE)/python -m tools.dist dist
+
 # JupyterLite extends JupyterLab, so it is not installed in .venv.
 build/site-env/.ready: pyproject.toml constraints.txt
 	@echo 'Installing the tools that build the site, once …'
 	@'$(PYTHON)' -m venv build/site-env
-	@build/site-env/bin/python -m pip --disable-pip-version-check -qq install --constraint constraints.txt --editable '.[site]'
+	@build/site-env/bin/python -m pip --disable-pip-version-check -qq install --constraint constraints.txt --editable '.[site,pysyncobj]'
 	@touch $@
 
 site: build/site-env/.ready $(NODE_TOOLS)
@@ -179,10 +168,10 @@ SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarc
 wheel-check: build/wheels/.ready
 	@for python in $(PYTHONS); do for system in $(SYSTEMS); do \
 	    echo "Python $$python on $$system"; \
-	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: --no-binary pysyncobj \
+	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: \
 	        --python build/wheels/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
 	done; done
-	@echo 'Every dependency of the lab has wheels for all of these, except pysyncobj, which is pure Python.'
+	@echo 'Every dependency of the lab has wheels for all of these.'
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -c 'import sys; from raftcore.fuzz import hunt; found = hunt(seeds=$(RUNS), keep_going=True); sys.exit(found and found.as_code())'
@@ -218,9 +207,10 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 
 # Run this with the oldest supported Python, so that the versions work with newer ones too. Then run make wheel-check.
 # Later versions of soupsieve refuse Python 3.11.4 and older, as in Debian 12. Those of argon2-cffi-bindings have no wheel for Intel Macs.
+# With jsonschema 4.25 and later, Jupyter and pytest start 2 s later.
 pins: build/pins/bin/python
 	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation,site]' \
-	    'soupsieve<3' 'argon2-cffi-bindings<26'
+	    'soupsieve<3' 'argon2-cffi-bindings<26' 'jsonschema<4.25'
 	@{ sed -n '/^#/p' constraints.txt; build/pins/bin/python -m pip --disable-pip-version-check freeze --exclude-editable; } > build/constraints.txt
 	@mv build/constraints.txt constraints.txt
 	@echo "$$(grep -c == constraints.txt) versions in constraints.txt"
@@ -229,5 +219,5 @@ build/pins/bin/python:
 	@$(PYTHON) -m venv build/pins
 
 clean:
-	rm -rf .venv node_modules build .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis ./*.egg-info
+	rm -rf .venv node_modules build dist .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis ./*.egg-info
 	find raftcore widgets tests tools labs -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -1,7 +1,7 @@
-# For conda, and for Binder (repo2docker): the lab and pytest, with the bounds of pyproject.toml, held by tests/test_environment.py.
+# For conda, and for Binder (repo2docker): the lab, pysyncobj and pytest, with the bounds of pyproject.toml, held by tests/test_environment.py.
 # `make conda-check` creates this environment and tries it.
 #
-#     conda env create -f environment.yml && conda activate raft-lab && jupyter lab labs/00_tour.ipynb
+#     conda env create -f environment.yml && conda activate raft-lab && raft-lab
 name: raft-lab
 channels:
   - conda-forge
@@ -17,7 +17,6 @@ dependencies:
   - pyarrow>=18
   - msgspec>=0.20
   - cloudpickle>=3.1
-  - jsonschema<4.25
   - pytest>=8.3
   - pytest-xdist>=3.8
   - hypothesis>=6.100

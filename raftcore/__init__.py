@@ -104,6 +104,8 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
         },
     )
 
+__version__ = "0.1.0"
+
 __all__ = [
     "BASIC",
     "FIGURE_2",

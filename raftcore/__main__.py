@@ -1,4 +1,4 @@
-"""Command line: `python -m raftcore --help` lists the commands."""
+"""Command line: `raft-lab --help` lists the commands. `python -m raftcore` is the same program."""
 
 import argparse
 import os
@@ -7,13 +7,17 @@ from collections.abc import Sequence
 from importlib import import_module
 from io import TextIOWrapper
 
+from raftcore import __version__
 from raftcore._support.printable import printable
+from raftcore._support.program_name import program_name
 from raftcore.vocabulary.errors import RaftLabError
 
 LIVE = "raftcore.live.command_line"
 """It can't be imported on Windows."""
 
 COMMANDS = {
+    "raftcore.course.open_tour": ("open",),
+    "raftcore.course.copy_labs": ("labs",),
     LIVE: (
         "serve",
         "create",
@@ -28,7 +32,6 @@ COMMANDS = {
         "bench",
         "members",
     ),
-    "raftcore.course.copy_labs": ("labs",),
     "raftcore.conformance.command_line": ("test",),
     "raftcore.course.classroom.command_line": ("handout", "grade", "assignment"),
 }
@@ -57,12 +60,16 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def _run(words: Sequence[str]) -> int:
+    if not words or words[0].startswith(("--port", "--no-browser")):
+        words = ["open", *words]
     parser = argparse.ArgumentParser(
-        prog="python -m raftcore",
-        description="Run Raft on this machine, test it in simulated time, and grade exercises.",
+        prog=program_name(),
+        description="Open the labs, run Raft on this machine, test it in simulated time, and grade "
+        "exercises. The default command is open.",
     )
+    parser.add_argument("--version", action="version", version=f"raft-lab {__version__}")
     commands = parser.add_subparsers(required=True, metavar="command")
-    wanted = [module for module, names in COMMANDS.items() if words and words[0] in names]
+    wanted = [module for module, names in COMMANDS.items() if words[0] in names]
     for module in wanted or [module for module in COMMANDS if module != LIVE or os.name == "posix"]:
         import_module(module).add_commands(commands)
     parsed = parser.parse_args(words)

@@ -1,5 +1,5 @@
-"""The command `python -m raftcore labs FOLDER`, which copies the notebooks and the project's
-starters. It never overwrites a file.
+"""The command `raft-lab labs FOLDER`, which copies the notebooks and the project's starters. It
+never overwrites a file.
 """
 
 import argparse
@@ -9,10 +9,11 @@ from pathlib import Path
 
 from raftcore._support.atomic_files import save_atomically
 
-LABS = Path(os.environ.get("RAFT_LAB_NOTEBOOKS", Path(__file__).parents[2] / "labs"))
-"""It is beside `raftcore` in the repository, and pip installs it there too. The tests set the
-variable to a copy without a user's changes.
-"""
+_IN_A_WHEEL, _IN_A_CLONE = Path(__file__).with_name("labs"), Path(__file__).parents[2] / "labs"
+LABS = Path(
+    os.environ.get("RAFT_LAB_NOTEBOOKS", _IN_A_WHEEL if _IN_A_WHEEL.is_dir() else _IN_A_CLONE)
+)
+"""The tests set the variable to a copy without a user's changes."""
 
 TOUR = "00_tour.ipynb"
 COPIED = "**/*.ipynb", "project/*.py", "project/*.go"
@@ -29,22 +30,26 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
 
 def run(wanted: argparse.Namespace) -> int:
     """Run the command. Raises OSError."""
-    if not (LABS / TOUR).is_file():
-        raise FileNotFoundError(f"the notebooks are not in {LABS}; install the lab with pip")
-    copied = 0
-    for name in _files():
-        original, target = (LABS / name).read_bytes(), wanted.folder / name
-        if not target.exists():
-            _write(target, original)
-            copied += 1
-        elif target.read_bytes() != original:
+    copied = copy_missing(wanted.folder)
+    for name in lab_files():
+        if (target := wanted.folder / name).read_bytes() != (LABS / name).read_bytes():
             sys.stdout.write(f"kept {target}, which differs; remove it to get the original\n")
     sys.stdout.write(f"files copied: {copied}. Open {wanted.folder / TOUR} in JupyterLab.\n")
     return 0
 
 
-def _files() -> list[Path]:
-    """Their paths within `LABS`, without Jupyter's checkpoints."""
+def copy_missing(folder: Path) -> int:
+    """Copy the files that the folder does not have, and return their number. Raises OSError."""
+    missing = [name for name in lab_files() if not (folder / name).exists()]
+    for name in missing:
+        _write(folder / name, (LABS / name).read_bytes())
+    return len(missing)
+
+
+def lab_files() -> list[Path]:
+    """Their paths within `LABS`, without Jupyter's checkpoints. Raises OSError."""
+    if not any(LABS.glob("*.ipynb")):
+        raise FileNotFoundError(f"the notebooks are not in {LABS}; install the lab with pip")
     names = sorted(path.relative_to(LABS) for pattern in COPIED for path in LABS.glob(pattern))
     return [name for name in names if not any(part.startswith(".") for part in name.parts)]
 

@@ -8,7 +8,6 @@ supports later ones.
 
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from importlib.metadata import version
 from io import BytesIO
 from tempfile import SpooledTemporaryFile
 from typing import IO
@@ -58,7 +57,7 @@ Only high ones find the three bytes that similar times in `until_ms` share.
 """
 
 # read once, since an interrupt while it is read would leave a file open
-LAB_VERSION = version("raft-lab")
+LAB_VERSION: str = sys.modules["raftcore"].__version__  # importing it would be a cycle
 
 _WHAT_PYARROW_RAISES = (
     pa.ArrowException,

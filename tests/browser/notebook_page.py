@@ -8,7 +8,7 @@ from nbformat.v4 import new_code_cell, new_notebook
 from playwright.sync_api import Page, expect
 
 from browser.jupyter_server import Jupyter
-from widgets.assets import read_assets
+from raftcore.course.open_tour import WORKSPACE
 
 LIMIT_MS = 120_000
 
@@ -141,10 +141,8 @@ def clear(page: Page) -> None:
 
 
 def open_as_make_lab(page: Page, jupyter: Jupyter) -> None:
-    """Opens the tour in the workspace that `make lab` imports, and waits for its kernel."""
-    jupyter.ask(
-        "lab/api/workspaces/default", "PUT", json.loads(read_assets("jupyterlab_workspace.json"))
-    )
+    """Opens the tour in the workspace of `raft-lab`, and waits for its kernel."""
+    jupyter.ask("lab/api/workspaces/default", "PUT", json.loads(WORKSPACE.read_bytes()))
     page.goto("/lab/tree/labs/00_tour.ipynb", timeout=LIMIT_MS)
     page.wait_for_function(CONNECTED, timeout=LIMIT_MS)
 

@@ -9,6 +9,7 @@ import sys
 from functools import partial
 from pathlib import Path
 
+from raftcore.course.open_tour import WORKSPACE
 from tools.site.lite.kernel import write_kernel
 from tools.site.paths import ROOT, WORK
 
@@ -38,7 +39,7 @@ def build(folder: Path) -> None:
     _copy_course(source / "files")
     (source / "workspaces").mkdir()
     shutil.copy(
-        ROOT / "widgets" / "jupyterlab_workspace.json",
+        WORKSPACE,
         source / "workspaces" / "default.jupyterlab-workspace",
     )
     kernel = {

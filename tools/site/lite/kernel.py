@@ -10,6 +10,7 @@ from importlib.metadata import distribution
 from pathlib import Path
 from zipfile import ZipFile
 
+from raftcore import __version__
 from tools.site.paths import ROOT
 from tools.site.pyodide import RUNTIME, wheel
 
@@ -98,10 +99,10 @@ def _collect(packages: Path, micropip_version: str) -> None:
 
 
 def _write_metadata(folder: Path) -> None:
-    """The lab finds its version and its viewers there."""
+    """The lab finds its viewers there."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     folder.mkdir()
-    (folder / "METADATA").write_text("Name: {name}\nVersion: {version}\n".format(**project))
+    (folder / "METADATA").write_text(f"Name: {project['name']}\nVersion: {__version__}\n")
     with (folder / "entry_points.txt").open("w") as file:
         for group, points in project["entry-points"].items():
             file.writelines([f"[{group}]\n", *(f"{name} = {it}\n" for name, it in points.items())])

@@ -7,8 +7,8 @@ RUNS   ?= 5000
 SAMPLE ?= 0
 SEEDS  ?= 3
 
-# docs/troubleshooting.md has the same commands for Windows PowerShell, which has no make.
-HERE  := .venv/bin
+# On Windows, make runs in Git Bash. docs/troubleshooting.md has the commands for PowerShell, which has no make.
+HERE  := .venv/$(if $(filter Windows_NT,$(OS)),Scripts,bin)
 READY := .venv/.ready
 TOOLS := .venv/.ready-tools
 BENCH := .venv/.ready-bench
@@ -22,13 +22,14 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup lab go-nodes test test-all check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab go-nodes test test-all test-slow test-browser test-go test-site check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
 	@echo 'make go-nodes build the nodes Etcd and Hashicorp, which need Go and two Debian packages (docs/nodes.md)'
 	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
 	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
+	@echo '              or one part of it: make test-slow, test-browser, test-go or test-site'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
 	@echo 'make dist     build the wheel and the source archive in dist, from the files that are committed or staged'
@@ -98,18 +99,33 @@ test: $(TOOLS)
 test-all: $(TOOLS) site
 	@$(PYTEST) --deselect=tests/labs/test_notebooks.py::test_a_lab_runs
 
+# Together, these four run what test-all runs. The workflow runs them side by side.
+test-slow: $(TOOLS)
+	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m 'not go'
+
+test-go: $(TOOLS) go-nodes
+	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m go
+
+test-browser: $(TOOLS)
+	@$(PYTEST) tests/browser
+
+test-site: $(TOOLS) site
+	@$(PYTEST) tests/site
+
 # check and tidy leave a user's own files alone: they take only those that git tracks.
-tracked = $(or $(wildcard $(shell git ls-files $(1))),$(error make $@ needs a clone of the git repository))
+# They go through xargs, since on Windows their names are too long for one command.
+tracked = $(if $(shell git ls-files Makefile),,$(error make $@ needs a clone of the git repository))\
+    git ls-files $(1) | while read -r file; do test ! -f "$$file" || echo "$$file"; done | xargs
 FOR_LINT = $(call tracked,'*.py' '*.ipynb' pyproject.toml)
 FOR_FORMAT = $(call tracked,'*.py' '*.ipynb' '*.md')
-NOTEBOOKS = $(call tracked,'*.ipynb')
+FOR_NOTEBOOKS = $(call tracked,'*.ipynb')
 
 check: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
-	@$(HERE)/ruff format --check --quiet $(FOR_FORMAT) || { echo 'make tidy formats these files' >&2; exit 1; }
-	@$(HERE)/ruff check --quiet $(FOR_LINT)
+	@$(FOR_FORMAT) $(HERE)/ruff format --check --quiet || { echo 'make tidy formats these files' >&2; exit 1; }
+	@$(FOR_LINT) $(HERE)/ruff check --quiet
 	@$(HERE)/python -m mypy --no-error-summary
 	@$(HERE)/lint-imports --no-logo
-	@$(HERE)/nbstripout --verify $(NOTEBOOKS) || \
+	@$(FOR_NOTEBOOKS) $(HERE)/nbstripout --verify || \
 	    { echo 'make tidy clears the outputs of these notebooks' >&2; exit 1; }
 	@$(HERE)/python -m pytest -q tests/test_tidy.py tests/test_layers.py
 	@$(if $(NPM),npm run --silent check,echo 'npm is not installed: the JavaScript is not checked.')
@@ -197,9 +213,9 @@ WRITE_NODE_SCHEMA = import json; from raftcore.nodes.wire import json_schema; \
     print(json.dumps(json_schema(), indent=2))
 
 tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
-	@$(HERE)/ruff check --fix --quiet $(FOR_LINT)
-	@$(HERE)/ruff format --quiet $(FOR_FORMAT)
-	@$(HERE)/nbstripout $(NOTEBOOKS)
+	@$(FOR_LINT) $(HERE)/ruff check --fix --quiet
+	@$(FOR_FORMAT) $(HERE)/ruff format --quiet
+	@$(FOR_NOTEBOOKS) $(HERE)/nbstripout
 	@$(HERE)/python -m widgets.js.write_types
 	@$(HERE)/python -c '$(WRITE_SCHEMA)' > docs/scenario.schema.json
 	@$(HERE)/python -c '$(WRITE_NODE_SCHEMA)' > docs/nodes.schema.json

@@ -1,6 +1,7 @@
 """What all tests share."""
 
 import gc
+import os
 import signal
 import sys
 from collections.abc import Iterator
@@ -8,6 +9,8 @@ from typing import Any
 
 import pytest
 from helpers.golden import Golden
+from helpers.needs import skip_or_fail
+from helpers.paths import ROOT
 from helpers.tracked import git, use_staged_labs
 from hypothesis import settings
 from xdist.scheduler import LoadScopeScheduling
@@ -35,6 +38,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    if os.name != "posix":  # pytest would import this package to look for examples
+        config.option.ignore = [*(config.option.ignore or []), str(ROOT / "raftcore" / "live")]
+
+
 def pytest_collection_finish() -> None:
     """Leave the thousands of collected tests out of each garbage collection.
 
@@ -44,6 +52,12 @@ def pytest_collection_finish() -> None:
     gc.freeze()
     gc.enable()
     gc.set_threshold(50_000, 20, 100)
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    for mark in item.iter_markers("go"):
+        if missing := mark.kwargs["missing"]:
+            skip_or_fail(missing)
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

@@ -7,11 +7,11 @@ tests share it, one after the other, and nothing of a test is left for the next 
 test at the end if the browser's console said an error.
 """
 
-import os
 import shutil
 from collections.abc import Iterator
 
 import pytest
+from helpers.needs import skip_or_fail
 from playwright.sync_api import Browser, Page, sync_playwright
 
 from browser.jupyter_server import FLAGS, WINDOW, Jupyter, find_browser, run_jupyter
@@ -22,14 +22,9 @@ from browser.notebook_page import LIGHT, SHARED, clear, open_notebook, use_theme
 def browser_path() -> str:
     # without a user interface, it needs a quarter less time
     found = shutil.which("chromium-headless-shell") or find_browser()
-    if found:
-        return found
-    advice = (
-        "no browser found: install Chromium (Debian, Ubuntu: apt install chromium) or Google Chrome"
-    )
-    if os.environ.get("CI"):
-        pytest.fail(advice)
-    pytest.skip(advice)
+    if not found:
+        skip_or_fail("install Chromium (Debian, Ubuntu: apt install chromium) or Google Chrome")
+    return found
 
 
 @pytest.fixture(scope="package")

@@ -3,13 +3,14 @@
 import ast
 import inspect
 import pydoc
+from importlib import import_module
 from typing import get_args
 
 import pytest
+from helpers.needs import needs_posix
 
 from raftcore import Cluster
 from raftcore.cluster.action_methods import ActionMethods
-from raftcore.live import LiveCluster
 from raftcore.vocabulary.actions import Action, SetDisk, method_name
 
 
@@ -17,12 +18,14 @@ def public_methods(kind: type) -> set[str]:
     return {name for name, _ in inspect.getmembers(kind, inspect.isfunction) if name[0] != "_"}
 
 
-@pytest.mark.parametrize("name", sorted(public_methods(Cluster) & public_methods(LiveCluster)))
-def test_a_live_cluster_has_the_signature_of_a_simulated_one(name: str) -> None:
-    simulated, live = (inspect.signature(getattr(kind, name)) for kind in (Cluster, LiveCluster))
-    # only a live cluster refuses a change that would end it, so only there one can be forced
-    shared = [parameter for parameter in live.parameters.values() if parameter.name != "force"]
-    assert live.replace(parameters=shared) == simulated
+@needs_posix("real servers")
+def test_a_live_cluster_has_the_signatures_of_a_simulated_one() -> None:
+    kinds = Cluster, import_module("raftcore.live").LiveCluster
+    for name in public_methods(kinds[0]) & public_methods(kinds[1]):
+        simulated, live = (inspect.signature(getattr(kind, name)) for kind in kinds)
+        # only a live cluster refuses a change that would end it, so only there one can be forced
+        shared = [parameter for parameter in live.parameters.values() if parameter.name != "force"]
+        assert live.replace(parameters=shared) == simulated, name
 
 
 def test_help_shows_no_internal_names() -> None:

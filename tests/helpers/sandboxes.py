@@ -1,12 +1,8 @@
-"""What tests of submissions need of the machine. Continuous integration must have it."""
+"""The sandbox in which submissions run. A test that asks for it is skipped where there is none."""
 
-import os
-import shutil
 from functools import cache
-from typing import NoReturn
 
-import pytest
-
+from helpers.needs import skip_or_fail
 from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import Sandbox
 
@@ -16,15 +12,4 @@ def real_sandbox() -> Sandbox:
     try:
         return Sandbox.find()
     except GraderError as error:
-        _lacks(str(error))
-
-
-def need_go() -> None:
-    if not shutil.which("go"):
-        _lacks("Go is not installed")
-
-
-def _lacks(why: str) -> NoReturn:
-    if os.environ.get("CI"):
-        pytest.fail(why)
-    pytest.skip(why)
+        skip_or_fail(str(error))

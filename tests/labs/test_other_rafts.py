@@ -5,7 +5,7 @@ from typing import Any
 
 import nbformat
 import pytest
-from helpers.go import needs
+from helpers.needs import needs
 from helpers.notebooks import code_cells, names_after
 
 from raftcore.course import Tutorial

@@ -1,9 +1,13 @@
 """One live cluster for all tests. A test that crashes servers starts them again."""
 
+import os
 import sys
 from collections.abc import Iterator
 
 import pytest
+
+if os.name != "posix":
+    pytest.skip("needs Linux or macOS, for real servers", allow_module_level=True)
 
 from raftcore.live import LiveCluster
 

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
-from helpers.replayed_server import ReplayedServer
 from helpers.waiting import run_async, wait_until
+from live.replayed_server import ReplayedServer
 
 from raftcore.live import Client, LiveCluster
 from raftcore.vocabulary.events import Crashed

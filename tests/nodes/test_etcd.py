@@ -1,7 +1,7 @@
 """etcd's Raft library runs in the lab, alone and beside other Rafts."""
 
 import pytest
-from helpers.go import needs
+from helpers.needs import needs
 from helpers.plain_raft import PlainRaft
 from helpers.random_runs import random_runs
 

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from helpers.go import needs, needs_go
+from helpers.needs import needs, needs_go
 
 from raftcore import Cluster, RuleError
 from raftcore.nodes import Etcd, Hashicorp, go_program

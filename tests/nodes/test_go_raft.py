@@ -1,23 +1,19 @@
 """The model solution in Go passes the tests, and plays in the lab."""
 
-import os
-import shutil
-
 import pytest
 from helpers.go_raft import build_go_raft
+from helpers.needs import needs_go
 
 from raftcore import Cluster
 from raftcore.conformance import check_node
 from raftcore.nodes import Program
 from widgets import to_html
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, needs_go]
 
 
 @pytest.fixture(scope="module")
 def program(tmp_path_factory: pytest.TempPathFactory) -> Program:
-    if not shutil.which("go"):
-        (pytest.fail if os.environ.get("CI") else pytest.skip)("Go is not installed")
     return build_go_raft(tmp_path_factory.mktemp("go"))
 
 

@@ -1,7 +1,7 @@
 """hashicorp/raft runs in the lab. tests/labs/test_other_rafts.py has its livelock."""
 
 import pytest
-from helpers.go import needs
+from helpers.needs import needs
 
 from raftcore import Cluster
 from raftcore.custom_rules.rulebook import Rulebook

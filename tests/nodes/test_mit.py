@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from helpers import article_raft as mistakes
 from helpers.article_raft import ARTICLE, changed_article
-from helpers.go import needs_go
+from helpers.needs import needs_go
 
 from raftcore import Cluster, ConfigError, RuleError
 from raftcore.__main__ import main

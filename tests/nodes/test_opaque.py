@@ -2,8 +2,10 @@
 
 import json
 import sys
+from importlib import import_module
 
 import pytest
+from helpers.needs import needs_posix
 
 from raftcore import Cluster, Recording
 from raftcore.checks import why_no_leader, why_not_committed
@@ -14,7 +16,6 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
-from raftcore.live import LiveCluster
 from raftcore.modelcheck import Bounds
 from raftcore.nodes import Opaque, Program, Snapshot
 from raftcore.vocabulary import events as ev
@@ -205,7 +206,11 @@ def test_explanations_claim_no_more_than_the_node_shows():
     [
         (lambda: Cluster(size=3, node={"S1": OpaqueRaft}), "opaque … every server"),
         (lambda: Cluster(size=3, node=OpaqueRaft, logs={"S1": "1"}), "opaque … logs"),
-        (lambda: LiveCluster(node=OpaqueRaft), "opaque … simulated"),
+        pytest.param(
+            lambda: import_module("raftcore.live").LiveCluster(node=OpaqueRaft),
+            "opaque … simulated",
+            marks=needs_posix("real servers"),
+        ),
         (lambda: Bounds(rules=Rulebook(node=OpaqueRaft)), "model … built-in"),
     ],
 )

@@ -1,12 +1,12 @@
 """`load_raft` uses a student's file as it is now, and its errors name the line."""
 
 import gc
-import os
 import shutil
 from pathlib import Path
 
 import pytest
 from helpers import project_part_1
+from helpers.needs import needs_go
 
 from raftcore import Cluster
 from raftcore.course import grade_project, load_raft
@@ -24,8 +24,6 @@ def python_file(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def go_file(tmp_path: Path) -> Path:
-    if not shutil.which("go"):
-        (pytest.fail if os.environ.get("CI") else pytest.skip)("Go is not installed")
     for name in ("raft.go", "protocol.go"):
         shutil.copy(LABS / "project" / name, tmp_path)
     return tmp_path / "raft.go"
@@ -80,6 +78,7 @@ def test_a_wrong_file_is_refused(python_file: Path):
 
 
 @pytest.mark.slow
+@needs_go
 def test_the_go_starter_gets_nothing_and_each_call_builds_it_again(go_file: Path):
     first = load_raft(go_file)
     edit(go_file, "package main\n", 'package main\nimport "fmt"\n')
@@ -91,6 +90,7 @@ def test_the_go_starter_gets_nothing_and_each_call_builds_it_again(go_file: Path
 
 
 @pytest.mark.slow
+@needs_go
 def test_a_built_program_is_deleted_with_its_node(go_file: Path):
     built = Path(load_raft(go_file).command[0])
     gc.collect()
@@ -98,6 +98,7 @@ def test_a_built_program_is_deleted_with_its_node(go_file: Path):
 
 
 @pytest.mark.slow
+@needs_go
 def test_errors_of_go_name_the_line(go_file: Path):
     line = edit(go_file, GO_START, "r.currentTerm = r.log[3].Term")
     with pytest.raises(RuleError, match=rf"`panic: [^`]*with length 0 \(raft.go:{line}\)`"):

@@ -1,12 +1,12 @@
 """A submitted Raft gets the points of the notebook, and can't reach the judge or the lab's Raft."""
 
 import re
-import resource
 from pathlib import Path
 
 import pytest
+from helpers.needs import needs_go, needs_posix
 from helpers.paths import PLAIN_RAFT, ROOT
-from helpers.sandboxes import need_go, real_sandbox
+from helpers.sandboxes import real_sandbox
 
 from raftcore import Cluster, RuleError
 from raftcore.course.project import grade_part, load_raft
@@ -23,7 +23,7 @@ from raftcore.course.submissions.project_grading import grade_project_part
 from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.sandbox import Sandbox
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, needs_posix("grading the project")]
 
 PLAIN = PLAIN_RAFT.read_text(encoding="utf-8")
 GO_STARTER = (STARTERS / "raft.go").read_text(encoding="utf-8")
@@ -63,8 +63,8 @@ def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebo
     assert b"AttributeError" in outcome.replay
 
 
+@needs_go
 def test_a_raft_in_go_gets_all_points_under_another_name_and_with_prints(tmp_path):
-    need_go()
     text = (ROOT / "tests/nodes/go_raft/raft.go").read_text(encoding="utf-8")
     text = text.replace("Report() State {", 'Report() State {\nprintln("here")')
     outcome = graded(tmp_path, {"raft (1).go": text, "go.mod": "module x\ngo 1.99"})
@@ -81,8 +81,8 @@ def test_a_raft_in_go_gets_all_points_under_another_name_and_with_prints(tmp_pat
         ('import _ "go.etcd.io/etcd/raft"', "", "go.etcd.io/etcd/raft"),
     ],
 )
+@needs_go
 def test_go_that_does_not_compile_by_itself_gets_a_sentence(tmp_path, imports, code, said):
-    need_go()
     text = GO_STARTER.replace("package main", f"package main\n{imports}") + code
     with pytest.raises(RuleError, match=said):
         cluster_of(tmp_path, {"raft.go": text, "secret.txt": ""})
@@ -108,6 +108,7 @@ def test_a_file_that_gives_no_node_of_its_own_gets_no_points(tmp_path, text, sai
 
 
 def test_a_submission_can_not_limit_the_grader_for_later_students(tmp_path):
+    resource = pytest.importorskip("resource")
     before = resource.getrlimit(resource.RLIMIT_FSIZE)
     attack = "import os, resource as r\nr.prlimit(os.getppid(), r.RLIMIT_FSIZE, (1 << 25, 1 << 25))"
     graded(tmp_path, {"raft.py": attack})
@@ -169,8 +170,8 @@ def test_a_lack_of_real_time_or_memory_is_no_zero(tmp_path, monkeypatch, code, l
 @pytest.mark.parametrize(
     "script, said", [("exec sleep 60", "overloaded"), ("echo signal: killed >&2; exit 3", "memory")]
 )
+@needs_go
 def test_a_compiler_without_time_or_memory_is_no_zero(tmp_path, monkeypatch, script, said):
-    need_go()
     monkeypatch.setattr(project_build, "BUILD_S", 3)
     monkeypatch.setattr(project_build, "BUILD_SCRIPT", f'[ -f "$2/mine.go" ] || exit 0; {script}')
     with pytest.raises(GraderError, match=said):
@@ -178,8 +179,8 @@ def test_a_compiler_without_time_or_memory_is_no_zero(tmp_path, monkeypatch, scr
 
 
 @pytest.mark.parametrize("is_isolated", [True, False])
+@needs_go
 def test_an_endless_loop_in_go_gets_no_points(tmp_path, monkeypatch, is_isolated):
-    need_go()
     monkeypatch.setattr(project_grading, "SERVER_S", 1)
     monkeypatch.setattr(sandbox_process, "WAITING", 120)
     files = submitted(tmp_path, {"raft.go": GO_STARTER + "\nfunc init() { for {} }"})
@@ -190,8 +191,8 @@ def test_an_endless_loop_in_go_gets_no_points(tmp_path, monkeypatch, is_isolated
 
 
 @pytest.mark.parametrize("name, starts", [("raft.py", 0), ("raft.py", 5), ("raft.go", 0)])
+@needs_go
 def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path, name, starts):
-    need_go()
     bwrap, count = tmp_path / "bwrap", tmp_path / "count"
     works = f"echo >>{count}; [ $(wc -l <{count}) -le {starts} ]"
     bwrap.write_text(f'#!/bin/sh\n{works} && exec {real_sandbox().bwrap} "$@"')
@@ -201,8 +202,8 @@ def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path, name, starts):
 
 
 @pytest.mark.parametrize("name", ["raft.py", "raft.go"])
+@needs_go
 def test_it_grades_without_isolation_too(tmp_path, name):
-    need_go()
     files = submitted(tmp_path, {name: GO_STARTER if name == "raft.go" else ""})
     grade = grade_project_part(files, "elections", 1, Sandbox(None), replay=False).grade
     assert ("must define" if name == "raft.py" else "first-election") in grade.first_difference

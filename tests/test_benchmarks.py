@@ -11,7 +11,7 @@ from tools.bench.results import BASELINE, Results, read, slower_rows, summarize
 def results(target: str, *ratios: float) -> Results:
     return {
         "messages": summarize(
-            [[Measurement("messages/s", "", "", ratio, target, None)] for ratio in ratios]
+            [[Measurement("messages/s", "", "", ratio, target, None)] for ratio in ratios], "abc"
         )
     }
 
@@ -44,6 +44,11 @@ def test_a_cost_without_a_target_is_worse_when_it_grows() -> None:
 
 def test_the_page_shows_the_baseline() -> None:
     assert PAGE.read_text(encoding="utf-8") == page(read(BASELINE))
+
+
+def test_rows_of_different_commits_are_not_published() -> None:
+    with pytest.raises(SystemExit, match=r"messages \(abc\)"):
+        page(read(BASELINE) | results("", 1))
 
 
 def test_the_readme_shows_the_live_figures_of_the_baseline() -> None:

@@ -15,9 +15,11 @@ from tools.bench.measurement import measurements_of
 from tools.bench.results import (
     BASELINE,
     LATEST,
+    NAMES,
     Result,
     Results,
     Row,
+    current_commit,
     read,
     slower_rows,
     summarize,
@@ -28,21 +30,6 @@ VERDICTS = {True: "met", False: "MISSED", None: ""}
 RUNS = 3
 LONG_S = 60.0
 """A benchmark that has taken so long is not repeated."""
-
-NAMES = (
-    "messages",
-    "commands",
-    "live",
-    "nodes",
-    "growth",
-    "live_lab",
-    "site",
-    "failover",
-    "recording",
-    "linearizability",
-    "search",
-    "grading",
-)
 
 
 def line(row: Row) -> str:
@@ -57,11 +44,11 @@ def measure(name: str) -> Result:
 
     Each run gets its own process, so that none is affected by the memory of another.
     """
-    runs, began_s = [], time.monotonic()
+    runs, commit, began_s = [], current_commit(), time.monotonic()
     with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as fresh:
         while len(runs) < RUNS and time.monotonic() - began_s < LONG_S:
             runs.append(fresh.submit(measurements_of, name).result())
-    return summarize(runs)
+    return summarize(runs, commit)
 
 
 def main(wanted: list[str], check: bool) -> None:
@@ -81,7 +68,7 @@ def main(wanted: list[str], check: bool) -> None:
     for name in wanted or NAMES:
         results[name] = measure(name)
         print(*map(line, results[name].rows), sep="\n", flush=True)
-        write(LATEST, {name: results[name]})
+        write(LATEST, read(LATEST) | {name: results[name]})
     if check and (slower := list(slower_rows(results, read(BASELINE)))):
         sys.exit("\n".join(["", *slower]))
 

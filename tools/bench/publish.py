@@ -3,10 +3,11 @@ the figures in README.md.
 """
 
 import re
+import sys
 from pathlib import Path
 from textwrap import fill
 
-from tools.bench.results import BASELINE, LATEST, Result, Results, read, write
+from tools.bench.results import BASELINE, LATEST, NAMES, Result, Results, read, write
 
 PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
 README = Path(__file__).parents[2] / "README.md"
@@ -16,9 +17,6 @@ Only what a user waits for has a target. The other rows, such as the comparisons
 PySyncObj, are for reference. A target with a unit applies to the column *here*, and one without to
 the ratio.
 
-The rows of the lab were measured at a speed of 1/30. The default is now 1/20, at which five servers
-gave 35 frames/s instead of 46 on a shared machine.
-
 The *live* rows are those of three server processes with real fsync, sessions and no trace, and of
 `Client`s that each set 16 bytes, one command after another, as `python -m raftcore bench` does.
 
@@ -27,17 +25,19 @@ measurements of the same run depends little on the machine; one to a limit or a 
 load average far above 1 means that other programs were running. A tick is one heartbeat interval.
 
 `make bench` measures all of this, `make bench-publish` writes this page, and `make bench-check`
-fails where a ratio is 30 % worse. The line below each table says when it was measured.
+fails where a ratio is 30 % worse. The table *search* takes about an hour.
+
+All rows were measured at commit {commit}.
 """
 
 
-def notes(results: Results) -> list[str]:
-    """A paragraph for each note, with the tables that it concerns."""
-    titles: dict[str, list[str]] = {}
-    for name, result in results.items():
-        if result.note:
-            titles.setdefault(result.note, []).append(name.replace("_", " "))
-    return [fill(f"**{', '.join(names)}:** {note}", 100) + "\n" for note, names in titles.items()]
+def commit_of(results: Results) -> str:
+    """The commit at which all benchmarks ran. Ends the program if there is no such commit."""
+    commits = {name: results[name].commit if name in results else "not run" for name in NAMES}
+    if len(set(commits.values())) > 1 or not results:
+        found = ", ".join(f"{name} ({commit})" for name, commit in commits.items())
+        sys.exit(f"all benchmarks must have run at one commit, so run make bench. Found: {found}")
+    return results[NAMES[0]].commit
 
 
 def table(title: str, result: Result) -> str:
@@ -57,8 +57,8 @@ def table(title: str, result: Result) -> str:
 
 
 def page(results: Results) -> str:
-    tables = (table(name.replace("_", " "), result) for name, result in results.items())
-    return "\n".join([INTRODUCTION, *notes(results), *tables])
+    tables = (table(name.replace("_", " "), results[name]) for name in NAMES)
+    return "\n".join([INTRODUCTION.format(commit=commit_of(results)), *tables])
 
 
 def with_live_figures(readme: str, results: Results) -> str:
@@ -74,9 +74,9 @@ def with_live_figures(readme: str, results: Results) -> str:
 
 
 def main() -> None:
-    write(BASELINE, read(LATEST))
-    results = read(BASELINE)
+    results = read(LATEST)
     PAGE.write_text(page(results), encoding="utf-8")
+    write(BASELINE, results)
     readme = with_live_figures(README.read_text(encoding="utf-8"), results)
     README.write_text(readme, encoding="utf-8")
 

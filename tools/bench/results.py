@@ -4,6 +4,7 @@ compared with.
 
 import os
 import platform
+import subprocess
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from importlib.metadata import version
@@ -19,6 +20,21 @@ LATEST = Path(__file__).parents[2] / "build" / "bench.json"
 BASELINE = Path(__file__).with_name("baseline.json")
 TOLERANCE = 1.3
 """A ratio may be worse than the baseline by this factor, since it differs from run to run."""
+
+NAMES = (
+    "messages",
+    "commands",
+    "live",
+    "nodes",
+    "growth",
+    "live_lab",
+    "site",
+    "failover",
+    "recording",
+    "linearizability",
+    "search",
+    "grading",
+)
 
 
 class Row(Struct, frozen=True, omit_defaults=True):
@@ -51,22 +67,21 @@ class Row(Struct, frozen=True, omit_defaults=True):
         return (change if lower_is_better else 1 / change) > TOLERANCE
 
 
-class Result(Struct, frozen=True, omit_defaults=True):
+class Result(Struct, frozen=True):
     """The rows of one benchmark, and where they were measured."""
 
+    commit: str
     date: str
     machine: str
     versions: dict[str, str]
     rows: list[Row]
-    note: str = ""
-    """Written by hand into the baseline. The next published measurement removes it."""
 
 
 Results = dict[str, Result]
 """By the name of the benchmark."""
 
 
-def summarize(runs: Sequence[Sequence[Measurement]]) -> Result:
+def summarize(runs: Sequence[Sequence[Measurement]], commit: str) -> Result:
     """The result of a benchmark that ran several times."""
     rows = []
     for row in zip(*runs, strict=True):
@@ -81,7 +96,14 @@ def summarize(runs: Sequence[Sequence[Measurement]]) -> Result:
         f"{platform.system()}, {platform.machine()}, {count_cores(None)} cores, "
         f"load average {os.getloadavg()[0]:.0f}"
     )
-    return Result(datetime.now(UTC).date().isoformat(), machine, versions, rows)
+    return Result(commit, datetime.now(UTC).date().isoformat(), machine, versions, rows)
+
+
+def current_commit() -> str:
+    """Its short name, followed by "-dirty" if files have changed since."""
+    command = ["git", "describe", "--always", "--dirty"]
+    done = subprocess.run(command, cwd=BASELINE.parent, capture_output=True, text=True, check=False)
+    return done.stdout.strip() or "unknown"
 
 
 def read(path: Path) -> Results:
@@ -90,9 +112,8 @@ def read(path: Path) -> Results:
 
 
 def write(path: Path, results: Results) -> None:
-    """Write results, and keep those of other benchmarks that are in the file."""
     path.parent.mkdir(exist_ok=True)
-    path.write_bytes(msgspec.json.format(msgspec.json.encode(read(path) | results)) + b"\n")
+    path.write_bytes(msgspec.json.format(msgspec.json.encode(results)) + b"\n")
 
 
 def slower_rows(results: Results, baseline: Results) -> Iterator[str]:

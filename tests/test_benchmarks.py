@@ -37,7 +37,9 @@ def test_a_slower_figure_is_described() -> None:
 
 
 def test_a_cost_without_a_target_is_worse_when_it_grows() -> None:
-    low, high = ({"memory": summarize([[beside("an event", it, 200, "{}")]])} for it in (100, 150))
+    low, high = (
+        {"memory": summarize([[beside("an event", cost, 200, "{}")]], "abc")} for cost in (100, 150)
+    )
     assert len([*slower_rows(high, low)]) == 1
     assert [*slower_rows(low, high)] == []
 

@@ -100,7 +100,7 @@ def test_the_reference_has_each_public_name():
         assert [name for name in names if f">{name}<" not in text] == []
 
 
-def test_the_site_has_no_model_solution():
+def test_no_page_has_a_model_solution():
     solutions = ("tests/helpers", "tests/nodes/go_raft", "tests/nodes/article")
     assert [name for name in solutions if (SITE / name).exists()] == []
 

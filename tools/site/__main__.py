@@ -3,9 +3,10 @@
 import argparse
 from importlib import import_module
 
+from tools.site import licences
 from tools.site.paths import SITE
 
-PARTS = {"docs": SITE, "lab": SITE / "lab", "lite": SITE / "lite"}
+PARTS = {"docs": SITE} | {name: SITE / name for name in ("downloads", "lab", "lite")}
 """Each is a module of this package with a function `build`, which fills this folder."""
 
 
@@ -18,6 +19,7 @@ def main() -> None:
     for name in wanted:
         print(f"Building {name} …", flush=True)
         import_module(f"tools.site.{name}").build(PARTS[name])
+    licences.write(SITE)
     print(f"The site is in {SITE}. Next: make serve-site")
 
 

@@ -5,6 +5,7 @@ import re
 import shutil
 from pathlib import Path
 
+from tools.site.downloads import offer_in
 from tools.site.paths import ROOT
 
 DOCUMENTS = ("*.md", "docs/**/*.md", "tests/transcripts/README.md")
@@ -17,6 +18,8 @@ def write(sources: Path) -> None:
     for pattern in DOCUMENTS:
         for file in ROOT.glob(pattern):
             save(sources / file.relative_to(ROOT), file.read_text(encoding="utf-8"))
+    readme = sources / "README.md"
+    save(readme, offer_in(readme.read_text(encoding="utf-8")))
 
 
 def save(file: Path, text: str) -> None:

@@ -14,6 +14,7 @@ files have a hash in their names, so a page never gets a cached file of another 
 
 import gzip
 import json
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -99,7 +100,8 @@ def _sources() -> Iterator[tuple[str, bytes]]:
     for package in PACKAGES:
         with ZipFile(wheel(package)) as files:
             for name in files.namelist():
-                if name.endswith((".py", ".so", "/METADATA")) and "/tests/" not in name:
+                is_code = name.endswith((".py", ".so")) and "/tests/" not in name
+                if is_code or re.search(r"\.dist-info/(METADATA|.*LICENSE)", name):
                     yield name, files.read(name)
     for pattern in ("raftcore/**/*.py", "widgets/**/*.py", "widgets/**/*.css", "widgets/js/dist/*"):
         for file in sorted(ROOT.glob(pattern)):

@@ -128,6 +128,8 @@ def load_node(name: str) -> NodeType:
                 f"--node {name}: rename the file, since a module name can't contain a dot"
             )
         sys.path.insert(0, str(file.parent))  # as for a script, which may import its neighbours
+    elif str(Path.cwd()) not in sys.path:
+        sys.path.insert(0, str(Path.cwd()))  # `python -m` does this, and `raft-lab` does not
     try:
         node: NodeType = getattr(import_module(module), attribute)
     except RaftLabError:

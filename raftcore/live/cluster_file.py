@@ -17,6 +17,7 @@ import msgspec
 from msgspec import Struct
 
 from raftcore._support.atomic_files import save_atomically, sync_directory
+from raftcore._support.program_name import program_name
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
 from raftcore.live.link_faults import with_real_links
 from raftcore.live.real_clock import CLOCK, RealClock
@@ -341,7 +342,7 @@ def open_cluster(path: str | Path) -> DataDirectory:
         text = (folder / FILE_NAME).read_bytes()
     except FileNotFoundError:
         raise ConfigError(
-            f"there is no cluster in {folder}; python -m raftcore serve --data {path} creates one"
+            f"there is no cluster in {folder}; {program_name()} serve --data {path} creates one"
         ) from None
     _check_access(folder)
     cluster = _parse(text, folder / FILE_NAME)

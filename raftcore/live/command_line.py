@@ -17,6 +17,7 @@ from warnings import catch_warnings
 import msgspec
 from msgspec.structs import asdict
 
+from raftcore._support.program_name import program_name
 from raftcore.live.client import Client
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
@@ -254,7 +255,7 @@ def _serve(wanted: argparse.Namespace) -> int:
             _print_error(str(warning.message))
         names = ", ".join(filter(cluster.is_running, cluster.server_ids))
         _print(f"Ready: {names}. Their data is in {cluster.data}. Press Ctrl-C to stop.")
-        _print(f"Try: python -m raftcore set x 1 --data {shlex.quote(str(wanted.data))}")
+        _print(f"Try: {program_name()} set x 1 --data {shlex.quote(str(wanted.data))}")
         try:
             _report_ends(cluster)
         except KeyboardInterrupt:
@@ -449,7 +450,7 @@ async def _members(wanted: argparse.Namespace) -> str:
             servers = await client.status()
             return (
                 "it is unknown whether the change was, or will be, made: "
-                f"{_why_no_answer(servers)}; python -m raftcore status shows its progress"
+                f"{_why_no_answer(servers)}; {program_name()} status shows its progress"
             )
     return ""
 

@@ -1,8 +1,8 @@
 """PySyncObj (https://github.com/bakwc/PySyncObj) as a node. Its code runs unchanged.
 
-The library has no public way to step it, so this module uses private names of the version that
-pyproject.toml requires. Its log begins with a dummy entry: each index is one above the lab's. Its
-times are given in milliseconds instead of seconds.
+The library has no public way to step it, so this module uses private names of one version. Its log
+begins with a dummy entry: each index is one above the lab's. Its times are given in
+milliseconds instead of seconds.
 """
 
 from functools import cache
@@ -18,6 +18,7 @@ import msgspec
 from raftcore.nodes.node import Node
 from raftcore.nodes.protocol import ELECTION, HEARTBEAT, ClientCommand, Message, Saved, State
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
+from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -41,9 +42,26 @@ _NO_OP = b"\x01"
 _DECODER: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(ClientCommand)
 
 
+VERSION = "0.3.17"
+
+
+class _WhyMissing:
+    """Looks each time it is read, so that a package installed in the meantime is found."""
+
+    def __get__(self, instance: object, owner: type) -> str:
+        advice = f"Run `pip install pysyncobj=={VERSION}` (in a notebook: `%pip`)"
+        if not find_spec("pysyncobj"):
+            return f"The package pysyncobj is not installed. {advice}."
+        if (found := import_module("pysyncobj.version").VERSION) != VERSION:
+            return f"The lab can't run pysyncobj {found}. {advice}, and restart the kernel."
+        return ""
+
+
 @cache
 def _library() -> Any:
     """A copy of the library's main module, so that other users of it keep the real clock."""
+    if problem := PySyncObj.why_missing:
+        raise RuleError(problem)
     spec = find_spec("pysyncobj.syncobj")
     assert spec and spec.loader  # noqa: PT018
     module = module_from_spec(spec)
@@ -72,6 +90,9 @@ class PySyncObj(Node):
 
     It takes no snapshots. Late, repeated and reordered messages can make it violate safety.
     """
+
+    why_missing = _WhyMissing()
+    """Sentences that say what to install; "" if the node can be used."""
 
     def on_start(self, saved: Saved) -> None:
         """Create a SyncObj whose journal has what the disk holds."""

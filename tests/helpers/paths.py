@@ -2,6 +2,7 @@
 
 import os
 import sys
+import sysconfig
 from pathlib import Path
 
 ROOT = next(folder for folder in Path(__file__).parents if (folder / "pyproject.toml").is_file())
@@ -21,3 +22,6 @@ PLAIN_RAFT_PROGRAM = [
     str(PLAIN_RAFT),
 ]
 """A command that runs PlainRaft as a program."""
+
+RAFT_LAB = Path(sysconfig.get_path("scripts"), "raft-lab")
+"""The installed command."""

@@ -1,6 +1,7 @@
 """What lab 14 says about three real Rafts, and about the mistakes of a tutorial's."""
 
 import re
+import sys
 from typing import Any
 
 import nbformat
@@ -33,7 +34,7 @@ def answers() -> dict[str, Any]:
 
 @pytest.mark.slow
 def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
-    table = names_after(cells_with("Etcd.why_missing", "play(cluster)"))["table"]
+    table = names_after(cells_with("is left out", "play(cluster)"))["table"]
     assert ("etcd" in table) == (not Etcd.why_missing)
     others = table.drop(columns="PySyncObj")
     assert set(others.loc["elections"]) == set(others.loc["leaders"]) == {2}
@@ -43,6 +44,18 @@ def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
     assert table["PySyncObj"]["command, ms"] > 75
     assert table.loc["failover, ms"].max() < 500
     assert not table.loc["violations"].any()
+
+
+def test_without_pysyncobj_the_lab_says_what_to_install_and_goes_on(monkeypatch, capsys):
+    monkeypatch.setitem(sys.modules, "pysyncobj", None)
+    code = cells_with("PySyncObj.why_missing", "is left out").replace("lab = Lab", "# ")
+
+    names = names_after(code)
+
+    assert names["cluster"].leader
+    assert "PySyncObj" not in names["nodes"]
+    command = re.search(r"pip install pysyncobj==[\d.]+", capsys.readouterr().out)[0]
+    assert command in (LABS / LAB).read_text(encoding="utf-8")
 
 
 @needs(Hashicorp)

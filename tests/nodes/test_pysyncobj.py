@@ -8,10 +8,11 @@ import threading
 from importlib import import_module
 
 import pytest
+from helpers.paths import ROOT
 from helpers.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, Cluster, Config, Role, RuleError
-from raftcore.nodes import PySyncObj
+from raftcore.nodes import PySyncObj, pysyncobj
 
 
 def elected(node=PySyncObj, size=3, **options) -> Cluster:
@@ -188,3 +189,18 @@ def test_a_log_is_not_repaired_if_replies_take_longer_than_a_heartbeat_interval(
     cluster.run_for(10_000)
     assert cluster.view.servers["S3"].commit_index == (0 if node else 32)
     assert cluster.violations == ()
+
+
+@pytest.mark.parametrize("version", [None, "0.3.12"])
+def test_without_the_right_version_a_cluster_says_what_to_install(monkeypatch, version):
+    assert not PySyncObj.why_missing
+    if version:
+        monkeypatch.setattr("pysyncobj.version.VERSION", version)
+    else:
+        monkeypatch.setitem(sys.modules, "pysyncobj", None)
+    pysyncobj._library.cache_clear()
+    wanted = f"pysyncobj=={pysyncobj.VERSION}"
+
+    with pytest.raises(RuleError, match=f"pip install {wanted}"):
+        Cluster(node=PySyncObj)
+    assert f'pysyncobj = ["{wanted}"]' in (ROOT / "pyproject.toml").read_text(encoding="utf-8")

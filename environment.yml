@@ -17,7 +17,7 @@ dependencies:
   - pyarrow>=18
   - msgspec>=0.20
   - cloudpickle>=3.1
-  - pytest>=8.3
+  - pytest>=9
   - pytest-xdist>=3.8
   - hypothesis>=6.100
   - pip:

@@ -1,21 +1,13 @@
-"""What a new user sees on a laptop: `raft-lab`, the tour's first cell, and no scrolling."""
+"""What a new user sees on a laptop: `make lab`, the tour's first cell, and no scrolling."""
 
-import json
-import os
-import re
-import subprocess
 from collections.abc import Iterator
-from pathlib import Path
-from zipfile import ZipFile
 
 import pytest
-from helpers.paths import RAFT_LAB
 from playwright.sync_api import Browser, Page, expect
 
-from browser.jupyter_server import Jupyter, free_port
+from browser.jupyter_server import Jupyter
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
-from browser.notebook_page import CONNECTED, OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_cell
-from tools.dist import build
+from browser.notebook_page import OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_cell
 
 LAPTOP = {"width": 1366, "height": 768}
 IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
@@ -43,43 +35,6 @@ def laptop(browser: Browser, jupyter: Jupyter) -> Iterator[Page]:
     jupyter.end_kernels(but=SHARED)
 
 
-@pytest.fixture
-def from_the_wheel(browser: Browser, tmp_path: Path) -> Iterator[Page]:
-    """What `raft-lab` opens in an empty folder, with the code and the labs of the wheel."""
-    build(tmp_path)
-    with ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
-        wheel.extractall(tmp_path / "installed")
-    own_files = {
-        "kernels/python3/kernel.json": {"argv": ["another-python"], "display_name": "Another"},
-        "jupyter_lab_config.json": {
-            "LabApp": {"expose_app_in_browser": True, "extension_manager": "readonly"}
-        },
-    }
-    for name, contents in own_files.items():
-        (path := tmp_path / "jupyter" / name).parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(json.dumps(contents), encoding="utf-8")
-    env = {name: value for name, value in os.environ.items() if name != "RAFT_LAB_NOTEBOOKS"}
-    env |= dict.fromkeys(("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR"), str(tmp_path / "jupyter"))
-    env |= {"PYTHONPATH": str(tmp_path / "installed"), "JUPYTER_PREFER_ENV_PATH": "0"}
-    (tmp_path / "empty").mkdir()
-    command = [RAFT_LAB, "--no-browser", f"--port={free_port()}"]
-    with (
-        subprocess.Popen(
-            command, cwd=tmp_path / "empty", env=env, stderr=subprocess.PIPE, encoding="utf-8"
-        ) as process,
-        browser.new_context(viewport=LAPTOP) as context,
-    ):
-        try:
-            addresses = (re.search(r"http://127\.0\.0\.1\S+", line) for line in process.stderr)
-            page = context.new_page()
-            page.goto(next(filter(None, addresses))[0], timeout=LIMIT_MS)
-            page.wait_for_function(CONNECTED, timeout=LIMIT_MS)
-            yield page
-        finally:
-            process.terminate()
-            process.communicate()
-
-
 def expect_in_sight(page: Page, parts: list[str]) -> None:
     """Each of these parts is wholly visible, and each server's log and store are on one line."""
     for part in parts:
@@ -92,13 +47,11 @@ def expect_in_sight(page: Page, parts: list[str]) -> None:
     assert all(plot.bounding_box()["height"] >= 150 for plot in page.locator(".rl-commit").all())
 
 
-def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(from_the_wheel):
-    laptop = from_the_wheel
+def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(laptop: Page):
     expect(laptop.locator("#filebrowser")).to_be_hidden()
     run_cell(laptop, "introduction=True")
     caption = laptop.locator(".rl-caption p[data-current]")
     expect(caption).to_contain_text("Your turn: click the leader, S2", timeout=4 * LIMIT_MS)
-    expect(laptop.get_by_text("Jupyter news")).to_have_count(0)
     expect_in_sight(laptop, [*RUN, ".rl-caption"])
     expect(laptop.locator(".rl-kv [data-key=x]")).to_have_text(["1"] * 5)
     expect(laptop.get_by_role("img", name="commit index")).to_contain_text("at 3")

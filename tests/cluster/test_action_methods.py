@@ -3,6 +3,7 @@
 import ast
 import inspect
 import pydoc
+import re
 from importlib import import_module
 from typing import get_args
 
@@ -30,7 +31,7 @@ def test_a_live_cluster_has_the_signatures_of_a_simulated_one() -> None:
 
 def test_help_shows_no_internal_names() -> None:
     shown = pydoc.render_doc(Cluster, renderer=pydoc.plaintext)
-    assert "crash(self, server: str, *, power_loss: bool = True)" in shown
+    assert re.search(r"crash\(self, server: \w+, \*, power_loss: bool = True\)", shown)
     for name in ("self:", "UnsetType", "UNSET", "begin_fork", "given_actions", "act_now"):
         assert name not in shown
 

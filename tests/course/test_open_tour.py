@@ -1,4 +1,4 @@
-"""What `raft-lab` copies and opens. tests/browser/test_default_screen.py starts JupyterLab too."""
+"""What `raft-lab` copies and opens. tests/browser/test_command.py starts JupyterLab too."""
 
 from pathlib import Path
 

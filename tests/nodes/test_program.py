@@ -13,6 +13,7 @@ import psutil
 import pytest
 from helpers.paths import PLAIN_RAFT_PROGRAM, ROOT
 from helpers.plain_raft import PlainRaft
+from helpers.schemas import is_published
 
 from raftcore import Cluster, ConfigError, RuleError
 from raftcore.nodes import Program
@@ -207,8 +208,7 @@ def test_a_scenario_never_starts_a_program():
 
 
 def test_the_published_schema_is_current():
-    published = (ROOT / "docs" / "nodes.schema.json").read_text()
-    assert json.loads(published) == json.loads(json.dumps(json_schema()))
+    assert is_published(json_schema(), "nodes.schema.json"), "run make tidy"
 
 
 def comparable(output: Output) -> Output:

@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 import pytest
-from helpers.paths import ROOT
+from helpers.schemas import is_published
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules, Scenario
@@ -104,10 +104,7 @@ def test_invalid_file_is_refused_by_name(text: str, said: str) -> None:
 
 
 def test_published_schema_matches_the_code() -> None:
-    published = json.loads((ROOT / "docs" / "scenario.schema.json").read_text(encoding="utf-8"))
-    assert published == json.loads(msgspec.json.encode(msgspec.json.schema(ScenarioFile))), (
-        "run make tidy"
-    )
+    assert is_published(msgspec.json.schema(ScenarioFile), "scenario.schema.json"), "run make tidy"
 
 
 def test_integer_and_float_make_the_same_run() -> None:

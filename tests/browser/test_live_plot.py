@@ -27,6 +27,8 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     page = opened(notebook, DOCKED, "LivePlot(cluster)")
     plot = page.locator(".rl-live-plot")
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
+    titles = [plot.get_by_text(text).last.bounding_box() for text in ("kvStore", "Commit index")]
+    assert titles[0]["y"] < titles[1]["y"], "the title of the empty stores is in their place"
     plot.locator(".x3y3 .barlayer .point").first.hover(force=True)
     expect(plot.locator(".hoverlayer")).to_contain_text("S1, index 1, term 1", timeout=LIMIT_MS)
 

@@ -64,7 +64,14 @@ class Stores(Panel):
         rows, keys, ahead = list(view.servers), shown_keys(view), most_advanced(view)
         if self._is_compact and not keys:
             hidden = {"visible": False}
-            return Drawing(title="<b>kvStore</b>   empty", height_px=0, xaxis=hidden, yaxis=hidden)
+            return Drawing(
+                title="<b>kvStore</b>   empty",
+                height_px=0,
+                # plotly drops an axis without a trace, and would put the title on another panel
+                traces=[boxes("values", [], 0.9, constraintext="none")],
+                xaxis=hidden,
+                yaxis=hidden,
+            )
         width, latest = max(len(keys), 1), ahead.kv_store
         shown = []
         for cell in store_cells(view):

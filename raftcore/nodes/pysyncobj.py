@@ -61,7 +61,7 @@ class _WhyMissing:
 def _library() -> Any:
     """A copy of the library's main module, so that other users of it keep the real clock."""
     if problem := PySyncObj.why_missing:
-        raise RuleError(problem)
+        raise RuleError(problem.removesuffix("."))  # the cluster adds a sentence
     spec = find_spec("pysyncobj.syncobj")
     assert spec and spec.loader  # noqa: PT018
     module = module_from_spec(spec)

@@ -20,6 +20,10 @@ from raftcore.workers import count_cores
 # Using the labs changes the files in `labs`, and that must not change the result of a test.
 use_staged_labs()
 
+# The usual temporary folder of macOS leaves too little room in the path of a Unix socket.
+if sys.platform == "darwin":
+    os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", "/tmp")
+
 # A slow machine is no failure, and a test that is run twice finds the same thing.
 settings.register_profile("steady", deadline=None, derandomize=True)
 settings.load_profile("steady")

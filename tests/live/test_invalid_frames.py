@@ -6,6 +6,7 @@ LIVE_FRAMES=100000 tests more of it.
 import json
 import os
 import re
+import resource
 import socket
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
@@ -64,7 +65,8 @@ def hello(cluster: LiveCluster, **changes: object) -> bytes:
 
 def connection(cluster: LiveCluster) -> socket.socket:
     opened = socket.socket(socket.AF_UNIX)
-    opened.connect(str(cluster.data / "S1.sock"))  # waits while too many others do
+    # While too many others wait, Linux waits too, and macOS refuses.
+    wait_until(lambda: opened.connect_ex(str(cluster.data / "S1.sock")) == 0)
     opened.settimeout(10)
     return opened
 
@@ -166,6 +168,10 @@ def test_the_other_side_learns_why(cluster: LiveCluster, changes: dict[str, str]
         assert reason in decode(TO_CLIENT, body).reason
 
 
+@pytest.mark.skipif(
+    0 <= resource.getrlimit(resource.RLIMIT_NOFILE)[0] < 2 * MAX_CONNECTIONS,
+    reason=f"needs more open files: ulimit -n {2 * MAX_CONNECTIONS}",
+)
 def test_connections_of_clients_are_limited(cluster: LiveCluster):
     """Servers can still reach each other."""
     opened = [connection(cluster) for _ in range(MAX_CONNECTIONS)]

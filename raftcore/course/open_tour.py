@@ -28,9 +28,9 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
         "folder",
         type=Path,
         nargs="?",
-        default="labs",
+        default="." if Path(TOUR).is_file() else "labs",
         metavar="FOLDER",
-        help="where your notebooks are kept (default: labs)",
+        help="where your notebooks are kept (default: labs, or this folder if it has the tour)",
     )
     command.add_argument(
         "--port", type=int, default=8888, help="if it is in use, another is taken (default: 8888)"

@@ -39,6 +39,16 @@ def test_a_folder_elsewhere_is_all_that_jupyterlab_shows(opened, tmp_path):
     assert opened == [(tmp_path / "course" / "mine", Path(TOUR), 8888, True)]
 
 
+def test_in_the_folder_of_the_labs_it_makes_no_second_copy(opened, tmp_path, monkeypatch):
+    assert main([]) == 0
+    monkeypatch.chdir("labs")
+
+    assert main([]) == 0
+
+    assert not Path("labs").exists()
+    assert opened[1] == (tmp_path / "labs", Path(TOUR), 8888, True)
+
+
 @pytest.mark.parametrize("other", ["labs", "labs/chemistry.txt"])
 def test_something_else_named_labs_is_left_alone(opened, tmp_path, capsys, other):
     (file := tmp_path / other).parent.mkdir(exist_ok=True)

@@ -25,7 +25,7 @@ from raftcore.vocabulary.errors import UNREADABLE
 from raftcore.workers import LocalProcesses
 
 LAB = Path(__file__).parents[3]
-"""The folder that has `raftcore`, and beside it `widgets` and `labs` if they are installed."""
+"""The folder that has `raftcore`, and beside it `widgets` and, except in a wheel, `labs`."""
 
 
 class NotGraded(Struct, frozen=True):

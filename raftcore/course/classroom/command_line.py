@@ -106,7 +106,10 @@ def handout(wanted: argparse.Namespace) -> int:
     write_handout(course.only(wanted.assignment), wanted.output)
     has_project = any(assignment.project for assignment in course.assignments)
     if not write_lab_archive(wanted.output / "raft-lab.zip", for_project=has_project):
-        sys.stderr.write("raft-lab.zip is missing: it needs git, and a clone of the lab.\n")
+        sys.stderr.write(
+            "raft-lab.zip is missing: it needs git, and a clone of the lab. You can give students "
+            "the wheel instead, but its lab 14 solves much of the project.\n"
+        )
     sys.stdout.write(
         f"The handout is in {wanted.output}. Its README.md tells students what to do.\n"
     )

@@ -25,7 +25,8 @@ NOTEBOOK_LINK = re.compile(r"\[(?P<text>[^][]+)\]\((?P<file>\w+\.ipynb)\)")
 
 README = """# {title}
 
-You need the Raft lab. Unpack `raft-lab.zip`, and start the lab as its README.md says: `make lab`.
+You need the Raft lab. If `raft-lab.zip` is here, unpack it, and run `make lab` in its folder.
+Otherwise, install the wheel from your teacher with pip, and run `raft-lab`.
 Move each assignment's folder from here into the lab's folder `labs`,
 and open its notebooks in JupyterLab.
 """

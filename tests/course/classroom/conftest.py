@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftcore.course import CHALLENGES, EXERCISES, QUESTIONS
+from raftcore.course.classroom.course_file import load_modules
 
 
 @pytest.fixture(autouse=True)
@@ -17,3 +18,4 @@ def _own_folder_and_catalogues(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
         for name in catalogue.keys() - names:
             del catalogue[name]
     sys.modules.pop("our_tasks", None)
+    load_modules.cache_clear()

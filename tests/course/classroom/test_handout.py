@@ -53,6 +53,16 @@ def test_the_lab_works_without_the_solutions_of_a_project_in_a_later_assignment(
     assert Path(used).is_relative_to(Path.cwd())
 
 
+def test_without_a_clone_teacher_and_students_are_told_to_use_the_wheel(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("raftcore.course.classroom.lab_archive.LAB", tmp_path / "raftcore")
+    assert main([*HANDOUT, "--assignment", "rules"]) == 0
+    assert not Path("handout/raft-lab.zip").exists()
+    assert "wheel" in capsys.readouterr().err
+    assert "wheel" in Path("handout/README.md").read_text(encoding="utf-8")
+
+
 @pytest.mark.slow
 def test_the_handout_has_what_is_assigned_and_nothing_private(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]

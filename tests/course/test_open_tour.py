@@ -64,3 +64,9 @@ def test_something_else_named_labs_is_left_alone(opened, tmp_path, capsys, other
 def test_a_port_that_does_not_exist_is_refused(capsys):
     assert main(["--port=70000"]) == 2
     assert "65535" in capsys.readouterr().err
+
+
+def test_a_mistyped_option_is_named(capsys):
+    with pytest.raises(SystemExit):
+        main(["--prot", "9000"])
+    assert "--prot" in capsys.readouterr().err

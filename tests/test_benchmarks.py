@@ -2,10 +2,13 @@
 
 import pytest
 from helpers.mentions import Mentions
+from helpers.needs import needs_posix
 
 from tools.bench.measurement import Measurement, beside
 from tools.bench.publish import PAGE, README, page, with_live_figures
 from tools.bench.results import BASELINE, Results, read, slower_rows, summarize
+
+pytestmark = needs_posix("the load average")
 
 
 def results(target: str, *ratios: float) -> Results:

@@ -3,6 +3,7 @@ including indirect ones.
 """
 
 import re
+import sys
 import tomllib
 from importlib.metadata import PackageNotFoundError, requires
 
@@ -75,6 +76,7 @@ def test_every_dependency_is_pinned_within_its_bounds(name):
     assert (RUNTIME | EXTRAS)[name].specifier.contains(PINS[name].version)
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="what only other systems need is not pinned")
 def test_indirect_dependencies_are_pinned():
     seen: set[str] = set()
     waiting = sorted(RUNTIME | EXTRAS)

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from helpers.needs import needs_posix
 from helpers.paths import ROOT
 
 CONSENSUS = sorted((ROOT / "raftcore" / "consensus").rglob("*.py"))
@@ -88,6 +89,7 @@ def test_no_test_module_imports_another():
         ("get", "client", "server|consensus"),
     ],
 )
+@needs_posix("real servers")
 def test_live_processes_load_only_what_they_need(command: str, module: str, needless: str):
     """Each server is a process, and so is each command of the client."""
     program = (

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.needs import needs_posix
 from helpers.paths import ROOT
 from helpers.public_modules import PUBLIC
 
@@ -24,6 +25,10 @@ FILES = [
     *(ROOT / name for name in ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md")),
     *(path for path in ROOT.glob("docs/**/*.md") if path.parent.name != ".ipynb_checkpoints"),
     *LABS.glob("**/*.ipynb"),
+]
+PACKAGES = [
+    pytest.param(name, marks=[needs_posix(name)] if name == "raftcore.live" else [])
+    for name in PUBLIC
 ]
 
 
@@ -44,6 +49,7 @@ def private_imports(text: str) -> list[str]:
     return found
 
 
+@needs_posix("raftcore.live")
 def test_notebooks_and_documents_import_nothing_deeper():
     found = {path.name: private_imports(text_of(path)) for path in FILES}
     assert {name: imports for name, imports in found.items() if imports} == {}
@@ -56,6 +62,7 @@ def test_a_deeper_import_would_be_noticed():
     assert private_imports(text) == ["raftcore.consensus.log.Log", "raftcore.trace"]
 
 
+@needs_posix("raftcore.live")
 def test_no_public_name_means_two_classes():
     classes = defaultdict(set)
     for module in map(import_module, PUBLIC):
@@ -65,7 +72,7 @@ def test_no_public_name_means_two_classes():
     assert {name: found for name, found in classes.items() if len(found) > 1} == {}
 
 
-@pytest.mark.parametrize("package", PUBLIC)
+@pytest.mark.parametrize("package", PACKAGES)
 def test_each_public_name_exists(package: str):
     module = import_module(package)
     assert [name for name in module.__all__ if not hasattr(module, name)] == []
@@ -82,6 +89,7 @@ def words_in_code(path: Path) -> set[str]:
     return set(re.findall(r"\w+", " ".join(code)))
 
 
+@needs_posix("raftcore.live")
 def test_each_public_name_is_used_in_a_lab_or_named_in_a_guide():
     files = [
         ROOT / "README.md",
@@ -112,7 +120,7 @@ def is_positional_flag(parameter: inspect.Parameter) -> bool:
     return is_boolean and parameter.kind is not parameter.KEYWORD_ONLY
 
 
-@pytest.mark.parametrize("package", PUBLIC)
+@pytest.mark.parametrize("package", PACKAGES)
 def test_flags_are_keyword_only(package: str):
     module = import_module(package)
     found = {

@@ -64,12 +64,15 @@ class Worker:
     def _await_outcome(self) -> Outcome:
         silent_s = 0
         while not self._began or silent_s <= SILENCE_LIMIT_S:
+            had_ended = not self.is_alive
             try:
                 if self._connection.poll(HEARTBEAT_S):
                     outcome: Outcome | None = self._connection.recv()
                     silent_s, self._began = 0, True
                     if outcome is not None:
                         return outcome
+                elif had_ended:  # on Windows, the pipe stays open if it ends while it starts
+                    raise self._exit_error()
             except (EOFError, OSError):
                 self._process.join()
                 raise self._exit_error() from None

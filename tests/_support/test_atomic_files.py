@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from helpers.interrupt_at_line import at_line, lines_of
+from helpers.needs import needs_posix
 
 from raftcore._support.atomic_files import save_atomically
 
@@ -35,6 +36,7 @@ def test_save_replaces_the_old_file(tmp_path: Path):
         ("folder", IsADirectoryError),
     ],
 )
+@needs_posix("the rules of its file systems")
 def test_unwritable_path_is_named(tmp_path: Path, place: str, error: type[OSError]):
     (tmp_path / "file").write_text("precious")
     (tmp_path / "folder").mkdir()
@@ -45,6 +47,7 @@ def test_unwritable_path_is_named(tmp_path: Path, place: str, error: type[OSErro
     assert (tmp_path / "file").read_text() == "precious"
 
 
+@needs_posix("the rules of its file systems")
 def test_link_stays_and_its_file_is_replaced(tmp_path: Path):
     link, loop = tmp_path / "latest.json", tmp_path / "loop.json"
     link.symlink_to("run.json")
@@ -98,6 +101,7 @@ def test_full_disk_names_the_path_and_keeps_the_old_file(tmp_path: Path):
     assert [(file, file.read_text()) for file in tmp_path.iterdir()] == [(path, "old")]
 
 
+@needs_posix("the rules of its file systems")
 def test_directory_is_synced_after_the_rename(tmp_path: Path, monkeypatch):
     """Otherwise a power failure could undo the rename."""
     synced, real = [], os.fsync
@@ -145,6 +149,7 @@ def test_killed_save_leaves_a_temporary_file(tmp_path: Path):
 
 # of a file that was opened for a `with` that never began
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+@needs_posix("the rules of its file systems")
 def test_interrupted_save_leaves_no_temporary_file(tmp_path: Path):
     path = tmp_path / "run.json"
 
@@ -163,6 +168,7 @@ def test_interrupted_save_leaves_no_temporary_file(tmp_path: Path):
         path.unlink(missing_ok=True)
 
 
+@needs_posix("the rules of its file systems")
 def test_saved_file_has_default_permissions_and_keeps_others(tmp_path: Path):
     path = tmp_path / "grades.json"
     save(path)

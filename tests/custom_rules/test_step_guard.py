@@ -8,6 +8,7 @@ from random import Random
 
 import pytest
 from helpers.interrupt_at_line import at_line, fail, handler, interrupt, lines_of
+from helpers.needs import needs_posix
 from helpers.replayed import is_repeatable
 
 from raftcore import Cluster, Rules
@@ -101,6 +102,7 @@ def test_after_an_exception_a_run_refuses_to_continue_or_equals_its_scenario(
     assert refused or way is WAYS["a fork"]
 
 
+@needs_posix("SIGALRM")
 def test_timer_interrupts_change_no_run():
     # an interrupt is lost where Python can't raise, as in a callback of the garbage collector
     rang: list[int] = []

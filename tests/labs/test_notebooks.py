@@ -29,6 +29,8 @@ def run(name: str, folder: Path) -> None:
 
 @pytest.mark.parametrize("name", notebooks("[0-9]*.ipynb"))
 def test_a_lab_runs(name: str, tmp_path: Path) -> None:
+    if name == "13_live.ipynb" and os.name != "posix":
+        pytest.skip("needs Linux or macOS, for real servers")
     run(name, tmp_path)
 
 

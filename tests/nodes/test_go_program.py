@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from helpers.needs import needs, needs_go
+from helpers.needs import needs, needs_go, needs_posix
 
 from raftcore import Cluster, RuleError
 from raftcore.nodes import Etcd, Hashicorp, go_program
@@ -80,6 +80,7 @@ def test_a_worker_gets_the_same_object(node):
 
 
 @pytest.mark.parametrize("version", [None, "1.19.8"])
+@needs_posix("a shell script as go")
 def test_without_a_supported_go_it_says_what_to_install(monkeypatch, tmp_path, version):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", str(tmp_path))

@@ -240,6 +240,7 @@ for line in sys.stdin:
 """
 
 
+@needs_posix("programs")
 def test_a_program_gets_its_bytes_and_bodies_back_unchanged():
     with Cluster(size=2, node=Program([sys.executable, "-c", ECHO], is_opaque=True)) as cluster:
         cluster.time_out("S1")

@@ -11,6 +11,7 @@ import jsonschema
 import msgspec
 import psutil
 import pytest
+from helpers.needs import needs_posix
 from helpers.paths import PLAIN_RAFT_PROGRAM, ROOT
 from helpers.plain_raft import PlainRaft
 from helpers.schemas import is_published
@@ -56,6 +57,7 @@ def running(ids: list[int]) -> list[int]:
 
 
 @pytest.mark.slow
+@needs_posix("programs")
 def test_a_program_gives_the_trace_of_the_same_node_in_python():
     program = Program(PLAIN_RAFT_PROGRAM)
     traces = []
@@ -94,6 +96,7 @@ def test_a_program_gives_the_trace_of_the_same_node_in_python():
         pytest.param(script("printf x; cat", 2), "`x` without a newline", marks=pytest.mark.slow),
     ],
 )
+@needs_posix("programs")
 def test_a_bad_answer_gets_one_sentence_and_the_run_can_be_viewed(program, problem):
     sent = re.escape('{"type":"timer","now_ms":100.0,"name":"tick"}')
     with Cluster(size=2, node=program) as cluster:
@@ -104,6 +107,7 @@ def test_a_bad_answer_gets_one_sentence_and_the_run_can_be_viewed(program, probl
         assert cluster.trace.view_at(50).servers["S1"].alive
 
 
+@needs_posix("programs")
 def test_a_program_that_does_not_start_ends_those_that_did(tmp_path):
     nodes = {"S1": Program(["sh", "-c", f"echo $$ > {tmp_path}/id; read l; echo '{STARTED}'; cat"])}
     with pytest.raises(RuleError, match=r"^S2: ./missing can't be started in .*build it first"):
@@ -123,6 +127,7 @@ def test_a_program_that_does_not_start_ends_those_that_did(tmp_path):
         ("./", "", 0o644, "folder"),
     ],
 )
+@needs_posix("programs")
 def test_a_program_that_does_not_start_gets_the_real_cause(
     tmp_path, monkeypatch, command, text, mode, cause
 ):
@@ -140,6 +145,7 @@ def test_what_is_no_command_is_refused(command):
         Program(command)
 
 
+@needs_posix("programs")
 def test_a_crash_ends_one_process_and_the_end_of_the_cluster_all():
     cluster = Cluster(size=3, node=script("cat"))
     ids = process_ids(cluster)
@@ -154,6 +160,7 @@ def test_a_crash_ends_one_process_and_the_end_of_the_cluster_all():
 
 
 @pytest.mark.parametrize("is_closed", [True, False])
+@needs_posix("programs")
 def test_a_program_cleans_up_at_the_end_but_not_in_a_crash(tmp_path, monkeypatch, is_closed):
     monkeypatch.setattr("raftcore.nodes.program.GRACE_S", 60)
     cluster = Cluster(size=3, node=script(f"touch {tmp_path}/$$"))
@@ -167,6 +174,7 @@ def test_a_program_cleans_up_at_the_end_but_not_in_a_crash(tmp_path, monkeypatch
     assert {int(file.name) for file in tmp_path.iterdir()} == {ids[0], ids[2]}
 
 
+@needs_posix("programs")
 def test_a_program_that_ignores_the_end_of_its_input_is_awaited_only_once(tmp_path, monkeypatch):
     program = script(f"sleep 20; touch {tmp_path}/awaited")
     for grace_s in (0.01, 60):
@@ -175,6 +183,7 @@ def test_a_program_that_ignores_the_end_of_its_input_is_awaited_only_once(tmp_pa
     assert not (tmp_path / "awaited").exists()
 
 
+@needs_posix("programs")
 def test_closing_ends_what_a_program_has_started():
     with Cluster(size=1, node=script(f"sleep 60 & echo $! >&2; echo '{STARTED}'; wait")) as cluster:
         cluster.run_for(100)
@@ -185,6 +194,7 @@ def test_closing_ends_what_a_program_has_started():
 
 
 @pytest.mark.slow
+@needs_posix("programs")
 def test_programs_end_when_python_is_killed():
     # on Linux also one that does not notice the end of its input
     program = script("exec sleep 20" if sys.platform == "linux" else "cat")
@@ -199,6 +209,7 @@ def test_programs_end_when_python_is_killed():
     assert running([int(done.stdout)]) == []
 
 
+@needs_posix("programs")
 def test_a_scenario_never_starts_a_program():
     with Cluster(size=1, node=script("cat")) as cluster, pytest.raises(UnknownRulesError):
         Cluster.from_scenario(cluster.scenario)

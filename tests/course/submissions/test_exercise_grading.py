@@ -6,6 +6,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+from helpers.needs import needs_posix
 from helpers.sandboxes import real_sandbox
 from helpers.solutions import IMPORTS, compiled, sources
 
@@ -171,6 +172,7 @@ def test_reading_a_submission_ends(tmp_path: Path, monkeypatch: pytest.MonkeyPat
         graded(tmp_path, "x = 1\n" * 30_000)
 
 
+@needs_posix("the command false")
 def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path: Path) -> None:
     with pytest.raises(GraderError, match="the sandbox did not start"):
         grade_exercise(written(tmp_path, mine=RIGHT), VOTE, 0, Sandbox("false"), replay=False)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import psutil
 import pytest
+from helpers.needs import needs_posix
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 
@@ -122,6 +123,7 @@ def test_it_has_no_network():
 @pytest.mark.parametrize(
     "attack", ["os.kill({}, 9)", "import resource; resource.prlimit({}, 1, (9, 9))"]
 )
+@needs_posix("the sandbox")
 def test_it_can_neither_end_nor_limit_a_process_of_the_teacher(attack):
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as own:
         assert "ProcessLookupError" in run(attack.format(own.pid)).stderr

@@ -66,7 +66,7 @@ class Unpacker:
     def _admit(self, members: Iterable[tuple[str, int]]) -> None:
         for name, size in members:
             path = Path(name)
-            if path.is_absolute() or ".." in path.parts or len(path.parts) > MAX_DEPTH:
+            if path.anchor or ".." in path.parts or len(path.parts) > MAX_DEPTH:
                 raise UnreadableArchive("a path in it leads outside, or is nested too deeply")
             self._bytes_left -= size
             self._files_left -= 1

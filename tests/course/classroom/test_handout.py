@@ -9,6 +9,7 @@ from zipfile import ZipFile
 import pytest
 from helpers.notebooks import code_cells, names_after
 from helpers.paths import ROOT
+from helpers.tracked import is_clone
 
 from raftcore import Recording
 from raftcore.__main__ import main
@@ -41,7 +42,7 @@ def test_a_notebook_links_to_the_next_one_only_if_that_is_in_its_folder() -> Non
     assert "](03_" not in second
 
 
-@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="the lab is packed from a commit")
+@pytest.mark.skipif(not is_clone(), reason="the lab is packed from a commit")
 def test_the_lab_works_without_the_solutions_of_a_project_in_a_later_assignment() -> None:
     subprocess.check_call([sys.executable, "-m", "raftcore", *HANDOUT, "--assignment", "rules"])
     with ZipFile("handout/raft-lab.zip") as archive:

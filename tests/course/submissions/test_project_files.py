@@ -41,7 +41,7 @@ def test_python_gets_the_modules_that_it_imports(tmp_path):
     modules = {"log.py": "from parts import a", "parts/a.py": "", "plot.py": ""}
     raft = found(tmp_path, {"raft.py": "import log\n" + PYTHON, **modules})
     assert raft
-    assert list(raft.sources) == ["raft.py", "log.py", "parts/a.py"]
+    assert list(raft.sources) == ["raft.py", "log.py", str(Path("parts/a.py"))]
 
 
 def test_go_gets_the_files_of_its_package_and_the_protocol_but_no_module(tmp_path):

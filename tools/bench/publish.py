@@ -25,7 +25,8 @@ measurements of the same run depends little on the machine; one to a limit or a 
 load average far above 1 means that other programs were running. A tick is one heartbeat interval.
 
 `make bench` measures all of this, `make bench-publish` writes this page, and `make bench-check`
-fails where a ratio is 30 % worse. The table *search* takes about an hour.
+fails where a ratio is 30 % worse. The table *search* takes about an hour; it counts processor time,
+and other programs ran beside it.
 
 All rows were measured at commit {commit}.
 """

@@ -246,7 +246,8 @@ def test_an_answer_is_computed_once_for_each_moment(
         cluster.run_for(50)
         for _ in range(20):
             lab._player._publish_if_changed()
-        assert len(answers) == 2
+        # the lab's own thread may also have shown a moment of these 50 ms
+        assert (answers[-1], len(answers)) == (cluster.now_ms, len(set(answers)))
         assert answers == sorted(answers)
 
 

@@ -146,9 +146,9 @@ class GoProgram(Program):
 class GoLibrary(GoProgram):
     """A Raft library, unmodified, from Debian's package of its source. See docs/nodes.md."""
 
-    def __init__(self, title: str, library: str, package: str, *, has_pre_vote: bool) -> None:
+    def __init__(self, title: str, import_path: str, package: str, *, has_pre_vote: bool) -> None:
         super().__init__(title, title.lower())
-        self.library, self.package, self.has_pre_vote = library, package, has_pre_vote
+        self.import_path, self.package, self.has_pre_vote = import_path, package, has_pre_vote
 
     def __repr__(self) -> str:
         return self.title
@@ -157,9 +157,10 @@ class GoLibrary(GoProgram):
         return self.title  # a copy, even in a worker process, is the one instance
 
     def _why_no_build(self) -> str:
-        if (DEBIAN_GO_PATH / "src" / self.library).is_dir():
+        if (DEBIAN_GO_PATH / "src" / self.import_path).is_dir():
             return why_no_go()
-        install = f"It needs {self.library}: on Debian 12, run `sudo apt install {self.package}`."
+        command = f"sudo apt install {self.package}"
+        install = f"It needs {self.import_path}: on Debian 12, run `{command}`."
         return f"{install} {why_no_go()}".strip()
 
 

@@ -34,7 +34,7 @@ def printed(cluster: Cluster) -> list[tuple[float, str]]:
 
 
 def new_etcd() -> GoLibrary:
-    return GoLibrary("Etcd", Etcd.library, Etcd.package, has_pre_vote=True)
+    return GoLibrary("Etcd", Etcd.import_path, Etcd.package, has_pre_vote=True)
 
 
 @needs_go

@@ -72,7 +72,7 @@ def compiled(archive: Path, place: str, optimize: int) -> Iterator[tuple[str, by
 def pack_library() -> None:
     """Without docstrings and assertions."""
     with ZipFile(WORK / "library", "w") as library:
-        for name, content in compiled(Path(kernel.LIBRARY), kernel.LIBRARY, optimize=2):
+        for name, content in compiled(Path(kernel.STDLIB), kernel.STDLIB, optimize=2):
             if name.split("/")[0].partition(".")[0] in sys.modules:
                 library.writestr(ZipInfo(name), content)
 

@@ -18,7 +18,7 @@ import comm
 Changes = dict[str, dict[str, Any] | None]
 """For each model's id: the attributes that have changed, or None once it is closed."""
 
-LIBRARY = next(path for path in sys.path if path.endswith(".zip"))
+STDLIB = next(path for path in sys.path if path.endswith(".zip"))
 
 _numbers = count()
 _unsent: Changes = {}
@@ -80,7 +80,7 @@ def complete_library(download: Callable[[str], None]) -> None:
     The page starts with those that the lab imports. The first time that another one is needed,
     `download` replaces their archive, at the given path, by one of the whole library.
     """
-    library = zipimporter(LIBRARY)
+    library = zipimporter(STDLIB)
 
     class Finder:
         is_complete = False
@@ -88,7 +88,7 @@ def complete_library(download: Callable[[str], None]) -> None:
         def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
             if self.is_complete or name not in sys.stdlib_module_names:
                 return None
-            download(LIBRARY)
+            download(STDLIB)
             self.is_complete = True
             library.invalidate_caches()
             return library.find_spec(name)

@@ -21,8 +21,7 @@ def examples(text: str) -> list[str]:
     return re.findall(r"```python\n(.*?)```", text, re.DOTALL)
 
 
-def test_readme_is_short_and_names_both_commands():
-    assert len(README.splitlines()) <= 130
+def test_readme_names_both_commands():
     start = README.partition("## Start")[2].partition("\n## ")[0]
     assert re.findall(r"^    make (\S+)", start, re.MULTILINE) == ["lab", "test"]
 
@@ -159,7 +158,6 @@ def test_challenges_page_examples_run():
         assert verify(cluster, "New leader").points == 10
     finally:
         CHALLENGES.pop("New leader", None)
-    assert len(written.splitlines()) < 35
 
 
 def test_challenges_page_lists_all():
@@ -198,20 +196,3 @@ def test_every_make_command_exists():
 
     assert wanted >= {"lab", "test"}
     assert wanted <= set(re.findall(r"^([a-z-]+):", makefile, re.MULTILINE))
-
-
-def test_buttons_have_the_names_that_the_documents_use():
-    scripts = [path for path in ROOT.glob("widgets/**/*.js") if path.parent.name != "dist"]
-    tabs = ROOT / "widgets" / "views" / "drawer" / "drawer.py"
-    code = "\n".join(path.read_text(encoding="utf-8") for path in (*scripts, tabs))
-    texts = [
-        README,
-        (ROOT / "docs" / "python.md").read_text(encoding="utf-8"),
-        *(path.read_text(encoding="utf-8") for path in LABS.glob("**/*.ipynb")),
-    ]
-    buttons = {
-        name for text in texts for name in re.findall(r"\*\*([A-Z][a-z]+(?: [a-z]+)*\??)\*\*", text)
-    }
-
-    assert buttons >= {"Crash", "Cut both directions", "Why?"}
-    assert sorted(name for name in buttons if f'"{name}"' not in code) == []

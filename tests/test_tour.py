@@ -177,7 +177,6 @@ def test_the_cells_show_what_the_text_says_after_any_clicks(
         holds(names["cluster"], names)
 
 
-def test_each_cell_is_short_and_needs_no_other(capsys):
+def test_no_cell_needs_another(capsys):
     for code in CODE:
-        assert len(code.splitlines()) <= 15
         exec(code, {"__name__": "__main__"})

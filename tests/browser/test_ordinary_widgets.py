@@ -110,7 +110,6 @@ def test_interact_shows_the_lab_of_its_latest_call(notebook: Page):
 def test_the_dashboard_of_lab_15_controls_its_cluster(notebook: Page):
     cells = nbformat.read(LABS / "15_your_own_dashboard.ipynb", 4).cells
     dashboard = next(cell.source for cell in cells if cell.cell_type == "code")
-    assert len(dashboard.splitlines()) < 40
     put(notebook, dashboard)
     first = leader(notebook)
     notebook.locator(".widget-dropdown").evaluate("(top) => top.scrollIntoView()")

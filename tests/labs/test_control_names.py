@@ -1,9 +1,9 @@
-"""Each control that a lab names has this name on the screen, also in a narrow lab."""
+"""Each control that a lab or a document names has this name on the screen."""
 
 import json
 import re
+from pathlib import Path
 
-import pytest
 from helpers.paths import ROOT
 
 from raftcore.course.copy_labs import LABS
@@ -21,14 +21,23 @@ SHOWN = {
     for path in SOURCES
     for text in re.findall(r'"([^"\n]*)"', path.read_text(encoding="utf-8"))
 }
+DOCUMENTS = [ROOT / "README.md", ROOT / "docs/python.md", *sorted(LABS.rglob("*.ipynb"))]
 
 
-@pytest.mark.parametrize("lab", sorted(LABS.glob("[0-9]*.ipynb")), ids=lambda path: path.stem)
-def test_a_control_has_the_name_that_the_lab_says(lab):
-    cells = json.loads(lab.read_text(encoding="utf-8"))["cells"]
-    bold = re.findall(
-        r"\*\*(.+?)\*\*",
-        "".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "markdown"),
-    )
-    controls = {text for text in bold if not text.endswith((":", "."))}
-    assert controls - NO_TEXT <= SHOWN
+def controls_in(document: Path) -> set[str]:
+    """The names in bold. Outside the numbered labs, only capitalized phrases count."""
+    text = document.read_text(encoding="utf-8")
+    if document.suffix == ".ipynb":
+        cells = json.loads(text)["cells"]
+        text = "".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "markdown")
+    is_numbered_lab = document.parent == LABS and document.name[0].isdecimal()
+    name = ".+?" if is_numbered_lab else r"[A-Z][a-z]+(?: [a-z]+)*\??"
+    return {
+        bold for bold in re.findall(rf"\*\*({name})\*\*", text) if not bold.endswith((":", "."))
+    }
+
+
+def test_controls_have_the_names_that_the_documents_use():
+    named = {(path.name, name) for path in DOCUMENTS for name in controls_in(path) - NO_TEXT}
+    assert {name for _, name in named} >= {"Crash", "Cut both directions", "Why?"}
+    assert {(file, name) for file, name in named if name not in SHOWN} == set()

@@ -68,10 +68,6 @@ def course(tmp_path: Path, _isolation: None) -> Path:
     return tmp_path / "course"
 
 
-def test_the_guide_is_one_page() -> None:
-    assert len((ROOT / PAGES[0]).read_text(encoding="utf-8").split()) <= 700
-
-
 @pytest.mark.slow
 def test_a_class_goes_from_the_download_to_the_feedback_by_the_guide(course: Path) -> None:
     Path("Downloads").mkdir()

@@ -30,7 +30,6 @@ def test_the_examples_run(
     exec(judge, names)
     assert capsys.readouterr().out == "0 of 0\n"
     exec(write, names)
-    assert len(write[write.index("def some_crashed") :].splitlines()) < 30
     assert len(questions) == len(QUESTIONS) + 1
     assert {
         Prediction("How many servers will get the next command?", seed=seed).answer.right

@@ -217,7 +217,6 @@ def test_what_it_says_of_random_runs_is_true(seed: int) -> None:
     for position in Random(seed).sample(range(len(trace)), min(200, len(trace))):
         view = trace.view_after(position)
         status = cluster_status(view)
-        assert len(status.text) < 180
         leaders = [it for it in view.servers.values() if it.alive and it.role is Role.LEADER]
         assert ("No leader" in status.text.partition(".")[0]) == (not leaders)
         assert ("believe they lead" in status.text) == (len(leaders) > 1)

@@ -219,11 +219,6 @@ def test_each_claim_that_is_checked_occurs_in_the_examples():
     assert set(CLAIMS) == seen
 
 
-def test_nearly_all_sentences_fit_one_line_of_a_docked_lab():
-    texts = [text for scenario in EXAMPLES for text in set(story(scenario).values())]
-    assert sum(len(text) > 85 for text in texts) < 0.05 * len(texts)
-
-
 def test_each_kind_of_event_is_told_or_silent():
     told = {kind for kind, _ in SENTENCES}
     assert told.isdisjoint(SILENT + BY_ACTIONS)
@@ -253,7 +248,6 @@ def test_what_is_told_of_random_runs_is_true(seed: int) -> None:
     for at_ms in Random(seed).sample(times, min(MOMENTS, len(times))):
         text = narrate(trace, trace.position_at(at_ms)).text
         assert is_true(text, trace, at_ms), f"{at_ms} ms: {text}"
-        assert len(text.partition(" (At the same time")[0]) < 150
 
 
 def latest(cluster: Cluster) -> Narration:

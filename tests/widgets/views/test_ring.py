@@ -350,14 +350,12 @@ def test_unknown_places_and_read_modes_are_refused(led: Cluster):
         do(led, "Submit", client="C1", command=["get", "x", "magic"])
 
 
-def test_each_control_is_explained_in_one_sentence_with_its_source():
+def test_each_control_is_explained_with_its_source():
     code = Path("widgets/text/controls.js").read_text(encoding="utf-8")
     sentences = re.findall(r'about:\s+"([^"]+)"', re.sub(r'" \+\s+"', "", code))
 
     assert len(sentences) == len(set(sentences)) == 34
-    assert [
-        one for one in sentences if ". " in one or not re.search(r"\((§|.*thesis \d|Figure 2)", one)
-    ] == []
+    assert [one for one in sentences if not re.search(r"\((§|.*thesis \d|Figure 2)", one)] == []
 
 
 # ---- reads

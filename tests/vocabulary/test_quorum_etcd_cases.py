@@ -1,6 +1,6 @@
 """Quorum arithmetic, compared with the test cases of etcd.
 
-The cases are not part of this project. These tests are skipped if they are not found beside it.
+The cases are not part of this project. CONTRIBUTING.md says where to get them.
 """
 
 import re
@@ -21,7 +21,7 @@ QUESTION = re.compile(
 EMPTY = "<empty majority quorum>∞"
 
 pytestmark = pytest.mark.skipif(
-    not FOLDER.is_dir(), reason="the cases do not lie beside the project"
+    not FOLDER.is_dir(), reason="etcd's test data was not found; set RAFT_LAB_DATA"
 )
 
 

@@ -471,7 +471,9 @@ def test_the_random_histories_have_both_verdicts(verdict: Verdict) -> None:
 # ---- histories with known verdicts
 
 
-@pytest.mark.skipif(not FOLDER.is_dir(), reason="the histories are not installed")
+@pytest.mark.skipif(
+    not FOLDER.is_dir(), reason="Porcupine's test data was not found; set RAFT_LAB_DATA"
+)
 @pytest.mark.slow
 def test_the_verdicts_equal_those_of_porcupine() -> None:
     rows = list(csv.DictReader((FOLDER / "verdicts.csv").read_text(encoding="utf-8").splitlines()))

@@ -12,7 +12,7 @@ from helpers.golden import Golden
 from helpers.needs import skip_or_fail
 from helpers.paths import ROOT
 from helpers.tracked import git, use_staged_labs
-from hypothesis import settings
+from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
 
 from raftcore.workers import count_cores
@@ -25,7 +25,9 @@ if sys.platform == "darwin":
     os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", "/tmp")
 
 # A slow machine is no failure, and a test that is run twice finds the same thing.
-settings.register_profile("steady", deadline=None, derandomize=True)
+settings.register_profile(
+    "steady", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
+)
 settings.load_profile("steady")
 
 # A shell that starts the tests in the background lets them ignore interrupts, and some of them send

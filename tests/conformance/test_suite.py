@@ -65,6 +65,7 @@ def test_a_node_that_does_not_start_with_a_log_fails_only_that_scenario():
     assert re.search("start from.*saved", second.sentence)
 
 
+@pytest.mark.real_time
 def test_one_run_that_hangs_does_not_cancel_the_others(monkeypatch):
     class HangsAlone(PlainRaft):
         def on_timer(self, name):

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from helpers.figure_2_rules import FIGURE_2, FIGURE_2_CONFIG
 from helpers.mentions import Mentions
+from helpers.waiting import LIMIT_S
 from msgspec.structs import force_setattr, replace
 
 from raftcore import Cluster, ReadMode, Rules
@@ -158,9 +159,12 @@ def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run() ->
         while True:
             time.monotonic()
 
-    for rule, said in ((broken, "raised LookupError"), (endless, "has not returned for")):
+    for rule, timeout_s, said in (
+        (broken, LIMIT_S, "raised LookupError"),
+        (endless, 0.1, "has not returned for"),
+    ):
         cluster = Cluster(
-            3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=0.1)
+            3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=timeout_s)
         )
         with pytest.raises(RuleError, match=said):
             cluster.run_for(2_000)

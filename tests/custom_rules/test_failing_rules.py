@@ -17,6 +17,7 @@ from pathlib import Path
 import pytest
 from helpers.mentions import Mentions
 from helpers.paths import ROOT
+from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, Rules
 from raftcore.consensus.replication import handle_append_entries_reply
@@ -29,14 +30,6 @@ from raftcore.server import Server
 from raftcore.vocabulary.errors import IncompleteStepError, RuleError
 from raftcore.vocabulary.messages import Entry
 from widgets import Lab
-
-
-def wait_until(holds) -> None:
-    """Wait for the lab's thread until this holds."""
-    deadline = time.monotonic() + 60
-    while not holds():
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
 
 
 def forever(_me, _ask):
@@ -107,6 +100,7 @@ def test_a_rule_that_does_not_return_ends_the_run_which_can_still_be_forked(rule
     assert fork.now_ms < cluster.now_ms
 
 
+@pytest.mark.real_time
 def test_a_server_class_that_does_not_return_ends_the_run() -> None:
     class Endless(Server):
         def stop(self) -> None:
@@ -130,7 +124,7 @@ def test_a_rule_that_does_not_return_is_stopped_in_any_thread(rule) -> None:
 
     thread = threading.Thread(target=run, daemon=True)
     thread.start()
-    thread.join(60)
+    thread.join(LIMIT_S)
     assert not thread.is_alive()
     assert f"the rule answer_request_vote ({rule.__name__}) has not returned" in said[0]
 
@@ -212,7 +206,7 @@ def test_an_exception_in_a_rule_is_reported_with_its_line_and_a_short_traceback(
             rf"{RAISED[rule]}.*\(line \d+ of .*\)$"
         ),
     ) as caught:
-        Cluster(size=3, seed=1, rules=elections(rule, 5.0)).run_for(1_000)
+        Cluster(size=3, seed=1, rules=elections(rule, LIMIT_S)).run_for(1_000)
     assert frames_below(caught.value) <= 7
     assert caught.value.__suppress_context__ or caught.value.__context__ is None
 

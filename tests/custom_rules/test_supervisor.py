@@ -204,6 +204,7 @@ def test_the_model_checker_names_a_server_class_that_is_not_deterministic() -> N
     )
 
 
+@pytest.mark.real_time
 def test_a_hunt_that_keeps_going_ends_at_code_that_does_not_return_and_names_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

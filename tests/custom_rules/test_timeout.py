@@ -64,6 +64,7 @@ def count_for_ever() -> None:
         number += 1
 
 
+@pytest.mark.real_time
 def test_the_error_names_the_line_of_the_loop_also_in_a_helper() -> None:
     with pytest.raises(RuleError) as caught:
         timeout.limited(lambda: count_for_ever(), 0.1, "a rule")()  # noqa: PLW0108  it is the rule
@@ -95,7 +96,7 @@ from raftcore.custom_rules.timeout import limited
 sys.platform = "emscripten"
 def forever():
     while True: pass
-print(limited(lambda: "returned", 0.1, "a rule")(), threading.active_count())
+print(limited(lambda: "returned", 60, "a rule")(), threading.active_count())
 if sys.version_info >= (3, 12):
     limited(forever, 0.1, "a rule")()
 """

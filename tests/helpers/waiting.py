@@ -5,13 +5,16 @@ import time
 from collections.abc import Coroutine
 from typing import Any
 
+LIMIT_S = 60
+"""Far more than anything takes on a busy machine: only a failing test waits this long."""
+
 
 def wait_until(holds) -> None:
-    until = time.monotonic() + 20
+    until = time.monotonic() + LIMIT_S
     while not holds():
-        assert time.monotonic() < until, "the condition did not become true within 20 s"
+        assert time.monotonic() < until, f"the condition did not become true within {LIMIT_S} s"
         time.sleep(0.01)
 
 
-def run_async(play: Coroutine[Any, Any, None], limit_s: float = 30) -> None:
+def run_async(play: Coroutine[Any, Any, None], limit_s: float = LIMIT_S) -> None:
     asyncio.run(asyncio.wait_for(play, limit_s))

@@ -12,6 +12,12 @@ if os.name != "posix":
 from raftcore.live import LiveCluster
 
 
+def pytest_itemcollected(item: pytest.Function) -> None:
+    """On a busy machine, real servers miss heartbeats and their clients give up."""
+    if "cluster" in item.fixturenames:
+        item.add_marker(pytest.mark.real_time)
+
+
 class WithFewFiles(LiveCluster):
     """Servers that may open only 256 files at first, as on macOS."""
 

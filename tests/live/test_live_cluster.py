@@ -414,6 +414,7 @@ def exists(process_id: int) -> bool:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="looks into /proc")
+@pytest.mark.real_time
 def test_servers_end_with_the_process_that_started_them(tmp_path: Path):
     """Even if that is killed, and a server is paused."""
     with subprocess.Popen(

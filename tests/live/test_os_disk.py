@@ -6,6 +6,7 @@ from pathlib import Path
 from threading import Timer
 
 import pytest
+from helpers.waiting import LIMIT_S
 
 from raftcore.live import os_disk
 from raftcore.live.os_disk import OsDisk
@@ -125,6 +126,7 @@ def test_a_changed_byte_is_noticed(tmp_path: Path):
 
 
 def test_a_directory_belongs_to_one_process(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(os_disk, "LOCK_LIMIT_S", LIMIT_S)
     first = OsDisk(tmp_path, "S1")
     Timer(0.1, first.close).start()
     OsDisk(tmp_path, "S1").close()  # it waits for a process that is about to end

@@ -15,6 +15,7 @@ from helpers.needs import needs_posix
 from helpers.paths import PLAIN_RAFT_PROGRAM, ROOT
 from helpers.plain_raft import PlainRaft
 from helpers.schemas import is_published
+from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, ConfigError, RuleError
 from raftcore.nodes import Program
@@ -32,7 +33,7 @@ STARTED = f'{{"state":{STATE},"send":null,"timers":[{{"name":"tick","after_ms":1
 GUIDE = (ROOT / "docs" / "nodes.md").read_text(encoding="utf-8")
 
 
-def script(after_start: str, timeout_s: float = 10) -> Program:
+def script(after_start: str, timeout_s: float = LIMIT_S) -> Program:
     """A program that starts well, reads its timer, and then does this."""
     text = f"echo $$ >&2; read line; echo '{STARTED}'; read line; {after_start}"
     return Program(["sh", "-c", text], timeout_s)
@@ -185,12 +186,12 @@ def test_a_program_that_ignores_the_end_of_its_input_is_awaited_only_once(tmp_pa
 
 @needs_posix("programs")
 def test_closing_ends_what_a_program_has_started():
-    with Cluster(size=1, node=script(f"sleep 60 & echo $! >&2; echo '{STARTED}'; wait")) as cluster:
+    with Cluster(
+        size=1, node=script(f"sleep {2 * LIMIT_S} & echo $! >&2; echo '{STARTED}'; wait")
+    ) as cluster:
         cluster.run_for(100)
-        processes = [psutil.Process(process_id) for process_id in process_ids(cluster)]
-    assert len(processes) == 2
-    psutil.wait_procs(processes, timeout=0.5)
-    assert running(process_ids(cluster)) == []
+        assert len(running(process_ids(cluster))) == 2
+    wait_until(lambda: not running(process_ids(cluster)))
 
 
 @pytest.mark.slow

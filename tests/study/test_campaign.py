@@ -202,6 +202,7 @@ def test_run_that_was_lost_with_its_worker_is_repeated_later(workers, tmp_path: 
     assert again()["won_ms"].notna().all()
 
 
+@pytest.mark.real_time
 def test_run_that_does_not_return_is_a_row(workers):
     rows = measured(never_return, seeds=5, executor=workers, limit_s=0.3)
     assert rows["won_ms"].notna().tolist() == [seed != 3 for seed in range(5)]

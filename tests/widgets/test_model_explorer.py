@@ -1,10 +1,11 @@
 """The model explorer: a person chooses each transition."""
 
-import time
+import threading
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
@@ -148,16 +149,12 @@ def test_heartbeats_are_sent_while_it_is_open_in_a_browser(
     monkeypatch.setattr(kernel_heartbeat, "INTERVAL_S", 0.01)
     ring, beats = explorer._views[0], []
     monkeypatch.setattr(ring, "beat", beats.append)
+    others = set(threading.enumerate())
     ring._on_message(None, {"type": "OpenView"}, None)
-    deadline = time.monotonic() + 5
-    while len(beats) < 2 and time.monotonic() < deadline:
-        time.sleep(0.01)
+    wait_until(lambda: len(beats) >= 2)
     assert beats[:2] == [1, 2]
     end(explorer)
-    time.sleep(0.05)
-    count = len(beats)
-    time.sleep(0.05)
-    assert len(beats) == count
+    wait_until(lambda: set(threading.enumerate()) <= others)
 
 
 def test_a_model_path_can_be_replayed_and_not_forked() -> None:

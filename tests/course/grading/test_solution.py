@@ -43,6 +43,7 @@ def stand(me: NodeState) -> None:
         (partial(NodeState.become_candidate), ""),
     ],
 )
+@pytest.mark.real_time
 def test_a_timeout_during_validation_names_the_definition(
     function, place: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

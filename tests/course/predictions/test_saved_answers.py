@@ -2,6 +2,7 @@
 
 import json
 import re
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -85,12 +86,13 @@ def test_runs_without_an_end_do_not_stop_the_others(
     edited["answers"] *= 100
     path.write_text(json.dumps(edited))
     monkeypatch.setattr(saved_answers, "REPEAT_LIMIT_S", 0.1)
-    monkeypatch.setattr(saved_answers, "TOTAL_LIMIT_S", 0.05)
+    seconds = count(0, saved_answers.TOTAL_LIMIT_S + 1)
+    monkeypatch.setattr(saved_answers.Stopwatch, "seconds", property(lambda _: next(seconds)))
     first, *others = score(path).answers
     assert "has not returned" in first.problem
     assert first.lab == 5
     assert {other.problem for other in others} == {
-        "was not judged: the answers before it took 0.05 s"
+        "was not judged: the answers before it took 300 s"
     }
 
 

@@ -268,6 +268,7 @@ def test_a_height_that_the_user_has_chosen_stays_when_a_server_is_added(cluster:
     assert plot.figure.layout.height == 700
 
 
+@pytest.mark.real_time
 def test_an_endless_function_is_stopped_and_not_called_again(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ):

@@ -6,7 +6,7 @@ import threading
 
 import pytest
 from helpers.frame_list import FrameList
-from helpers.waiting import wait_until
+from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, Rules
 from raftcore.custom_rules.rulebook import Rulebook
@@ -49,6 +49,7 @@ def test_after_a_lab_has_closed_no_frame_follows_although_a_fork_is_being_made(c
         assert observer.frames[-1] is last
 
 
+@pytest.mark.real_time
 def test_a_lab_closes_although_a_rule_does_not_return():
     called = threading.Event()
 
@@ -61,10 +62,10 @@ def test_a_lab_closes_although_a_rule_does_not_return():
     lab = Lab(Cluster(3, 2, rules=rules), playing=False)
     lab.speed = 10
     lab.play()
-    assert called.wait(20)
+    assert called.wait(LIMIT_S)
     closing = threading.Thread(target=lab.close, daemon=True)
     closing.start()
-    closing.join(20)
+    closing.join(LIMIT_S)
     assert not closing.is_alive()
 
 

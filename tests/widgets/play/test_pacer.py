@@ -6,6 +6,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from helpers.waiting import LIMIT_S
 
 from raftcore import Cluster
 from widgets import Lab, Ring
@@ -19,8 +20,8 @@ def test_a_request_ends_the_next_wait_and_is_cleared_once():
     assert not wakeup.clear()
     wakeup.set()
     wakeup.set()
-    wakeup.wait(60)
-    wakeup.wait(60)
+    wakeup.wait(LIMIT_S)
+    wakeup.wait(LIMIT_S)
     assert wakeup.clear()
     assert not wakeup.clear()
 
@@ -36,7 +37,7 @@ def test_no_request_of_another_thread_is_lost():
     with ThreadPoolExecutor(1) as pool:
         asking = pool.submit(ask)
         while seen < 2_000:
-            wakeup.wait(20)
+            wakeup.wait(LIMIT_S)
             assert wakeup.clear(), "it ended with no request"
             seen = asked[0]
         asking.result()
@@ -46,7 +47,7 @@ def test_a_lab_plays_pauses_and_forks_without_threads(monkeypatch: pytest.Monkey
     monkeypatch.setattr("widgets.play.player.start_pacer", AsyncioPacer)
 
     async def wait_until(condition: Callable[[], object]) -> None:
-        async with asyncio.timeout(20):
+        async with asyncio.timeout(LIMIT_S):
             while not condition():  # noqa: ASYNC110  a run has no event for it
                 await asyncio.sleep(0.001)
 

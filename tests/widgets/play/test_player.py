@@ -39,7 +39,6 @@ def test_a_lab_plays_without_a_browser(cluster: Cluster):
 def test_no_time_passes_in_a_paused_lab(cluster: Cluster):
     with Lab(cluster) as lab:
         lab.pause()
-        time.sleep(0.1)
         stopped = cluster.now_ms
         time.sleep(0.2)
         assert cluster.now_ms == stopped

@@ -13,7 +13,7 @@ from random import Random
 import pytest
 from helpers.frame_list import FrameList
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
-from helpers.waiting import wait_until
+from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
@@ -181,7 +181,7 @@ def test_after_a_pause_has_returned_no_time_passes(
 ):
     with Lab(cluster) as lab:
         lab.speed = 10
-        assert slow.wait(20)
+        assert slow.wait(LIMIT_S)
         stop(lab)
         stopped_ms = cluster.now_ms
         time.sleep(0.3)
@@ -207,7 +207,7 @@ def test_a_violation_in_the_first_slice_of_another_run_stops_time(player: Player
 def test_a_closed_lab_has_no_running_pacer(cluster: Cluster, slow: threading.Event):
     lab = Lab(cluster)
     player = lab._player
-    assert slow.wait(20)
+    assert slow.wait(LIMIT_S)
     lab.close()
     assert not player.is_running
 

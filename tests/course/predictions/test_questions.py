@@ -90,6 +90,7 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
             Prediction(text, unsuitable)
 
 
+@pytest.mark.real_time
 def test_a_question_that_waits_for_ever_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nobody hears whether heartbeats to a crashed server get lost."""
     cluster = Cluster(3, config=Config(election_timeout_ms=(200, 200), delay_ms=(5, 5)))

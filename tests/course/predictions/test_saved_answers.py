@@ -76,6 +76,7 @@ def test_a_damaged_file_is_named_and_kept(tmp_path: Path) -> None:
         assert path.read_text(encoding="latin-1") == text
 
 
+@pytest.mark.real_time
 def test_runs_without_an_end_do_not_stop_the_others(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -173,9 +173,8 @@ def test_a_cell_can_act_while_the_lab_plays(cluster: Cluster):
         assert cluster.client("C1").set("x", "1").ok
         with pytest.raises(ServerNotFound):
             cluster.crash("S7")
-        assert [event.at_ms for event in cluster.trace] == sorted(
-            event.at_ms for event in cluster.trace
-        )
+    times_ms = [event.at_ms for event in cluster.trace]
+    assert times_ms == sorted(times_ms)
 
 
 def test_a_snapshot_escapes_keys_and_values(cluster: Cluster):

@@ -75,7 +75,8 @@ def test_frames_wait_for_a_slow_browser_while_time_goes_on(
     monkeypatch.setattr(transport_bar, "MAX_UNCONFIRMED", 2)
     lab.speed = 1
     wait_until(lambda: bar.is_behind)
-    shown_ms = bar.state["now_ms"]
+    with bar._lock:  # the last frame may still be on its way into the state
+        shown_ms = bar.state["now_ms"]
     wait_until(lambda: lab.cluster.now_ms > shown_ms + 100)
     assert bar.state["now_ms"] == shown_ms
     confirm(bar)

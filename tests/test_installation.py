@@ -1,10 +1,13 @@
 """The installed lab works from any folder."""
 
+import os
 import subprocess
 import sys
+import sysconfig
 from pathlib import Path
 
 import pytest
+from helpers.needs import needs_posix
 from helpers.paths import RAFT_LAB
 
 import raftcore
@@ -44,3 +47,27 @@ def test_the_command_finds_a_module_in_the_current_folder(tmp_path: Path) -> Non
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
 
     assert "it was imported" in done.stderr
+
+
+CAMPAIGN = """
+from raftcore import Cluster
+from raftcore.study import LocalProcesses, campaign
+
+with LocalProcesses(1) as one:
+    table = campaign(
+        lambda seed: Cluster(size=3, seed=seed),
+        measure=lambda cluster: {"size": len(cluster.view.servers)},
+        seeds=2,
+        executor=one,
+    )
+assert list(table["size"]) == [3, 3]
+"""
+
+
+@needs_posix("symbolic links")
+@pytest.mark.parametrize("name", ["dist-packages", "my libraries"])
+def test_a_campaign_runs_whatever_the_folder_of_the_libraries_is_called(tmp_path, name) -> None:
+    (tmp_path / name).symlink_to(sysconfig.get_path("purelib"))
+    env = os.environ | {"PYTHONPATH": str(tmp_path / name)}
+
+    subprocess.run([sys.executable, "-c", CAMPAIGN], cwd=tmp_path, env=env, check=True)

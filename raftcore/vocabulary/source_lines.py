@@ -3,6 +3,7 @@ messages.
 """
 
 import inspect
+import os
 import sys
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -13,8 +14,13 @@ from typing import Any
 # On the site the file is __init__.pyc.
 PACKAGE_DIR = str(sys.modules["raftcore"].__file__).rpartition("__init__.py")[0]
 WIDGETS_DIR = "widgets".join(PACKAGE_DIR.rsplit("raftcore", 1))
-# sysconfig does not know that Pyodide has the standard library in a zip file.
-LIBRARY_DIRS = (str(Path(inspect.__file__).parent), "<frozen ")
+LIBRARY_DIRS = (
+    "<frozen ",
+    # sysconfig does not know that Pyodide has the standard library in a zip file
+    str(Path(inspect.__file__).parent),
+    # wherever pip has installed something, as with --target
+    *(f"{Path(it).absolute()}{os.sep}" for it in sys.path if any(Path(it).glob("*.dist-info"))),
+)
 
 PARENT_CELLS: dict[str, str] = {}
 """In a worker process, the notebook cells of the parent process: cell names by file name."""
@@ -99,6 +105,7 @@ def is_user_code(filename: str) -> bool:
     return (
         not filename.startswith((PACKAGE_DIR, WIDGETS_DIR, *LIBRARY_DIRS))
         and "site-packages" not in filename
+        and "dist-packages" not in filename
     )
 
 

@@ -14,7 +14,7 @@ from raftcore.fuzz import hunt, silent
 from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.errors import RuleError
 
-PLACE = r"\(defined in line \d+ of \S*test_determinism.py\)"
+PLACE = r"\(defined in line \d+ of .*test_determinism.py\)"
 
 
 def moody():

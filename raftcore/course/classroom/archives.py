@@ -60,8 +60,12 @@ class Unpacker:
         with tarfile.open(fileobj=BytesIO(content), mode="r:") as packed:
             # counted while they are read, since a forged header can lead back to itself
             self._admit((member.name, abs(member.size)) for member in packed)
-            members = [member for member in packed if member.isfile() and not member.issparse()]
-            packed.extractall(folder, members, filter="data")
+            # before Python 3.11.4, extractall would also set the archive's owners and modes
+            for member in packed:
+                is_plain = member.isfile() and not member.issparse()
+                if is_plain and (source := packed.extractfile(member)):
+                    (folder / member.name).parent.mkdir(parents=True, exist_ok=True)
+                    (folder / member.name).write_bytes(source.read())
 
     def _admit(self, members: Iterable[tuple[str, int]]) -> None:
         for name, size in members:

@@ -1,7 +1,6 @@
 # Every target except help and clean first installs what it needs in .venv, once.
 
 PYTHON ?= python3
-PORT   ?= 8888
 SITE_PORT ?= 8000
 RUNS   ?= 5000
 SAMPLE ?= 0
@@ -22,17 +21,17 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup lab go-nodes test test-all test-slow test-browser test-go test-site check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab go-nodes test test-all test-rest test-slow test-browser test-go test-site check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
-	@echo 'make lab      open the lab in JupyterLab (PORT=$(PORT))'
+	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
 	@echo 'make go-nodes build the nodes Etcd and Hashicorp, which need Go and two Debian packages (docs/nodes.md)'
-	@echo 'make test     run the labs and the tests, except the slow ones and those in a browser'
-	@echo 'make test-all run the slow tests too, and the browser tests, which need Chromium or Google Chrome, and Node.js for the site'
-	@echo '              or one part of it: make test-slow, test-browser, test-go or test-site'
+	@echo 'make test     run the labs and the tests, except those that are slow or need real time, Go or a browser'
+	@echo 'make test-all run the other tests too; they need Chromium or Google Chrome, and Node.js for the site'
+	@echo '              make test-rest runs only those others, or one part of them: make test-slow, test-browser, test-go or test-site'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
-	@echo 'make dist     build the wheel and the source archive in dist, from the files that are committed or staged'
+	@echo 'make dist     build the wheel and the source archive in dist'
 	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
 	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'
 	@echo 'make conda-check   create the conda environment in build/conda, and run the tour and some tests in it'
@@ -83,7 +82,7 @@ $(NODE_TOOLS): package.json
 	@touch $@
 
 lab: $(READY)
-	@$(HERE)/raft-lab --port=$(PORT)
+	@$(HERE)/raft-lab $(if $(PORT),--port=$(PORT)) $(OPTIONS)
 
 go-nodes: $(READY)
 	@$(HERE)/python -c 'import sys; sys.tracebacklimit = 0; from raftcore.nodes import Etcd, Hashicorp; Etcd.build(); Hashicorp.build()'
@@ -92,19 +91,22 @@ go-nodes: $(READY)
 # If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait forever.
 PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0 --ignore=tests/test_tidy.py
 
+NO_BROWSER := --ignore=tests/browser --ignore=tests/site
+
 test: $(TOOLS)
-	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m 'not slow'
+	@$(PYTEST) $(NO_BROWSER) -m 'not (slow or real_time or go)'
 
-# Building the site has run the labs.
-test-all: $(TOOLS) site
-	@$(PYTEST) --deselect=tests/labs/test_notebooks.py::test_a_lab_runs
+test-all: test test-rest
 
-# Together, these four run what test-all runs. The workflow runs them side by side.
+test-rest: $(TOOLS) site
+	@$(PYTEST) -m 'slow or real_time or go or browser'
+
+# Together, these four run what test-rest runs. The workflow runs them side by side.
 test-slow: $(TOOLS)
-	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m 'not go'
+	@$(PYTEST) $(NO_BROWSER) -m '(slow or real_time) and not go'
 
 test-go: $(TOOLS) go-nodes
-	@$(PYTEST) --ignore=tests/browser --ignore=tests/site -m go
+	@$(PYTEST) $(NO_BROWSER) -m go
 
 test-browser: $(TOOLS)
 	@$(PYTEST) tests/browser
@@ -213,7 +215,7 @@ WRITE_NODE_SCHEMA = import json; from raftcore.nodes.wire import json_schema; \
     print(json.dumps(json_schema(), indent=2))
 
 tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
-	@$(FOR_LINT) $(HERE)/ruff check --fix --quiet
+	@$(FOR_LINT) $(HERE)/ruff check --fix-only --quiet
 	@$(FOR_FORMAT) $(HERE)/ruff format --quiet
 	@$(FOR_NOTEBOOKS) $(HERE)/nbstripout
 	@$(HERE)/python -m widgets.js.write_types

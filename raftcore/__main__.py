@@ -72,7 +72,11 @@ def _run(words: Sequence[str]) -> int:
     wanted = [module for module, names in COMMANDS.items() if words[0] in names]
     for module in wanted or [module for module in COMMANDS if module != LIVE or os.name == "posix"]:
         import_module(module).add_commands(commands)
-    parsed = parser.parse_args(words)
+    parsed, others = parser.parse_known_args(words)
+    if "other_arguments" in parsed:
+        parsed.other_arguments = others
+    elif others:
+        parser.error(f"unrecognized arguments: {' '.join(others)}")
     exit_code: int = parsed.run(parsed)
     return exit_code
 

@@ -11,14 +11,10 @@ import pytest
 from helpers.golden import Golden
 from helpers.needs import skip_or_fail
 from helpers.paths import ROOT
-from helpers.tracked import git, use_staged_labs
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
 
 from raftcore.workers import count_cores
-
-# Using the labs changes the files in `labs`, and that must not change the result of a test.
-use_staged_labs()
 
 # The usual temporary folder of macOS leaves too little room in the path of a Unix socket.
 if sys.platform == "darwin":
@@ -49,6 +45,11 @@ def pytest_configure(config: pytest.Config) -> None:
         config.option.ignore = [*(config.option.ignore or []), str(ROOT / "raftcore" / "live")]
 
 
+def pytest_itemcollected(item: pytest.Item) -> None:
+    if item.nodeid.startswith(("tests/browser/", "tests/site/")):
+        item.add_marker("browser")
+
+
 def pytest_collection_finish() -> None:
     """Leave the thousands of collected tests out of each garbage collection.
 
@@ -64,13 +65,6 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     for mark in item.iter_markers("go"):
         if missing := mark.kwargs["missing"]:
             skip_or_fail(missing)
-
-
-def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    if changed := git("ls-files", "--modified", "--others", "--exclude-standard", "labs"):
-        terminalreporter.write_line(
-            f"The tests ignored your changes to {', '.join(changed)}. To test them, use git add."
-        )
 
 
 @pytest.fixture

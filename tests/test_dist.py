@@ -1,12 +1,12 @@
 """The wheel and the source archive of `make dist`, built in a clone that someone has worked in."""
 
-import os
-import subprocess
+import shutil
 import tarfile
 from pathlib import Path
 from zipfile import ZipFile
 
 import pytest
+from helpers.paths import ROOT
 from helpers.tracked import git, is_clone
 
 from raftcore import __version__
@@ -23,15 +23,13 @@ def wheel_in(folder: Path) -> dict[str, bytes]:
         return {name: wheel.read(name) for name in wheel.namelist()}
 
 
-def test_they_have_what_git_tracks_and_the_archive_builds_the_same_wheel(tmp_path, monkeypatch):
+def test_they_have_what_git_tracks_and_the_archive_builds_the_same_wheel(tmp_path):
     names, clone = git("ls-files"), tmp_path / "clone"
-    git("checkout-index", "--all", f"--prefix={clone.as_posix()}/")
-    for name in [name for name in os.environ if name.startswith("GIT_")]:
-        monkeypatch.delenv(name)  # in a hook, they would point to the real repository
-    for words in (["init", "--quiet"], ["add", "--force", "."]):
-        subprocess.run(["git", *words], cwd=clone, check=True)
-    tour = (clone / "labs/00_tour.ipynb").read_bytes()
-    for name in ("labs/00_tour.ipynb", "labs/mine.ipynb", "raftcore/mine.py"):
+    for name in names:
+        (clone / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(ROOT / name, clone / name)
+    for name in ("my-labs/00_tour.ipynb", "submissions/ada.py", "roster.csv"):
+        (clone / name).parent.mkdir(exist_ok=True)
         (clone / name).write_text("mine")
 
     build(tmp_path / "first", clone)
@@ -42,11 +40,11 @@ def test_they_have_what_git_tracks_and_the_archive_builds_the_same_wheel(tmp_pat
             (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
             (tmp_path / name).write_bytes(archive.extractfile(name).read())
     wheel = wheel_in(tmp_path / "first")
-    assert wheel["raftcore/course/labs/00_tour.ipynb"] == tour
     assert {name for name in wheel if not name.startswith(f"{NAME}.dist-info/")} == {
-        f"raftcore/course/{name}" if name.startswith("labs/") else name
+        f"raftcore/course/{name}" if name.startswith(("labs/", "docs/")) else name
         for name in names
-        if name.startswith(("raftcore/", "widgets/", "labs/")) and is_read_at_run_time(name)
+        if name.startswith(("raftcore/", "widgets/", "labs/", "docs/"))
+        and is_read_at_run_time(name)
     }
     assert {"raftcore/py.typed", "widgets/py.typed"} <= set(wheel)
 
@@ -57,4 +55,4 @@ def test_they_have_what_git_tracks_and_the_archive_builds_the_same_wheel(tmp_pat
 def is_read_at_run_time(name: str) -> bool:
     if name.startswith("widgets/js/"):
         return name.startswith("widgets/js/dist/") or name.endswith(".css")
-    return not name.endswith((".js", "package.json"))
+    return not name.endswith((".js", "package.json", ".webp"))

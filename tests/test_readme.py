@@ -10,7 +10,7 @@ from helpers.plain_raft import PlainRaft
 from raftcore import Cluster
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.challenges.catalogue import BY_LAB
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from raftcore.staging import cluster_with_leader
 from raftcore.study import LocalProcesses
 

@@ -62,12 +62,3 @@ def test_links_lead_to_files():
         if not target.startswith("https:") and not (page.parent / target).exists()
     ]
     assert not broken, listed(broken)
-
-
-def test_no_test_reads_the_labs_that_a_user_works_in():
-    direct = [
-        short(path)
-        for path in tracked("tests/*.py")
-        if re.search(r'ROOT( / |\.glob\()"labs', path.read_text(encoding="utf-8"))
-    ]
-    assert not direct, listed(["use LABS of raftcore.course.copy_labs in", *direct])

@@ -47,8 +47,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-slow, test-browser, test-go, test-site]
-    name: ${{ matrix.target }}
+        target: [test, test-slow, test-browser, test-go, test-site]
+    name: .ci/run ${{ matrix.target }}
     runs-on: ubuntu-24.04
     container:
       # The nodes Etcd and Hashicorp are built from the packages of Debian 12.

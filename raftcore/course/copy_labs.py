@@ -1,57 +1,88 @@
-"""The command `raft-lab labs FOLDER`, which copies the notebooks and the project's starters. It
-never overwrites a file.
+"""The command `raft-lab labs FOLDER`, which makes or updates a user's copy of the labs.
+
+A file is replaced or removed only if it is still exactly as it was copied.
 """
 
 import argparse
-import os
 import sys
+from hashlib import sha256
 from pathlib import Path
 
+import msgspec
+
 from raftcore._support.atomic_files import save_atomically
+from raftcore.course.lab_files import LABS, TOUR, lab_files
+from raftcore.vocabulary.errors import FileError
 
-_IN_A_WHEEL, _IN_A_CLONE = Path(__file__).with_name("labs"), Path(__file__).parents[2] / "labs"
-LABS = Path(
-    os.environ.get("RAFT_LAB_NOTEBOOKS", _IN_A_WHEEL if _IN_A_WHEEL.is_dir() else _IN_A_CLONE)
-)
-"""The tests set the variable to a copy without a user's changes."""
-
-TOUR = "00_tour.ipynb"
-COPIED = "**/*.ipynb", "project/*.py", "project/*.go"
+CHECKSUMS = ".originals.json"
+"""In a copy: the checksum that each file had when it was copied."""
 
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     """Describe the command."""
     command = commands.add_parser(
-        "labs", help="copy the notebooks into a folder, except those that are already there"
+        "labs", help="copy the notebooks into a folder, except those that you have changed there"
     )
     command.set_defaults(run=run)
     command.add_argument("folder", type=Path, metavar="FOLDER", help="created if it does not exist")
 
 
 def run(wanted: argparse.Namespace) -> int:
-    """Run the command. Raises OSError."""
-    copied = copy_missing(wanted.folder)
-    for name in lab_files():
-        if (target := wanted.folder / name).read_bytes() != (LABS / name).read_bytes():
-            sys.stdout.write(f"kept {target}, which differs; remove it to get the original\n")
-    sys.stdout.write(f"files copied: {copied}. Open {wanted.folder / TOUR} in JupyterLab.\n")
+    """Run the command. Raises FileError and OSError."""
+    if has_originals(wanted.folder):
+        raise FileError(f"{wanted.folder} has the originals; name another folder, such as my-labs")
+    update_copy(wanted.folder)
+    sys.stdout.write(f"Open {wanted.folder / TOUR} in JupyterLab.\n")
     return 0
 
 
-def copy_missing(folder: Path) -> int:
-    """Copy the files that the folder does not have, and return their number. Raises OSError."""
-    missing = [name for name in lab_files() if not (folder / name).exists()]
-    for name in missing:
-        _write(folder / name, (LABS / name).read_bytes())
-    return len(missing)
+def has_originals(folder: Path) -> bool:
+    """Whether this is the folder `labs` of the installed lab, a clone or a source archive."""
+    folder = folder.resolve()
+    in_source = folder.name == "labs" and (folder.parent / "raftcore" / "__init__.py").is_file()
+    return in_source or folder == LABS.resolve()
 
 
-def lab_files() -> list[Path]:
-    """Their paths within `LABS`, without Jupyter's checkpoints. Raises OSError."""
-    if not any(LABS.glob("*.ipynb")):
-        raise FileNotFoundError(f"the notebooks are not in {LABS}; install the lab with pip")
-    names = sorted(path.relative_to(LABS) for pattern in COPIED for path in LABS.glob(pattern))
-    return [name for name in names if not any(part.startswith(".") for part in name.parts)]
+def update_copy(folder: Path) -> None:
+    """Bring the files that the user has not changed up to date, and print what was done.
+
+    Raises:
+        OSError: A file can't be read or written.
+    """
+    originals, before = lab_files(), _read_checksums(folder)
+    checksums, copied = {}, 0
+    for name, contents in originals.items():
+        file, latest = folder / name, sha256(contents).hexdigest()
+        found = _checksum(file)
+        checksums[name] = latest
+        if found == latest:
+            continue
+        if found in (None, before.get(name)):
+            _write(file, contents)
+            copied += 1
+        elif before.get(name) != latest:
+            checksums[name] = before.get(name, "")
+            sys.stdout.write(f"Kept your {file}. To get the newer original, rename your file.\n")
+    for name in before.keys() - originals.keys():
+        file = folder / name
+        if file.resolve().is_relative_to(folder.resolve()) and _checksum(file) == before[name]:
+            file.unlink()
+    if checksums != before:
+        _write(folder / CHECKSUMS, msgspec.json.encode(checksums))
+    news = f" (files copied: {copied})" if copied else ""
+    sys.stdout.write(f"Your labs are in {folder}{news}.\n")
+
+
+def _read_checksums(folder: Path) -> dict[str, str]:
+    """Without them, each file that differs from its original counts as changed."""
+    try:
+        return msgspec.json.decode((folder / CHECKSUMS).read_bytes(), type=dict[str, str])
+    except (FileNotFoundError, msgspec.DecodeError):
+        return {}
+
+
+def _checksum(file: Path) -> str | None:
+    return sha256(file.read_bytes()).hexdigest() if file.exists() else None
 
 
 def _write(target: Path, contents: bytes) -> None:

@@ -1,15 +1,18 @@
-"""The command `raft-lab open`, which copies the labs that are missing and opens the tour."""
+"""The command `raft-lab open`, which updates the user's copy of the labs and opens the tour."""
 
 import argparse
 import json
 import os
+import shlex
 import sys
+import sysconfig
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from urllib.parse import quote
 
 from raftcore._support.program_name import program_name
-from raftcore.course.copy_labs import TOUR, copy_missing, lab_files
+from raftcore.course.copy_labs import has_originals, update_copy
+from raftcore.course.lab_files import TOUR, lab_files
 from raftcore.vocabulary.errors import ConfigError, FileError
 
 WORKSPACE = Path(__file__).with_name("jupyterlab_workspace.json")
@@ -20,53 +23,64 @@ NO_NEWS = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements"
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     """Describe the command."""
+    # FOLDER is not declared, since argparse would take the value of an unknown option for it.
     command = commands.add_parser(
-        "open", help="copy the notebooks that are missing, and open the tour in JupyterLab"
+        "open",
+        help="update your copy of the notebooks, and open the tour in JupyterLab",
+        usage="%(prog)s [FOLDER] [options]",
+        description="FOLDER is where your notebooks are kept. The default is this folder if it has "
+        "the tour, my-labs in the folder of the source, and labs anywhere else.",
+        epilog="Other options, such as --ip, go to JupyterLab: see jupyter lab --help. By default "
+        "it listens on 127.0.0.1, and needs a token.",
+        allow_abbrev=False,
     )
-    command.set_defaults(run=run)
+    command.set_defaults(run=run, other_arguments=[])
     command.add_argument(
-        "folder",
-        type=Path,
-        nargs="?",
-        default="." if Path(TOUR).is_file() else "labs",
-        metavar="FOLDER",
-        help="where your notebooks are kept (default: labs, or this folder if it has the tour)",
-    )
-    command.add_argument(
-        "--port", type=int, default=8888, help="if it is in use, another is taken (default: 8888)"
+        "--port", type=int, help="if it is in use, another is taken (default: 8888)"
     )
     command.add_argument("--no-browser", action="store_true", help="only print the address")
 
 
 def run(wanted: argparse.Namespace) -> int:
     """Run JupyterLab until it is stopped. Raises ConfigError and FileError."""
-    if not 0 < wanted.port < 2**16:
-        raise ConfigError(f"--port must be between 1 and 65535, not {wanted.port}")
-    folder = wanted.folder.resolve()
-    copied = _fill(folder)
+    options = list(wanted.other_arguments)
+    names_folder = options and not options[0].startswith("-")
+    folder = (Path(options.pop(0)) if names_folder else _default_folder()).resolve()
+    if wanted.port is not None:
+        if not 0 <= wanted.port < 2**16:
+            raise ConfigError(f"--port must be between 0 and 65535, not {wanted.port}")
+        options.append(f"--port={wanted.port}")
+    if has_originals(folder):
+        sys.stdout.write(f"You are editing the originals in {folder}.\n")
+    else:
+        _fill(folder)
     browser = _has_screen() and not wanted.no_browser
     sys.stdout.write(
-        f"The labs are in {folder}{f' (files copied: {copied})' if copied else ''}.\n"
         f"{'The tour opens in your browser. If it does not, open' if browser else 'Open'} "
         "the address shown below. Press Ctrl-C twice to stop.\n"
     )
     sys.stdout.flush()
-    # In a clone, the labs link to the documents beside their folder.
+    # Like `jupyter lab`, show the current folder, unless the labs are somewhere else.
     root = folder.parent if folder.parent == Path.cwd().resolve() else folder
-    _run_jupyterlab(root, (folder / TOUR).relative_to(root), wanted.port, browser)
+    options += [] if browser else ["--no-browser"]
+    _run_jupyterlab(root, (folder / TOUR).relative_to(root), options)
     return 0
 
 
-def _fill(folder: Path) -> int:
-    """Copy what is missing, unless the folder is used for something else."""
+def _default_folder() -> Path:
+    folder = Path.cwd() if Path(TOUR).is_file() else Path("labs")
+    return folder.with_name("my-labs") if has_originals(folder) else folder
+
+
+def _fill(folder: Path) -> None:
+    """Update the copy, unless the folder is used for something else."""
     advice = f"name another folder: {program_name()} open FOLDER"
-    has_labs = any((folder / name).exists() for name in lab_files())
+    if any(folder.glob("[!.]*")) and not any((folder / name).exists() for name in lab_files()):
+        raise FileError(f"{folder} has other files, and none of the labs; {advice}")
     try:
-        if has_labs or not any(folder.glob("[!.]*")):
-            return copy_missing(folder)
+        update_copy(folder)
     except (OSError, FileError) as error:
         raise FileError(f"the labs can't be copied to {folder} ({error}); {advice}") from error
-    raise FileError(f"{folder} has other files, and none of the labs; {advice}")
 
 
 def _has_screen() -> bool:
@@ -75,34 +89,70 @@ def _has_screen() -> bool:
     return any(map(os.environ.get, variables)) or sys.platform != "linux"
 
 
-def _run_jupyterlab(root: Path, notebook: Path, port: int, browser: bool) -> None:
+def _run_jupyterlab(root: Path, notebook: Path, options: list[str]) -> None:
     """Run it in this process, so that it handles Ctrl-C itself.
 
     Its settings are in a temporary folder, so the user's own stay as they are.
     """
-    # These take seconds to import, which --help does not need.
-    from ipykernel.kernelspec import write_kernel_spec  # noqa: PLC0415
-    from jupyterlab.labapp import LabApp  # noqa: PLC0415
+    from jupyterlab.labapp import LabApp  # noqa: PLC0415  takes seconds, which --help does not need
+
+    with TemporaryDirectory(prefix="raft-lab-", ignore_cleanup_errors=True) as settings:
+        _write_settings(Path(settings))
+        scripts = sysconfig.get_path("scripts")
+        first = {"JUPYTER_PATH": settings, "JUPYTER_CONFIG_PATH": settings, "PATH": scripts}
+        for variable, folder in first.items():
+            os.environ[variable] = os.pathsep.join(filter(None, [folder, os.environ.get(variable)]))
+        defaults = [
+            "--ip=127.0.0.1",
+            "--allow-root",  # as in a container
+            "--log-level=WARN",
+            f"--ServerApp.root_dir={root}",
+            f"--LabApp.workspaces_dir={settings}",
+            f"--LabApp.default_url=/lab/tree/{quote(notebook.as_posix())}",
+        ]
+        if os.name == "posix":
+            terminals = {"shell_command": _shell_command(Path(settings), scripts)}
+            defaults.append(f"--ServerApp.terminado_settings={terminals}")
+        given = set(map(_setting, options))  # Jupyter refuses two values for one setting
+        server = LabApp.initialize_server(
+            [*(option for option in defaults if _setting(option) not in given), *options]
+        )
+        # At this log level, Jupyter prints its address only with a token that it has made.
+        if not (server.identity_provider.token and server.identity_provider.token_generated):
+            server.io_loop.add_callback(sys.stderr.write, f"\n    {server.display_url}\n\n")
+        server.start()
+
+
+def _setting(option: str) -> str:
+    """What an option sets: "ip" for both --ip and --ServerApp.ip=127.0.0.1."""
+    name = option.partition("=")[0].rpartition(".")[2].lstrip("-").replace("-", "_")
+    return {"debug": "log_level", "notebook_dir": "root_dir"}.get(name, name)
+
+
+def _write_settings(settings: Path) -> None:
+    from ipykernel.kernelspec import write_kernel_spec  # noqa: PLC0415  slow, as above
     from jupyterlab_server.workspaces_handler import WorkspacesManager  # noqa: PLC0415
 
-    with TemporaryDirectory(prefix="raft-lab-", ignore_cleanup_errors=True) as name:
-        settings = Path(name)
-        # The user may have a kernel of this name for a Python without the lab.
-        write_kernel_spec(settings / "kernels" / "python3")
-        (settings / "labconfig").mkdir()
-        (settings / "labconfig" / "page_config.json").write_text(json.dumps(NO_NEWS), "utf-8")
-        WorkspacesManager(name).save("default", WORKSPACE.read_text(encoding="utf-8"))
-        for variable in ("JUPYTER_PATH", "JUPYTER_CONFIG_PATH"):
-            os.environ[variable] = os.pathsep.join(filter(None, [name, os.environ.get(variable)]))
-        LabApp.launch_instance(
-            [
-                "--ip=127.0.0.1",
-                f"--port={port}",
-                "--allow-root",  # as in a container
-                "--log-level=WARN",
-                f"--ServerApp.root_dir={root}",
-                f"--LabApp.workspaces_dir={settings}",
-                f"--LabApp.default_url=/lab/tree/{quote(notebook.as_posix())}",
-                *([] if browser else ["--no-browser"]),
-            ]
-        )
+    # The user may have a kernel of this name for a Python without the lab.
+    write_kernel_spec(settings / "kernels" / "python3")
+    (settings / "labconfig").mkdir()
+    (settings / "labconfig" / "page_config.json").write_text(json.dumps(NO_NEWS), "utf-8")
+    WorkspacesManager(str(settings)).save("default", WORKSPACE.read_text(encoding="utf-8"))
+
+
+def _shell_command(settings: Path, scripts: str) -> list[str]:
+    """The user's shell, with `scripts` first on its PATH.
+
+    Their startup file runs before that, since conda and pyenv put their own Python first there.
+    """
+    shell = os.environ.get("SHELL") or "sh"
+    lab_first = f'export PATH={shlex.quote(scripts)}:"$PATH"\n'
+    if Path(shell).name == "bash":
+        (settings / "bashrc").write_text(f"[ -f ~/.bashrc ] && . ~/.bashrc\n{lab_first}", "utf-8")
+        return [shell, "--rcfile", str(settings / "bashrc")]
+    if Path(shell).name == "zsh":
+        own = shlex.quote(os.environ.get("ZDOTDIR", str(Path.home())))
+        startup = f"ZDOTDIR={own}\nfor file in $ZDOTDIR/.zsh(env|rc)(N); do . $file; done\n"
+        (settings / ".zshrc").write_text(startup + lab_first, "utf-8")
+        return ["env", f"ZDOTDIR={settings}", shell]
+    return [shell]

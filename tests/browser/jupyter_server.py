@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from playwright.sync_api import ViewportSize
 
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 
 SETTINGS = {
     "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},

@@ -14,6 +14,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import WINDOW, free_port
 from browser.notebook_page import CONNECTED, LIMIT_MS, run_cell
+from raftcore.course.lab_files import lab_files
 from tools.dist import build
 
 
@@ -32,8 +33,9 @@ def from_the_wheel(browser: Browser, tmp_path: Path) -> Iterator[Page]:
     for name, contents in own_files.items():
         (path := tmp_path / "jupyter" / name).parent.mkdir(parents=True, exist_ok=True)
         path.write_text(json.dumps(contents), encoding="utf-8")
-    env = {name: value for name, value in os.environ.items() if name != "RAFT_LAB_NOTEBOOKS"}
-    env |= dict.fromkeys(("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR"), str(tmp_path / "jupyter"))
+    env = os.environ | dict.fromkeys(
+        ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR"), str(tmp_path / "jupyter")
+    )
     env |= {"PYTHONPATH": str(tmp_path / "installed"), "JUPYTER_PREFER_ENV_PATH": "0"}
     (tmp_path / "empty").mkdir()
     command = [RAFT_LAB, "--no-browser", f"--port={free_port()}"]
@@ -54,7 +56,9 @@ def from_the_wheel(browser: Browser, tmp_path: Path) -> Iterator[Page]:
             process.communicate()
 
 
-def test_the_tour_opens_and_its_first_cell_shows_the_lab(from_the_wheel: Page):
+def test_the_tour_opens_and_its_first_cell_shows_the_lab(from_the_wheel: Page, tmp_path: Path):
+    for name, as_from_a_clone in lab_files().items():
+        assert (tmp_path / "empty" / "labs" / name).read_bytes() == as_from_a_clone
     page = from_the_wheel
     expect(page.locator("#filebrowser")).to_be_hidden()
 

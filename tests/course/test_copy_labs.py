@@ -1,65 +1,97 @@
-"""`python -m raftcore labs FOLDER` copies the notebooks, and replaces none."""
+"""`raft-lab labs FOLDER` makes a complete copy, updates it, and keeps the user's changes."""
 
 from pathlib import Path
 
 import pytest
+from helpers.links import dead_links
+from helpers.notebooks import code_cells
 
 from raftcore.__main__ import main
-from raftcore.course import copy_labs
-from raftcore.course.copy_labs import LABS
+from raftcore.course import lab_files
+from raftcore.course.copy_labs import CHECKSUMS
+from raftcore.course.lab_files import LABS, TOUR
+
+COPY = ["labs", "mine"]
 
 
-def contents(folder: Path) -> dict[Path, bytes]:
-    return {
-        path.relative_to(folder): path.read_bytes()
-        for path in folder.rglob("*")
-        if path.suffix in (".ipynb", ".py", ".go") and path.parent.name != ".ipynb_checkpoints"
-    }
+@pytest.fixture
+def originals(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Three notebooks in place of the real labs."""
+    (labs := tmp_path / ".venv" / "labs").mkdir(parents=True)
+    for name in (TOUR, "a.ipynb", "b.ipynb"):
+        (labs / name).write_text("first")
+    monkeypatch.setattr(lab_files, "LABS", labs)
+    monkeypatch.setitem(lab_files._PARENTS, "labs", labs.parent)
+    monkeypatch.chdir(tmp_path)
+    return labs
 
 
-def test_all_notebooks_and_starters_are_copied_into_a_new_folder(tmp_path: Path) -> None:
-    assert main(["labs", str(tmp_path / "course" / "raft")]) == 0
-
-    assert contents(tmp_path / "course" / "raft") == contents(LABS)
+def copied() -> dict[str, str]:
+    return {file.name: file.read_text() for file in Path("mine").rglob("[!.]*")}
 
 
-def test_a_changed_notebook_is_kept_and_a_removed_one_returns(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    main(["labs", str(tmp_path)])
-    tour, homework = tmp_path / "00_tour.ipynb", tmp_path / "exercises" / "homework.ipynb"
-    homework.write_bytes(b"my work")
-    tour.unlink()
-    capsys.readouterr()
+def test_a_copy_has_the_same_code_and_everything_that_it_links_to(tmp_path: Path) -> None:
+    copy = tmp_path / "my course" / "raft"
+    assert main(["labs", str(copy)]) == 0
 
-    assert main(["labs", str(tmp_path)]) == 0
-
-    assert homework.read_bytes() == b"my work"
-    assert tour.read_bytes() == (LABS / tour.name).read_bytes()
-    assert capsys.readouterr().out.splitlines() == [
-        f"kept {homework}, which differs; remove it to get the original",
-        f"files copied: 1. Open {tour} in JupyterLab.",
-    ]
+    for pattern in ("*.ipynb", "[!.]*/*.ipynb"):
+        for original in LABS.glob(pattern):
+            mine = copy / original.relative_to(LABS)
+            assert code_cells(str(mine)) == code_cells(str(original))
+            assert mine.read_bytes().count(b"](") == original.read_bytes().count(b"](")
+    for starter in ("project/raft.py", "project/raft.go", "project/protocol.go"):
+        assert (copy / starter).read_bytes() == (LABS / starter).read_bytes()
+    assert dead_links(copy) == []
 
 
-def test_checkpoints_and_saved_runs_are_not_copied(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    labs = tmp_path / ".venv" / "labs"
-    (labs / ".ipynb_checkpoints").mkdir(parents=True)
-    for name in ("00_tour.ipynb", "run.parquet", ".ipynb_checkpoints/00_tour-checkpoint.ipynb"):
-        (labs / name).touch()
-    monkeypatch.setattr(copy_labs, "LABS", labs)
+def test_a_changed_file_is_kept_and_a_removed_one_returns(originals, capsys) -> None:
+    main(COPY)
+    Path("mine/a.ipynb").write_text("my work")
+    Path("mine/b.ipynb").unlink()
 
-    main(["labs", str(tmp_path / "mine")])
+    assert main(COPY) == 0
 
-    assert [path.name for path in (tmp_path / "mine").iterdir()] == ["00_tour.ipynb"]
+    assert copied() == {TOUR: "first", "a.ipynb": "my work", "b.ipynb": "first"}
+    assert "a.ipynb" not in capsys.readouterr().out, f"{originals} has nothing newer"
 
 
-def test_missing_notebooks_are_an_error(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.setattr(copy_labs, "LABS", tmp_path / "labs")
+def test_only_unchanged_files_follow_the_originals(originals, capsys) -> None:
+    main(COPY)
+    Path("mine/a.ipynb").write_text("my work")
+    for version in ("second", "third"):
+        for file in originals.iterdir():
+            file.write_text(version)
+        main(COPY)
+        assert copied() == {TOUR: version, "a.ipynb": "my work", "b.ipynb": version}
+        assert "a.ipynb" in capsys.readouterr().out
 
-    assert main(["labs", str(tmp_path / "mine")]) == 2
-    assert "install the lab with pip" in capsys.readouterr().err
+    for name in ("a.ipynb", "b.ipynb"):
+        (originals / name).unlink()
+    main(COPY)
+    assert copied() == {TOUR: "third", "a.ipynb": "my work"}
+
+
+def test_nothing_is_replaced_if_the_checksums_are_damaged(originals) -> None:
+    main(COPY)
+    Path("mine", CHECKSUMS).write_text("[")
+    (originals / TOUR).write_text("second")
+
+    assert [main(COPY), main(COPY)] == [0, 0]
+    assert copied()[TOUR] == "first"
+
+
+def test_checkpoints_and_saved_runs_are_not_copied(originals) -> None:
+    (originals / ".ipynb_checkpoints").mkdir()
+    for name in ("run.parquet", ".ipynb_checkpoints/00_tour-checkpoint.ipynb"):
+        (originals / name).touch()
+
+    main(COPY)
+
+    assert set(copied()) == {TOUR, "a.ipynb", "b.ipynb"}
+
+
+def test_missing_notebooks_are_an_error(originals, capsys) -> None:
+    (originals / TOUR).unlink()
+
+    assert main(COPY) == 2
+    assert str(originals) in capsys.readouterr().err

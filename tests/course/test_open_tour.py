@@ -6,12 +6,12 @@ import pytest
 
 from raftcore.__main__ import main
 from raftcore.course import open_tour
-from raftcore.course.copy_labs import LABS, TOUR
+from raftcore.course.lab_files import TOUR, lab_files
 
 
 @pytest.fixture(autouse=True)
-def opened(monkeypatch, tmp_path) -> list[tuple[Path, Path, int, bool]]:
-    """The root folder, the notebook, the port, and whether a browser opens."""
+def opened(monkeypatch, tmp_path) -> list[tuple[Path, Path, list[str]]]:
+    """The root folder, the notebook, and the options for JupyterLab."""
     calls = []
     monkeypatch.setattr(open_tour, "_run_jupyterlab", lambda *arguments: calls.append(arguments))
     monkeypatch.setenv("DISPLAY", ":0")
@@ -29,14 +29,14 @@ def test_it_copies_what_is_missing_and_keeps_the_users_work(opened, tmp_path, ca
     assert main(["--port", "9000", "--no-browser"]) == 0
 
     assert (labs / "01_elections.ipynb").read_text() == "mine"
-    assert (labs / TOUR).read_bytes() == (LABS / TOUR).read_bytes()
+    assert (labs / TOUR).read_bytes() == lab_files()[TOUR]
     tour = Path("labs", TOUR)
-    assert opened == [(tmp_path, tour, 8888, True), (tmp_path, tour, 9000, False)]
+    assert opened == [(tmp_path, tour, []), (tmp_path, tour, ["--port=9000", "--no-browser"])]
 
 
 def test_a_folder_elsewhere_is_all_that_jupyterlab_shows(opened, tmp_path):
     assert main(["open", "course/mine"]) == 0
-    assert opened == [(tmp_path / "course" / "mine", Path(TOUR), 8888, True)]
+    assert opened == [(tmp_path / "course" / "mine", Path(TOUR), [])]
 
 
 def test_in_the_folder_of_the_labs_it_makes_no_second_copy(opened, tmp_path, monkeypatch):
@@ -46,7 +46,7 @@ def test_in_the_folder_of_the_labs_it_makes_no_second_copy(opened, tmp_path, mon
     assert main([]) == 0
 
     assert not Path("labs").exists()
-    assert opened[1] == (tmp_path / "labs", Path(TOUR), 8888, True)
+    assert opened[1] == (tmp_path / "labs", Path(TOUR), [])
 
 
 @pytest.mark.parametrize("other", ["labs", "labs/chemistry.txt"])
@@ -66,7 +66,27 @@ def test_a_port_that_does_not_exist_is_refused(capsys):
     assert "65535" in capsys.readouterr().err
 
 
-def test_a_mistyped_option_is_named(capsys):
+def test_other_options_go_to_jupyterlab_and_their_values_are_not_folders(opened, tmp_path):
+    assert main(["--ip", "localhost"]) == 0
+    assert main(["open", "mine", "--debug"]) == 0
+    assert opened == [
+        (tmp_path, Path("labs", TOUR), ["--ip", "localhost"]),
+        (tmp_path, Path("mine", TOUR), ["--debug"]),
+    ]
+
+
+def test_other_commands_name_a_mistyped_option(capsys):
     with pytest.raises(SystemExit):
-        main(["--prot", "9000"])
+        main(["labs", "mine", "--prot"])
     assert "--prot" in capsys.readouterr().err
+
+
+def test_in_the_source_the_originals_are_opened_only_by_name(opened, tmp_path):
+    for name in ("raftcore/__init__.py", f"labs/{TOUR}"):
+        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).touch()
+
+    assert [main([]), main(["open", "labs"]), main(["labs", "labs"])] == [0, 0, 2]
+
+    assert [notebook for _, notebook, _ in opened] == [Path("my-labs", TOUR), Path("labs", TOUR)]
+    assert list(Path("labs").iterdir()) == [Path("labs", TOUR)]

@@ -4,7 +4,7 @@ import shutil
 from pathlib import Path
 
 from raftcore.course import load_raft
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from raftcore.nodes import Program
 
 ROOT = Path(__file__).parents[2]

@@ -1,10 +1,7 @@
-"""The files that git tracks, as opposed to those that a user has added or changed in the lab."""
+"""The files that git tracks."""
 
-import atexit
-import os
 import shutil
 import subprocess
-import tempfile
 from functools import cache
 from pathlib import Path
 
@@ -33,18 +30,3 @@ def tracked(*patterns: str) -> list[Path]:
     names = git("ls-files", "--", *patterns)
     assert names, f"git tracks no file that matches {patterns}; this check needs a clone"
     return [ROOT / name for name in names if (ROOT / name).is_file()]
-
-
-def use_staged_labs() -> None:
-    """Copy `labs` from git's index, and let this process and its children use the copy.
-
-    Call this before `raftcore.course` is imported. Without a repository, as in an unpacked archive,
-    the folder is used as it is.
-    """
-    if "RAFT_LAB_NOTEBOOKS" in os.environ:  # a worker of pytest-xdist
-        return
-    if names := git("ls-files", "labs"):
-        folder = tempfile.mkdtemp(prefix="raft-labs-")
-        atexit.register(shutil.rmtree, folder)
-        git("checkout-index", f"--prefix={Path(folder).as_posix()}/", "--", *names)
-        os.environ["RAFT_LAB_NOTEBOOKS"] = str(Path(folder, "labs"))

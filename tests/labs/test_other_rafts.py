@@ -10,7 +10,7 @@ from helpers.needs import needs
 from helpers.notebooks import code_cells, names_after
 
 from raftcore.course import Tutorial
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from raftcore.fuzz import hunt
 from raftcore.nodes import Etcd, Hashicorp, InstallSnapshot
 from raftcore.vocabulary import events as ev

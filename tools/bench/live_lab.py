@@ -20,7 +20,7 @@ from statistics import quantiles
 
 import nbformat
 
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from tools.bench.measurement import Measurement, at_most, beside
 
 sys.path.append(str(Path(__file__).parents[2] / "tests"))

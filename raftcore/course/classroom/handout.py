@@ -1,7 +1,6 @@
 """What students get: a folder for each assignment. It has no roster, no seed and no tests."""
 
 import json
-import re
 import shutil
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -10,9 +9,9 @@ from typing import Any
 from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.pages import slug
-from raftcore.course.copy_labs import LABS
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.lab_files import lab_files, rewrite_links
 from raftcore.course.predictions.saved_answers import FILE_NAME
 from raftcore.course.project import PARTS
 from raftcore.vocabulary.errors import ConfigError
@@ -20,15 +19,12 @@ from raftcore.vocabulary.errors import ConfigError
 STARTERS = ("raft.py", "raft.go", "protocol.go")
 HOMEWORK = "homework.ipynb"
 
-NOTEBOOK_LINK = re.compile(r"\[(?P<text>[^][]+)\]\((?P<file>\w+\.ipynb)\)")
-"""A link to a notebook in the same folder."""
-
 README = """# {title}
 
 You need the Raft lab. If `raft-lab.zip` is here, unpack it, and run `make lab` in its folder.
 Otherwise, install the wheel from your teacher with pip, and run `raft-lab`.
-Move each assignment's folder from here into the lab's folder `labs`,
-and open its notebooks in JupyterLab.
+Either command tells you which folder your labs are in. Move each assignment's folder from here
+into that folder, so that its links to the labs work. Then open its notebooks in JupyterLab.
 """
 
 HOMEWORK_START = """# Homework
@@ -67,29 +63,33 @@ def write_handout(course: Course, folder: Path) -> None:
 def _write_assignment(assignment: Assignment, modules: list[Path], folder: Path) -> None:
     folder.mkdir(parents=True)
     imports = [f"import {module.stem}" for module in modules]
-    copies = [LABS / "project" / PARTS[part].notebook for part in assignment.project]
-    copies += [LABS / "project" / starter for starter in STARTERS if assignment.project]
+    labs = lab_files()
+    copies = [f"project/{PARTS[part].notebook}" for part in assignment.project]
+    copies += [f"project/{starter}" for starter in STARTERS if assignment.project]
     made = {}
     for exercise in (EXERCISES[number] for number in assignment.exercises):
-        if (original := LABS / "exercises" / _notebook_name(exercise)).is_file():
+        if (original := f"exercises/{_notebook_name(exercise)}") in labs:
             copies.append(original)
         else:
-            made[original.name] = _exercise_cells(exercise, imports)
+            made[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
     if assignment.questions or assignment.challenges:
         made[HOMEWORK] = homework_cells(assignment, imports)
     for name, cells in made.items():
         write_notebook(folder / name, _notebook(cells))
-    for file in [*copies, *(modules if made else ())]:
+    for name in copies:
+        (folder / Path(name).name).write_bytes(labs[name])
+    for file in modules if made else ():
         shutil.copyfile(file, folder / file.name)
     for notebook in folder.glob("*.ipynb"):
-        _remove_dead_links(notebook)
+        if notebook.name not in made:
+            _remove_dead_links(notebook)
 
 
 def _remove_dead_links(notebook: Path) -> None:
     """The next exercise or part may be in another assignment, or in none."""
-    text = NOTEBOOK_LINK.sub(
-        lambda link: link[0] if notebook.with_name(link["file"]).is_file() else link["text"],
+    text = rewrite_links(
         notebook.read_text(encoding="utf-8"),
+        lambda link: link if link.startswith("../") or (notebook.parent / link).is_file() else None,
     )
     notebook.write_text(text, encoding="utf-8")
 

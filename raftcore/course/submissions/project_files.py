@@ -8,7 +8,7 @@ from pathlib import Path
 from msgspec import Struct
 
 from raftcore._support.printable import printable
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 
 STARTERS = LABS / "project"
 GO_PROTOCOL = STARTERS / "protocol.go"

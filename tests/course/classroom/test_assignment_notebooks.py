@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from raftcore.course.classroom.assignment_notebooks import nbgrader_notebook, otter_notebook
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from raftcore.course.project import PARTS
 from raftcore.course.project.points import CRITERIA
 from raftcore.vocabulary.errors import ConfigError

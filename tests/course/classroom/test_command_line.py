@@ -21,7 +21,7 @@ from raftcore.__main__ import main
 from raftcore.consensus import election
 from raftcore.course.classroom.course_file import load_course
 from raftcore.course.classroom.tasks import ExerciseTask
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 
 PAGES = "docs/teaching.md", "docs/grading_reference.md"
 GUIDE = "".join((ROOT / page).read_text(encoding="utf-8") for page in PAGES)

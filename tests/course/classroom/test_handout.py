@@ -7,6 +7,7 @@ from pathlib import Path
 from zipfile import ZipFile
 
 import pytest
+from helpers.links import dead_links
 from helpers.notebooks import code_cells, names_after
 from helpers.paths import ROOT
 from helpers.tracked import is_clone
@@ -15,7 +16,8 @@ from raftcore import Recording
 from raftcore.__main__ import main
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.handout import homework_cells, write_handout
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
+from raftcore.course.project import PARTS
 from raftcore.vocabulary.student_seed import student_seed
 
 HANDOUT = ["handout", str(ROOT / "docs/grading/course.toml")]
@@ -42,6 +44,15 @@ def test_a_notebook_links_to_the_next_one_only_if_that_is_in_its_folder() -> Non
     assert "](03_" not in second
 
 
+def test_all_links_work_once_an_assignment_is_among_the_labs() -> None:
+    assignment = Assignment("a", exercises=("01", "09"), project=tuple(PARTS)[1:])
+    write_handout(Course(assignments=(assignment,)), Path("handout"))
+    main(["labs", "labs"])
+    Path("handout/a").rename("labs/a")
+    assert dead_links(Path("labs")) == []
+
+
+@pytest.mark.slow
 @pytest.mark.skipif(not is_clone(), reason="the lab is packed from a commit")
 def test_the_lab_works_without_the_solutions_of_a_project_in_a_later_assignment() -> None:
     subprocess.check_call([sys.executable, "-m", "raftcore", *HANDOUT, "--assignment", "rules"])
@@ -52,6 +63,8 @@ def test_the_lab_works_without_the_solutions_of_a_project_in_a_later_assignment(
     code = "import raftcore.course as course; print(course.__file__)"
     used = subprocess.check_output([sys.executable, "-c", code], cwd="raft-lab", text=True)
     assert Path(used).is_relative_to(Path.cwd())
+    subprocess.check_call([sys.executable, "-m", "raftcore", "labs", "my-labs"], cwd="raft-lab")
+    assert dead_links(Path("raft-lab/my-labs")) == []
 
 
 def test_without_a_clone_teacher_and_students_are_told_to_use_the_wheel(

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from raftcore.conformance import check_node, suite
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.course import grade_project, load_raft
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.vocabulary.errors import ConfigError, ControlError
 

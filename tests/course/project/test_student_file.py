@@ -10,7 +10,7 @@ from helpers.needs import needs_go
 
 from raftcore import Cluster
 from raftcore.course import grade_project, load_raft
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.workers import pack
 

@@ -7,7 +7,7 @@ import pytest
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 
-from raftcore.course.copy_labs import LABS
+from raftcore.course.lab_files import LABS
 from raftcore.course.submissions.project_grading import grade_project_part
 from raftcore.course.submissions.resemblance import remarks
 

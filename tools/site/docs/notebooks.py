@@ -6,10 +6,11 @@ from pathlib import Path
 
 import nbformat
 
+from raftcore.course.lab_files import LABS
 from tools.site.docs import outputs
 from tools.site.docs.documents import download_link, save
 from tools.site.docs.execution import execute
-from tools.site.lite import LABS, runs_in_browser
+from tools.site.lite import runs_in_browser
 from tools.site.paths import ROOT
 
 

@@ -1,19 +1,16 @@
 """The course in JupyterLite. docs/decisions/0022-jupyterlite.md has the reasons."""
 
 import json
-import os
 import re
 import shutil
 import subprocess
 import sys
-from functools import partial
 from pathlib import Path
 
+from raftcore.course.lab_files import lab_files
 from raftcore.course.open_tour import WORKSPACE
 from tools.site.lite.kernel import write_kernel
-from tools.site.paths import ROOT, WORK
-
-LABS = ROOT / "labs"
+from tools.site.paths import WORK
 
 EXTENSIONS = (
     "@jupyterlite/pyodide-kernel-extension",
@@ -21,8 +18,6 @@ EXTENSIONS = (
     "@jupyter-widgets/jupyterlab-sidecar",
     "anywidget",
 )
-
-RELATIVE_LINK = re.compile(r"(?<=\]\()[\w.][\w./-]*(?=[)#])")
 
 
 def runs_in_browser(notebook: Path) -> bool:
@@ -103,34 +98,6 @@ def _check_host(index: Path) -> None:
 
 
 def _copy_course(files: Path) -> None:
-    """JupyterLab opens a relative link among its own files, so all that is linked is copied too."""
-    waiting = [LABS]
-    copied: set[Path] = set()
-
-    def place(path: Path) -> Path:
-        if path.is_relative_to(LABS):
-            return files / path.relative_to(LABS)
-        # in a folder of its own, so that a notebook does not import the copies of source files
-        return files / "repository" / path.relative_to(ROOT)
-
-    def follow(path: Path, link: re.Match[str]) -> str:
-        target = (path.parent / link[0]).resolve()
-        if not target.exists():  # code, such as `rules[0](me)`
-            return link[0]
-        waiting.append(target)
-        return Path(os.path.relpath(place(target), place(path).parent)).as_posix()
-
-    while waiting:
-        path = waiting.pop()
-        if path in copied:
-            continue
-        copied.add(path)
-        copy = place(path)
-        copy.parent.mkdir(parents=True, exist_ok=True)
-        if path.is_dir():
-            waiting += (it for it in path.iterdir() if not it.name.startswith((".", "__pycache__")))
-        elif path.suffix in (".ipynb", ".md"):
-            text = path.read_text(encoding="utf-8").replace('"name": "python3"', '"name": "python"')
-            copy.write_text(RELATIVE_LINK.sub(partial(follow, path), text), encoding="utf-8")
-        else:
-            shutil.copy(path, copy)
+    for name, contents in lab_files().items():
+        (files / name).parent.mkdir(parents=True, exist_ok=True)
+        (files / name).write_bytes(contents.replace(b'"name": "python3"', b'"name": "python"'))

@@ -1,0 +1,77 @@
+"""The files of a copy of the labs: notebooks, starters, and the documents that they link to.
+
+JupyterLab opens a relative link only among its own files, so what is linked is copied too. A clone
+and the wheel give the same copy.
+"""
+
+import posixpath
+import re
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+_PACKAGES = Path(__file__).parents[2]
+_IN_A_WHEEL = Path(__file__).with_name("labs")
+LABS = _IN_A_WHEEL if _IN_A_WHEEL.is_dir() else _PACKAGES / "labs"
+"""The originals. The folder `docs` is beside them."""
+
+TOUR = "00_tour.ipynb"
+REFERENCE = "reference"
+"""The folder for linked files. Directly beside a notebook, a copy of a module could be imported."""
+
+_PARENTS = {"labs": LABS.parent, "docs": LABS.parent, "raftcore": _PACKAGES, "widgets": _PACKAGES}
+_COURSE = "**/*.ipynb", "project/*.py", "project/*.go"
+
+_LINK = re.compile(
+    r"(?P<image>!?)\[(?P<text>[^][]+)\]\((?P<path>[\w-]*[./][\w./-]+)(?P<anchor>#[\w-]+)?\)"
+)
+"""A relative link in Markdown. Code such as `rules[0](me)` has no dot or slash in its "path"."""
+
+
+def lab_files() -> dict[str, bytes]:
+    """The contents of each file by its path in a copy, such as "project/raft.py".
+
+    Raises:
+        OSError: The originals are missing or can't be read.
+    """
+    if not (LABS / TOUR).is_file():
+        raise FileNotFoundError(f"the notebooks are not in {LABS}; install the lab with pip")
+    course = (path.relative_to(LABS).as_posix() for kind in _COURSE for path in LABS.glob(kind))
+    waiting = [name for path in course if "/." not in (name := f"labs/{path}")]
+    files: dict[str, bytes] = {}
+
+    def follow(name: str, link: str) -> str | None:
+        target = posixpath.normpath(posixpath.join(posixpath.dirname(name), link))
+        if target.partition("/")[0] not in _PARENTS or not _original(target).is_file():
+            return None
+        waiting.append(target)
+        return posixpath.relpath(f"/{_place(target)}", posixpath.dirname(f"/{_place(name)}"))
+
+    while waiting:
+        if _place(name := waiting.pop()) not in files:
+            contents = _original(name).read_bytes()
+            if name.endswith((".ipynb", ".md")):
+                contents = rewrite_links(contents.decode(), partial(follow, name)).encode()
+            files[_place(name)] = contents
+    return dict(sorted(files.items()))
+
+
+def rewrite_links(text: str, new_path: Callable[[str], str | None]) -> str:
+    """Change the path of each relative link. If `new_path` returns None, only its text remains."""
+
+    def rewrite(link: re.Match[str]) -> str:
+        if path := new_path(link["path"]):
+            return f"{link['image']}[{link['text']}]({path}{link['anchor'] or ''})"
+        return link["text"]
+
+    return _LINK.sub(rewrite, text)
+
+
+def _original(name: str) -> Path:
+    """Where the file with this path in the repository is installed."""
+    return _PARENTS[name.partition("/")[0]] / name
+
+
+def _place(name: str) -> str:
+    """Where it belongs in a copy."""
+    return name.removeprefix("labs/") if name.startswith("labs/") else f"{REFERENCE}/{name}"

@@ -42,6 +42,8 @@ jobs:
         run: choco install make --no-progress
       - run: make check PYTHON=python
       - run: make test PYTHON=python
+      - if: runner.os == 'macOS'
+        run: .venv/bin/python -m pytest tests/live -m 'real_time and not slow'
 
   part:
     strategy:

@@ -6,6 +6,7 @@ import os
 import shlex
 import sys
 import sysconfig
+from itertools import pairwise
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from urllib.parse import quote
@@ -46,6 +47,7 @@ def run(wanted: argparse.Namespace) -> int:
     options = list(wanted.other_arguments)
     names_folder = options and not options[0].startswith("-")
     folder = (Path(options.pop(0)) if names_folder else _default_folder()).resolve()
+    _refuse_other_folders(options)
     if wanted.port is not None:
         if not 0 <= wanted.port < 2**16:
             raise ConfigError(f"--port must be between 0 and 65535, not {wanted.port}")
@@ -65,6 +67,17 @@ def run(wanted: argparse.Namespace) -> int:
     options += [] if browser else ["--no-browser"]
     _run_jupyterlab(root, (folder / TOUR).relative_to(root), options)
     return 0
+
+
+def _refuse_other_folders(options: list[str]) -> None:
+    """JupyterLab would show such a folder, and would not find the tour there."""
+    for before, word in pairwise(["", *options]):
+        may_be_value = before.startswith("-") and "=" not in before
+        if _setting(word) == "root_dir" or not (word.startswith("-") or may_be_value):
+            raise ConfigError(
+                f"{word} can't be used here; name the folder first: "
+                f"{program_name()} open FOLDER [options]"
+            )
 
 
 def _default_folder() -> Path:
@@ -152,7 +165,7 @@ def _shell_command(settings: Path, scripts: str) -> list[str]:
         return [shell, "--rcfile", str(settings / "bashrc")]
     if Path(shell).name == "zsh":
         own = shlex.quote(os.environ.get("ZDOTDIR", str(Path.home())))
-        startup = f"ZDOTDIR={own}\nfor file in $ZDOTDIR/.zsh(env|rc)(N); do . $file; done\n"
-        (settings / ".zshrc").write_text(startup + lab_first, "utf-8")
+        startup = "for f in .zshenv .zshrc; do [ -f $ZDOTDIR/$f ] && . $ZDOTDIR/$f; done"
+        (settings / ".zshrc").write_text(f"ZDOTDIR={own}\n{startup}\n{lab_first}", "utf-8")
         return ["env", f"ZDOTDIR={settings}", shell]
     return [shell]

@@ -90,3 +90,10 @@ def test_in_the_source_the_originals_are_opened_only_by_name(opened, tmp_path):
 
     assert [notebook for _, notebook, _ in opened] == [Path("my-labs", TOUR), Path("labs", TOUR)]
     assert list(Path("labs").iterdir()) == [Path("labs", TOUR)]
+
+
+@pytest.mark.parametrize("words", [["--ip=localhost", "mine"], ["--notebook-dir=mine"]])
+def test_a_folder_that_only_jupyterlab_would_get_is_refused(words, tmp_path, capsys):
+    assert main(words) == 2
+    assert "open FOLDER" in capsys.readouterr().err
+    assert not any(tmp_path.iterdir())

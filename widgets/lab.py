@@ -18,6 +18,7 @@ from raftcore.vocabulary.keywords import checks_keywords
 from widgets.compare_layout import CompareLayout, RunViews
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_children, place
+from widgets.jupyter.dock_output import DockOutput
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.unsendable import Unsendable
 from widgets.play.opening import skip_to_first_election
@@ -36,7 +37,6 @@ from widgets.views.status.status_line import StatusLine
 from widgets.views.svg import StaticPicture
 from widgets.views.transport.transport_bar import TransportBar
 
-DOCKED_TEXT = "When this cell runs in JupyterLab, the lab opens beside the notebook."
 CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is its last picture."
 
 
@@ -240,25 +240,19 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
         Raises ControlError once it is closed.
 
-        There is one such pane. If you close it, time stops; `dock` opens it again.
+        There is one such pane. If you close it, time stops; `dock` opens it again. In a front end
+        without panes, such as Jupyter Notebook 7, the lab appears below the cell.
         """
         view = self._player.playhead.view
         # if no browser has opened it yet, none will report that it is closed
         if isinstance(replaced := dock_pane.shown, Lab):
             replaced._is_hidden = not replaced._is_watched  # noqa: SLF001  of the same class
-        dock_pane.show(self)
+        pane = dock_pane.show(self)
         self._is_hidden = False
         cell, self._docked_by = cell_outputs.current_execution()
         self._cells.add(cell)
-        # JupyterLab shows the first line of a collapsed output, so it must not be markup
         if cell_outputs.has_kernel():
-            display(
-                {
-                    "text/html": f'{DOCKED_TEXT}\n<span class="rl-docked"></span>',
-                    "text/plain": DOCKED_TEXT,
-                },
-                raw=True,
-            )
+            DockOutput(self, pane)
             self._picture.display(view)
             self._timeline.reserve_figure()
         return self

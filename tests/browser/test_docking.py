@@ -1,9 +1,18 @@
-"""The lab beside the notebook, in a pane of JupyterLab."""
+"""The lab beside the notebook, in a pane of JupyterLab, and what a cell shows without one."""
 
-from playwright.sync_api import Page, expect
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from importlib.metadata import version
 
-from browser.lab_page import LIMIT_MS, leader, opened, printed
+from playwright.sync_api import Browser, Page, expect
 
+from browser.jupyter_server import WINDOW, Jupyter
+from browser.lab_page import LIMIT_MS, leader, opened, printed, wait_until
+from browser.notebook_page import NOTEBOOK, SHARED, open_notebook, run_all, write_notebook
+
+SIDECAR = "@jupyter-widgets/jupyterlab-sidecar"
+AS_SAVED = f"() => {NOTEBOOK}.content.model.toString()"
 DOCKED = (
     "from raftcore import Cluster\nfrom widgets import Lab\ncluster = Cluster(size=5, seed=7)\n"
     "lab = Lab(cluster).dock()"
@@ -36,3 +45,45 @@ def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):
     assert printed(notebook, "lab.playing") == "False"
     opened(notebook, "lab.dock().playing")
     expect(notebook.locator(TAB)).to_have_count(1, timeout=LIMIT_MS)
+
+    # After a reload, the kernel counts a view of the old page, and so misses that the pane closes.
+    notebook.locator(f"{TAB} .lm-TabBar-tabCloseIcon").click()
+    wait_until(notebook, lambda: printed(notebook, "lab.is_open") == "False")
+    opened(notebook, "lab._watch(watched=True)\nlab.dock()")
+    expect(notebook.locator(TAB)).to_have_count(1)
+    expect(notebook.locator(".rl-lab")).to_have_count(1)
+    # a saved widget would become "model not found"
+    wait_until(notebook, lambda: "widget-view" not in notebook.evaluate(AS_SAVED))
+
+
+@contextmanager
+def docked_without(browser: Browser, jupyter: Jupyter, *extensions: str) -> Iterator[Page]:
+    """A page in which these extensions of JupyterLab are disabled, after a cell with `dock()`."""
+    config = jupyter.folder.parent / "config" / "labconfig" / "page_config.json"
+    config.parent.mkdir(parents=True, exist_ok=True)
+    disabled = {"disabledExtensions": dict.fromkeys(extensions, True)}
+    config.write_text(json.dumps(disabled), encoding="utf-8")
+    try:
+        with browser.new_context(base_url=jupyter.url, viewport=WINDOW) as context:
+            page = context.new_page()
+            open_notebook(page, write_notebook(jupyter.folder, "lacking.ipynb", DOCKED))
+            run_all(page)
+            yield page
+    finally:
+        config.unlink()
+        jupyter.end_kernels(but=SHARED)
+
+
+def test_without_a_pane_the_lab_appears_below_the_cell(browser: Browser, jupyter: Jupyter):
+    with docked_without(browser, jupyter, SIDECAR) as page:
+        cell = page.locator(".jp-CodeCell").first
+        assert leader(cell)
+        expect(page.locator(".rl-lab")).to_have_count(1)
+        expect(cell.get_by_text("anywidget")).to_be_hidden()
+        expect(cell.locator(".rl-static")).to_be_hidden()
+
+
+def test_without_anywidget_the_cell_says_what_to_install(browser: Browser, jupyter: Jupyter):
+    with docked_without(browser, jupyter, SIDECAR, "anywidget") as page:
+        advice = page.locator(".jp-CodeCell").get_by_text(f"anywidget=={version('anywidget')}")
+        expect(advice).to_be_visible(timeout=LIMIT_MS)

@@ -1,10 +1,11 @@
 """The pane of JupyterLab beside the notebook. A kernel has one, which shows one widget at a time.
 
-The package sidecar opens it. Other front ends have no such pane, and show nothing.
+The package sidecar opens it. Other front ends have no such pane (dock_output.py).
 """
 
 import os
 from pathlib import Path
+from threading import RLock
 
 from IPython.core.getipython import get_ipython
 from ipywidgets import DOMWidget
@@ -18,18 +19,33 @@ class DockPane:
         self._sidecar: Sidecar | None = None
         self._shown: DOMWidget | None = None
         self._is_open = False
+        self._lock = RLock()  # the browser's messages may arrive on another thread than cells
 
-    def show(self, widget: DOMWidget) -> None:
-        """Show this widget in place of the one before."""
-        if not self._is_open:
-            self.close()
-        if self._sidecar is None:
-            self._open()
-        assert self._sidecar is not None
-        self._shown, self._is_open = widget, True
-        self._sidecar.outputs = (
-            {"output_type": "display_data", "data": widget._repr_mimebundle_(), "metadata": {}},
-        )
+    def show(self, widget: DOMWidget) -> dict[str, str]:
+        """Show this widget in place of the one before.
+
+        Returns:
+            The "id" and the "version" of the pane's model, by which a browser finds it.
+        """
+        with self._lock:
+            if not self._is_open:
+                self.close()
+            if self._sidecar is None:
+                self._open()
+            assert self._sidecar is not None
+            self._shown, self._is_open = widget, True
+            self._sidecar.outputs = (
+                {"output_type": "display_data", "data": widget._repr_mimebundle_(), "metadata": {}},
+            )
+            version = self._sidecar._model_module_version  # noqa: SLF001  of the widget protocol
+            return {"id": self._sidecar.model_id, "version": version}
+
+    def reopen(self, widget: DOMWidget) -> None:
+        """Show this widget in a new pane, unless another one has taken its place."""
+        with self._lock:
+            if widget is self._shown:
+                self.close()
+                self.show(widget)
 
     @property
     def shown(self) -> DOMWidget | None:
@@ -46,14 +62,15 @@ class DockPane:
 
     def close(self) -> None:
         """Close the pane."""
-        if self._sidecar is None:
-            return
-        shell = get_ipython()
-        if shell is not None:
-            shell.events.unregister("post_run_cell", self._close_after_widget)
-        self._sidecar.layout.close()
-        self._sidecar.close()
-        self._sidecar = self._shown = None
+        with self._lock:
+            if self._sidecar is None:
+                return
+            shell = get_ipython()
+            if shell is not None:
+                shell.events.unregister("post_run_cell", self._close_after_widget)
+            self._sidecar.layout.close()
+            self._sidecar.close()
+            self._sidecar = self._shown = None
 
     def _open(self) -> None:
         self._sidecar = Sidecar(title=_title(), anchor="split-right")

@@ -3,6 +3,7 @@
 import runpy
 import shutil
 import subprocess
+import sys
 import tempfile
 import weakref
 from pathlib import Path
@@ -24,8 +25,17 @@ def load_raft(file: str | Path) -> NodeType:
         raise ConfigError(f'{short_repr(file)} must be a file such as "raft.py" or "raft.go"')
     path = Path(file).absolute()
     if not path.is_file():
-        raise ConfigError(f"there is no file {path}; `python -m raftcore labs` copies the starters")
+        raise ConfigError(f"there is no file {path}; {_missing_file_advice()}")
     return _build_go(path) if path.suffix == ".go" else _load_python(path)
+
+
+def _missing_file_advice() -> str:
+    if sys.platform == "emscripten":
+        return (
+            "if the file browser lists it, this page lacks the service worker through which Python "
+            "reads files. Open the site with https, in a window that is not private"
+        )
+    return "`python -m raftcore labs` copies the starters"
 
 
 def _load_python(path: Path) -> type[Node]:

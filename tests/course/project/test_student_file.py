@@ -2,6 +2,7 @@
 
 import gc
 import shutil
+import sys
 from pathlib import Path
 
 import pytest
@@ -40,6 +41,14 @@ def edit(file: Path, old: str, new: str) -> int:
 def printed_by(node) -> set[str]:
     with Cluster(size=1, node=node) as cluster:
         return set(cluster.recording.printed["text"])
+
+
+def test_in_a_browser_the_advice_for_a_missing_file_needs_no_terminal(tmp_path: Path):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(sys, "platform", "emscripten")
+        with pytest.raises(ConfigError, match=r"raft\.py.*service worker.*https") as raised:
+            load_raft(tmp_path / "raft.py")
+    assert "raftcore labs" not in str(raised.value)
 
 
 def test_each_call_reads_the_python_file_again(python_file: Path):

@@ -13,7 +13,6 @@ from tools.site.docs.documents import save
 from tools.site.docs.execution import FOR_STUDENTS_TO_SOLVE
 from tools.site.paths import ROOT
 from tools.site.stills import STILL
-from widgets.lab import DOCKED_TEXT
 
 FIGURE = "application/vnd.plotly.v1+json"
 NEEDS_KERNEL = {"application/vnd.jupyter.widget-view+json", "image/svg+xml"}
@@ -55,7 +54,7 @@ def _results(output: NotebookNode) -> list[NotebookNode]:
     if output.output_type == "stream":
         return [output] if output.name == "stdout" else []
     data = output.data
-    if NEEDS_KERNEL & set(data) or data.get("text/plain") in (None, DOCKED_TEXT):
+    if NEEDS_KERNEL & set(data) or "text/plain" not in data:
         return []
     if 'class="dataframe"' in data.get("text/html", ""):
         return [_html(f'<div class="wide" tabindex="0">{data["text/html"]}</div>')]

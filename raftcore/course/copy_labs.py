@@ -1,10 +1,11 @@
 """The command `raft-lab labs FOLDER`, which makes or updates a user's copy of the labs.
 
-A file is replaced or removed only if it is still exactly as it was copied.
+A file is replaced or removed only if the user has not changed it since it was copied.
 """
 
 import argparse
 import sys
+from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 
@@ -52,8 +53,8 @@ def update_copy(folder: Path) -> None:
     originals, before = lab_files(), _read_checksums(folder)
     checksums, copied = {}, 0
     for name, contents in originals.items():
-        file, latest = folder / name, sha256(contents).hexdigest()
-        found = _checksum(file)
+        file, latest = folder / name, _checksum(contents)
+        found = _checksum_of(file)
         checksums[name] = latest
         if found == latest:
             continue
@@ -65,7 +66,7 @@ def update_copy(folder: Path) -> None:
             sys.stdout.write(f"Kept your {file}. To get the newer original, rename your file.\n")
     for name in before.keys() - originals.keys():
         file = folder / name
-        if file.resolve().is_relative_to(folder.resolve()) and _checksum(file) == before[name]:
+        if file.resolve().is_relative_to(folder.resolve()) and _checksum_of(file) == before[name]:
             file.unlink()
     if checksums != before:
         _write(folder / CHECKSUMS, msgspec.json.encode(checksums))
@@ -81,8 +82,20 @@ def _read_checksums(folder: Path) -> dict[str, str]:
         return {}
 
 
-def _checksum(file: Path) -> str | None:
-    return sha256(file.read_bytes()).hexdigest() if file.exists() else None
+def _checksum_of(file: Path) -> str | None:
+    return _checksum(file.read_bytes()) if file.exists() else None
+
+
+class _Notebook(msgspec.Struct):
+    cells: list[dict[str, object]]
+
+
+def _checksum(contents: bytes) -> str:
+    """Only the cells of a notebook count: JupyterLab changes its metadata just by opening it."""
+    with suppress(ValueError, msgspec.DecodeError):  # another kind of file
+        notebook = msgspec.json.decode(contents, type=_Notebook)
+        contents = msgspec.json.encode(notebook, order="sorted")
+    return sha256(contents).hexdigest()
 
 
 def _write(target: Path, contents: bytes) -> None:

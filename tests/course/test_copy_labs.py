@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import nbformat
 import pytest
 from helpers.links import dead_links
 from helpers.notebooks import code_cells
@@ -69,6 +70,21 @@ def test_only_unchanged_files_follow_the_originals(originals, capsys) -> None:
         (originals / name).unlink()
     main(COPY)
     assert copied() == {TOUR: "third", "a.ipynb": "my work"}
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_a_notebook_that_was_only_opened_and_saved_is_unchanged(originals, is_edited) -> None:
+    (originals / TOUR).write_bytes((LABS / TOUR).read_bytes())
+    main(COPY)
+    tour = nbformat.read(f"mine/{TOUR}", 4)
+    tour.metadata.language_info = {"name": "python", "version": "3.11.2"}
+    tour.cells[0].source += "My note" if is_edited else ""
+    nbformat.write(tour, f"mine/{TOUR}")
+    (originals / TOUR).write_text("second")
+
+    main(COPY)
+
+    assert (Path("mine", TOUR).read_bytes() == b"second") != is_edited
 
 
 def test_nothing_is_replaced_if_the_checksums_are_damaged(originals) -> None:

@@ -35,7 +35,7 @@ def _missing_file_advice() -> str:
             "if the file browser lists it, this page lacks the service worker through which Python "
             "reads files. Open the site with https, in a window that is not private"
         )
-    return "`python -m raftcore labs` copies the starters"
+    return "`raft-lab` restores missing starters each time that it starts"
 
 
 def _load_python(path: Path) -> type[Node]:

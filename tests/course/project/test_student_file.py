@@ -48,7 +48,7 @@ def test_in_a_browser_the_advice_for_a_missing_file_needs_no_terminal(tmp_path: 
         patch.setattr(sys, "platform", "emscripten")
         with pytest.raises(ConfigError, match=r"raft\.py.*service worker.*https") as raised:
             load_raft(tmp_path / "raft.py")
-    assert "raftcore labs" not in str(raised.value)
+    assert "`raft-lab`" not in str(raised.value)
 
 
 def test_each_call_reads_the_python_file_again(python_file: Path):

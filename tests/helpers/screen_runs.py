@@ -1,0 +1,66 @@
+"""Six runs with real data, all of which must be readable on the screen."""
+
+from raftcore import BASIC, Cluster, Config
+from raftcore.staging import RECIPE_SEED
+
+
+def _after(commands: list[str], size: int = 5, config: Config = BASIC) -> Cluster:
+    cluster = Cluster(size=size, seed=RECIPE_SEED, config=config)
+    cluster.run_until_elected()
+    return _write(cluster, commands)
+
+
+def _write(cluster: Cluster, commands: list[str], client: str = "C1") -> Cluster:
+    for command in commands:
+        assert cluster.client(client).run(command).ok
+    cluster.run_for(200)
+    return cluster
+
+
+def first_write() -> Cluster:
+    return _after(["SET mykey myvalue"])
+
+
+def eight_commands() -> Cluster:
+    writes = ["name alice", "balance 1275", "city Paris", "color red", "language Python"]
+    others = ["DELETE color", "CAS balance 1275 900", "SET mykey myvalue"]
+    return _after([*(f"SET {write}" for write in writes), *others])
+
+
+def two_leaders() -> Cluster:
+    """20 keys. SET city Berlin will be lost, and the stores differ in balance, color and mykey."""
+    users = [f"user:{number} customer-{number + 40}@example.org" for number in range(15)]
+    writes = [*users, "balance 900", "color red", "name alice", "city Paris"]
+    cluster = _after([f"SET {write}" for write in writes])
+    cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
+    cluster.submit("C1", "SET city Berlin", through="S1")
+    cluster.run_for(600)
+    for write in ("color blue", "balance 1000", "balance 1275", "color green", "mykey myvalue"):
+        cluster.submit("C2", f"SET {write}", through=cluster.leader)
+        cluster.run_for(160)
+    return cluster
+
+
+def nine_servers() -> Cluster:
+    """50 similar commands. One follower crashed at index 22."""
+    writes = [f"SET user:{number % 10} customer-{number}@example.org" for number in range(50)]
+    cluster = _after(writes[:20], size=9)
+    cluster.crash(next(server for server in cluster.server_ids if server != cluster.leader))
+    return _write(cluster, writes[20:])
+
+
+def long_run(entries: int = 10_000, keys: int = 1_000) -> Cluster:
+    """With snapshots. The last commands are still being replicated."""
+    cluster = _after([], config=Config())
+    for number in range(entries):
+        cluster.submit(f"C{number % 20 + 1}", f"SET order:{number % keys} parcel-{number}")
+        cluster.run_for(4)
+    return cluster
+
+
+def odd_values() -> Cluster:
+    essay = "the-start-" + "0123456789" * 48 + "-is-at-end"
+    return _after([f"SET essay {essay}", 'SET empty ""', "SET 都市 東京都渋谷区", "SET tag <b>"])
+
+
+SCREEN_RUNS = (first_write, eight_commands, two_leaders, nine_servers, long_run, odd_values)

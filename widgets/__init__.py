@@ -6,7 +6,6 @@ Widgets read views and trace events, and send actions; none ever touches a serve
 from typing import TYPE_CHECKING
 
 from raftcore._support.lazy_names import lazy_names
-from widgets.commit_plot.commit_plot import CommitPlot
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
 from widgets.page.html_export import to_html
@@ -16,6 +15,7 @@ from widgets.rich_display import register_pictures
 from widgets.story import Story
 from widgets.timeline_view import Timeline
 from widgets.views.commands.command_bar import CommandBar
+from widgets.views.commit_plot.commit_plot import CommitPlot
 from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.log.log_grid import LogGrid
 from widgets.views.ring.ring import Ring

@@ -2,12 +2,12 @@
 
 from functools import partial
 
-from widgets.commit_plot.commit_plot import CommitPlot
 from widgets.jupyter.boxes import Box, VBox, close_widgets
 from widgets.play.frame import Frame
 from widgets.play.pane import FrameObserver
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
+from widgets.views.commit_plot.commit_plot import CommitPlot
 from widgets.views.log.log_grid import LogGrid
 from widgets.views.ring.ring import Ring
 from widgets.views.run_title.run_title import RunTitle

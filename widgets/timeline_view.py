@@ -9,14 +9,14 @@ from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.live_plot import LivePlot
+from widgets.models.timeline import NOTHING, browser_data, draw
+from widgets.models.window import Window
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.player import Player
-from widgets.timeline.drawing import NOTHING, browser_data, draw
-from widgets.timeline.state import TimelineState
-from widgets.timeline.static_timeline import timeline_svg
-from widgets.timeline.window import Window
 from widgets.views.base import View, json_dict
+from widgets.views.timeline.state import TimelineState
+from widgets.views.timeline.static_timeline import timeline_svg
 
 FRAMES_PER_MOMENT = 2
 FRAMES_PER_DRAWING = 4
@@ -33,7 +33,7 @@ class Timeline(View):
 
     drawing = json_dict()
     _esm = read_assets("js/dist/timeline.js")
-    _css = read_assets("timeline/timeline.css")
+    _css = read_assets("views/timeline/timeline.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """With a run, a cluster or a recording, the timeline follows it; without one it shows what

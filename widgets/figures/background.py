@@ -9,8 +9,8 @@ from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
-from widgets.timeline.drawing import period as span_text
-from widgets.timeline.series import Condition, Fault, TimelineSeries, series_of
+from widgets.models.series import Condition, Fault, TimelineSeries, series_of
+from widgets.models.timeline import period as span_text
 
 
 class LeadershipPeriod(Struct, frozen=True):

@@ -22,10 +22,10 @@ from widgets.figures.lines import (
     whole_run,
 )
 from widgets.figures.panels import SHADE, Box, Drawing, Trace, boxes, pale, static_figure
+from widgets.models.samples import commit_indexes
+from widgets.models.series import FULL_BANDS, Condition, Fault, Retention, TimelineSeries
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
-from widgets.timeline.samples import commit_indexes
-from widgets.timeline.series import FULL_BANDS, Condition, Fault, Retention, TimelineSeries
 
 LANE_PX, PADDING_PX = 16, 8
 MOST_BANDS = 30

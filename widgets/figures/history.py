@@ -37,10 +37,10 @@ from widgets.figures.canvas import (
     canvas,
     plain,
 )
+from widgets.models.timeline import period
 from widgets.palette import term_colours
 from widgets.text.commands import command_label
 from widgets.text.format import clip
-from widgets.timeline.drawing import period
 
 # white reads on slate, and slate on light and on dark
 SLATE, PAPER, INK = "#5b6770", "#ffffff", "#1f2a33"

@@ -11,10 +11,10 @@ import pandas as pd
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
 from widgets.figures.panels import Drawing, Panel, Trace
+from widgets.models.samples import Measure, Sample, Sampler, failure_text
 from widgets.palette import SERVERS, server_colour
 from widgets.play.frame import Frame
 from widgets.text.format import clip
-from widgets.timeline.samples import Measure, Sample, Sampler, failure_text
 
 Line: TypeAlias = list[tuple[float, float]]
 """Simulated milliseconds and values, with NaN for a gap."""

@@ -21,7 +21,7 @@ from widgets.figures.canvas import (
     plain,
     recorded,
 )
-from widgets.timeline.drawing import period
+from widgets.models.timeline import period
 
 BINS = 120
 COMMANDS_PER_STEP = 3  # on average, in a short run

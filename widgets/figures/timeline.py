@@ -26,9 +26,9 @@ from widgets.figures.canvas import (
 from widgets.figures.commit_index import HOVER, restart_rings
 from widgets.figures.lines import LABEL_PX, SERVERS_PX, Line, end_labels, line_traces
 from widgets.figures.panels import pale
+from widgets.models.series import Operation, ServerSeries, TimelineSeries, series_of
+from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 from widgets.palette import term_colours
-from widgets.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
-from widgets.timeline.series import Operation, ServerSeries, TimelineSeries, series_of
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
 MARKERS = {

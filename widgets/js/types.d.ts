@@ -70,48 +70,6 @@ type KernelCommand =
   | { type: "AskAboutClient"; client: string }
   | { type: "CloseAnswer" }
 
-/** A server's commit index and its log's last index, as steps: (from this moment on, the index
-or None while it is down).
-
-After a restart, `commits` is None until the server learns a commit index.
-restarts: their moments, each with the log's last index. */
-interface CommitLineState {
-  server: string;
-  commits: ([number, number | null])[];
-  log_ends: ([number, number | null])[];
-  restarts: [number, number][];
-}
-
-/** What was wrong in a span of time. end_ms: None while it lasts.
-
-shorter: what stands for the label where it has no room, longest first. The last is a symbol. */
-interface FaultState {
-  begin_ms: number;
-  end_ms: number | null;
-  label: string;
-  shorter: string[];
-}
-
-/** The lines and the faults of a part of the run.
-
-span_ms: the longest time that the plot shows. */
-interface CommitLinesState {
-  span_ms: number;
-  lines: CommitLineState[];
-  faults: FaultState[];
-  is_opaque: boolean;
-}
-
-/** The moment shown, the run's end, and the running servers' commit indexes at that moment.
-
-drawing: changes with the lines. */
-interface CommitPlotState {
-  at_ms: number;
-  end_ms: number;
-  commits: Record<string, number>;
-  drawing: number;
-}
-
 /** A challenge, and the progress of the run that is shown in it.
 
 points, lesson: "" until it is solved. allowed: "" from then on. */
@@ -161,17 +119,6 @@ interface LivePlotState {
   figure: string;
   moment: string;
   problem: string;
-}
-
-/** The moment shown, the run's end, and the length of time to show.
-
-drawing: changes with each new drawing. has_figure: whether a plotly figure can be opened. */
-interface TimelineState {
-  at_ms: number;
-  end_ms: number;
-  span_ms: number;
-  drawing: number;
-  has_figure: boolean;
 }
 
 /** A step (play/telling.py).
@@ -278,6 +225,48 @@ interface CommandBarState {
   reads: ReadModeState[];
   pending: PendingState[];
   outcomes: OutcomeState[];
+}
+
+/** A server's commit index and its log's last index, as steps: (from this moment on, the index
+or None while it is down).
+
+After a restart, `commits` is None until the server learns a commit index.
+restarts: their moments, each with the log's last index. */
+interface CommitLineState {
+  server: string;
+  commits: ([number, number | null])[];
+  log_ends: ([number, number | null])[];
+  restarts: [number, number][];
+}
+
+/** What was wrong in a span of time. end_ms: None while it lasts.
+
+shorter: what stands for the label where it has no room, longest first. The last is a symbol. */
+interface FaultState {
+  begin_ms: number;
+  end_ms: number | null;
+  label: string;
+  shorter: string[];
+}
+
+/** The lines and the faults of a part of the run.
+
+span_ms: the longest time that the plot shows. */
+interface CommitLinesState {
+  span_ms: number;
+  lines: CommitLineState[];
+  faults: FaultState[];
+  is_opaque: boolean;
+}
+
+/** The moment shown, the run's end, and the running servers' commit indexes at that moment.
+
+drawing: changes with the lines. */
+interface CommitPlotState {
+  at_ms: number;
+  end_ms: number;
+  commits: Record<string, number>;
+  drawing: number;
 }
 
 /** A tab of the drawer. note: how much is behind it. */
@@ -784,6 +773,17 @@ interface StoresState {
   filter: string;
   discontinuity: number;
   leader: string | null;
+}
+
+/** The moment shown, the run's end, and the length of time to show.
+
+drawing: changes with each new drawing. has_figure: whether a plotly figure can be opened. */
+interface TimelineState {
+  at_ms: number;
+  end_ms: number;
+  span_ms: number;
+  drawing: number;
+  has_figure: boolean;
 }
 
 /** The latest text to be copied, and how many there have been. */

@@ -23,12 +23,12 @@ from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.plain_lines import PlainLines
 from widgets.live_plot.state import LivePlotState
+from widgets.models.samples import Measure, Span, commit_indexes
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, players_showing
 from widgets.text.error_text import error_text
-from widgets.timeline.samples import Measure, Span, commit_indexes
 from widgets.views.base import View
 
 if TYPE_CHECKING:

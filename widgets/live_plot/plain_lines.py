@@ -3,9 +3,9 @@
 from math import isnan, nan
 from typing import NoReturn
 
+from widgets.models.samples import Measure, Sample, Sampler, Span, failure_text
 from widgets.palette import SERVERS
 from widgets.play.frame import Frame
-from widgets.timeline.samples import Measure, Sample, Sampler, Span, failure_text
 from widgets.views import svg
 
 WIDTH, HEIGHT = 520, 200

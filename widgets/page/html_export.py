@@ -23,21 +23,21 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.validation import check_path
 from widgets.assets import read_assets
-from widgets.commit_plot.commit_lines import commit_lines
-from widgets.commit_plot.commit_plot import CommitPlot
+from widgets.models.series import STEP_MS, series_of
+from widgets.models.timeline import browser_data, draw
 from widgets.page.narration import narrations_of
 from widgets.page.patches import rounded
 from widgets.page.replay_data import ReplayData, build_replay_data, microseconds
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import CheckReport, RunChecker
-from widgets.timeline.drawing import browser_data, draw
-from widgets.timeline.series import STEP_MS, series_of
 from widgets.timeline_view import Timeline
 from widgets.views.base import View
 from widgets.views.caption.caption import Caption
 from widgets.views.caption.state import CaptionState
 from widgets.views.checks.checks_panel import overdue_state
+from widgets.views.commit_plot.commit_lines import commit_lines
+from widgets.views.commit_plot.commit_plot import CommitPlot
 from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.log.log_grid import LogGrid
 from widgets.views.narration.narration import NarrationLine

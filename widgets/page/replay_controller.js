@@ -1,19 +1,19 @@
 // Plays a recorded run on an exported page: it gives the lab's own views their states in place of a
 // kernel.
 
-import commit from "../commit_plot/commit_plot.js";
 import { setAttributes } from "../js/nodes.js";
 import { handlesKeysItself } from "../js/runtime.js";
 import { LAB_KEYS } from "../text/keys.js";
 import { PAGE } from "../text/views.js";
-import timeline from "../timeline/timeline.js";
 import caption from "../views/caption/caption.js";
+import commit from "../views/commit_plot/commit_plot.js";
 import events from "../views/event_feed/event_feed.js";
 import log from "../views/log/log_grid.js";
 import narration from "../views/narration/narration.js";
 import ring from "../views/ring/ring.js";
 import status from "../views/status/status_line.js";
 import kv from "../views/stores/kv_table.js";
+import timeline from "../views/timeline/timeline.js";
 import transport from "../views/transport/transport_bar.js";
 import { unpack } from "./replay_data.js";
 

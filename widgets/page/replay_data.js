@@ -5,7 +5,7 @@
  * @typedef {{ log: Omit<LogState, "entries"> & { entries: number[] }, ring: ClusterState, kv:
  *   StoresState, status: StatusState }} ViewStates
  */
-/** @import { Drawing } from "../timeline/shapes.js" */
+/** @import { Drawing } from "../views/timeline/shapes.js" */
 /** @typedef {{ n: number[], at: number[], kind: number[] }} Track Positions, times and kinds. */
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow" | "term">} Mark */
 /**

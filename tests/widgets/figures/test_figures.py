@@ -34,8 +34,8 @@ from widgets.figures import (
     timeline,
 )
 from widgets.figures.causality import cone_of
+from widgets.models.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.palette import term_colours
-from widgets.timeline.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.views.space_time.scene import BEFORE, MAX_MESSAGES, MessageFlight, scene_of
 
 OF_CAMPAIGNS = {"distributions", "sweep"}

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { roomFor } from "../../../widgets/timeline/time_window.js";
+import { roomFor } from "../../../widgets/views/timeline/time_window.js";
 import { momentText, nearestMark } from "../../../widgets/views/transport/overview.js";
 
 /** @type {OverviewState} */

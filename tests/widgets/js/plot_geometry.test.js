@@ -7,7 +7,7 @@ import {
   ROW_PX,
   stepPath,
   stepsBetween,
-} from "../../../widgets/commit_plot/plot_geometry.js";
+} from "../../../widgets/views/commit_plot/plot_geometry.js";
 
 /** @type {[number, number | null][]} */
 const STEPS = [

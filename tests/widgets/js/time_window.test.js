@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TimeWindow } from "../../../widgets/timeline/time_window.js";
+import { TimeWindow } from "../../../widgets/views/timeline/time_window.js";
 
 const windowOf = (begin, span) => Object.assign(new TimeWindow(), { begin, span, width: 1000 });
 

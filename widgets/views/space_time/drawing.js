@@ -3,7 +3,7 @@
 
 import { clockText, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { SPACE_TIME } from "../../text/space_time.js";
-import { roundNumbers } from "../../timeline/time_window.js";
+import { roundNumbers } from "../timeline/time_window.js";
 
 /** @import { Cone } from "./causality.js" */
 /**

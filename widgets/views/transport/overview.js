@@ -3,7 +3,7 @@
 
 import { clockText, svg, termClass } from "../../js/nodes.js";
 
-/** @import { TimeWindow } from "../../timeline/time_window.js" */
+/** @import { TimeWindow } from "../timeline/time_window.js" */
 
 export const HEIGHT = 26;
 const BAND = { y: 8, height: 12 };

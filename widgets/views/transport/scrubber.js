@@ -3,7 +3,7 @@
 
 import { button, clockText, html, setAttributes, svg } from "../../js/nodes.js";
 import { SCRUBBER } from "../../text/views.js";
-import { roomFor, TimeWindow } from "../../timeline/time_window.js";
+import { roomFor, TimeWindow } from "../timeline/time_window.js";
 import { drawOverview, HEIGHT, momentText, nearestMark } from "./overview.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */

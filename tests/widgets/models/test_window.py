@@ -3,9 +3,9 @@
 import pytest
 
 from raftcore import Cluster
-from widgets.timeline.drawing import Bar, draw
-from widgets.timeline.series import WINDOW_MS, TimelineSeries
-from widgets.timeline.window import Window
+from widgets.models.series import WINDOW_MS, TimelineSeries
+from widgets.models.timeline import Bar, draw
+from widgets.models.window import Window
 
 
 @pytest.fixture(scope="module")

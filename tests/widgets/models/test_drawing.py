@@ -21,10 +21,10 @@ from raftcore.vocabulary.events import (
     TransferStarted,
 )
 from raftcore.vocabulary.membership import Configuration
+from widgets.models.series import TimelineSeries
+from widgets.models.timeline import GLYPHS, LOOKS, Bar, Drawing, draw
 from widgets.palette import term_colours
-from widgets.timeline.drawing import GLYPHS, LOOKS, Bar, Drawing, draw
-from widgets.timeline.series import TimelineSeries
-from widgets.timeline.static_timeline import timeline_svg
+from widgets.views.timeline.static_timeline import timeline_svg
 
 ELECTION = (
     RoleChanged(100.0, "S1", Role.CANDIDATE, 1),

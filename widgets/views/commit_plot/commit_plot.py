@@ -6,13 +6,13 @@ Only the seconds around the moment shown are sent, so the cost does not grow wit
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
-from widgets.commit_plot.commit_lines import SPAN_MS, commit_lines
-from widgets.commit_plot.commit_svg import commit_svg
-from widgets.commit_plot.state import CommitLinesState, CommitPlotState
 from widgets.jupyter.boxes import LayoutLike
+from widgets.models.window import Window
 from widgets.play.frame import Frame
-from widgets.timeline.window import Window
 from widgets.views.base import View, json_dict
+from widgets.views.commit_plot.commit_lines import SPAN_MS, commit_lines
+from widgets.views.commit_plot.commit_svg import commit_svg
+from widgets.views.commit_plot.state import CommitLinesState, CommitPlotState
 
 FRAMES_PER_UPDATE = 2
 AHEAD_MS = 1_000.0
@@ -26,7 +26,7 @@ class CommitPlot(View):
 
     drawing = json_dict()
     _esm = read_assets("js/dist/commit_plot.js")
-    _css = read_assets("commit_plot/commit_plot.css")
+    _css = read_assets("views/commit_plot/commit_plot.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """With a run, a cluster or a recording, the plot follows it; without one it shows what it

@@ -7,7 +7,7 @@ from math import inf
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.events import ClockRateChanged, ConfigurationChanged, DiskChanged
-from widgets.timeline.series import (
+from widgets.models.series import (
     LIVE_RETENTION,
     WINDOW_MS,
     Band,

@@ -4,9 +4,9 @@ from collections.abc import Iterator, Sequence
 from math import ceil, floor, log10
 
 from raftcore.trace.view import ClusterView
-from widgets.commit_plot.state import CommitLinesState
+from widgets.models.series import Step
 from widgets.palette import server_colour
-from widgets.timeline.series import Step
+from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.svg import BAD, LINE, PANEL, SOFT, attributes, box, circle, picture, stroke, text
 
 WIDTH, HEIGHT = 700, 380

@@ -9,11 +9,11 @@ import pytest
 from raftcore import Cluster, Config
 from raftcore.vocabulary.events import Restarted
 from widgets import CommitPlot
-from widgets.commit_plot.commit_lines import SPAN_MS
+from widgets.models.series import STEP_MS, Step
 from widgets.play.autopilot import Autopilot
 from widgets.play.branch import Branch
 from widgets.play.frame import Frame
-from widgets.timeline.series import STEP_MS, Step
+from widgets.views.commit_plot.commit_lines import SPAN_MS
 
 
 def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:

@@ -1,6 +1,6 @@
 // Draws the shapes of drawing.py as SVG.
 
-import { svg, termClass } from "../js/nodes.js";
+import { svg, termClass } from "../../js/nodes.js";
 
 /** @import { TimeWindow } from "./time_window.js" */
 

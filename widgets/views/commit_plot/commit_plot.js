@@ -1,9 +1,9 @@
 // The commit plot: a step line for each server's commit index, the end of its log dotted, its
 // restarts as rings, and faults shaded. A click goes to that moment.
 
-import { clockText, html, reconcile, setAttributes, svg } from "../js/nodes.js";
-import { defineView } from "../js/runtime.js";
-import { APPLIED, COMMIT_PLOT } from "../text/views.js";
+import { clockText, html, reconcile, setAttributes, svg } from "../../js/nodes.js";
+import { defineView } from "../../js/runtime.js";
+import { APPLIED, COMMIT_PLOT } from "../../text/views.js";
 import { roomFor, roundNumbers, TimeWindow } from "../timeline/time_window.js";
 import {
   indexRange,
@@ -15,7 +15,7 @@ import {
   stepsBetween,
 } from "./plot_geometry.js";
 
-/** @import { Model, Send } from "../js/runtime.js" */
+/** @import { Model, Send } from "../../js/runtime.js" */
 /** @import { Label, Step } from "./plot_geometry.js" */
 
 const LABELS_PX = 66; // at the right of the lines

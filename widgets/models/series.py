@@ -46,9 +46,9 @@ from raftcore.vocabulary.events import (
     TransferStarted,
 )
 from raftcore.vocabulary.link_state import Link
+from widgets.models.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
-from widgets.timeline.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 
 Direction: TypeAlias = tuple[Address, Address]
 Step: TypeAlias = tuple[float, Index | None]

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from math import inf
 
 from raftcore.vocabulary.basic_types import ServerId
-from widgets.commit_plot.state import CommitLinesState, CommitLineState, FaultState
+from widgets.models.series import Condition, ServerSeries, TimelineSeries
+from widgets.models.timeline import ended
 from widgets.text.faults import CUT
-from widgets.timeline.drawing import ended
-from widgets.timeline.series import Condition, ServerSeries, TimelineSeries
+from widgets.views.commit_plot.state import CommitLinesState, CommitLineState, FaultState
 
 SPAN_MS = 5_000.0
 """The longest time that the plot shows.

@@ -1,12 +1,12 @@
 // The timeline of a run. The kernel sends shapes and the moment; zoom and pan stay here.
 
-import { button, clockText, html, reconcile, setAttributes, svg } from "../js/nodes.js";
-import { defineView } from "../js/runtime.js";
-import { shareTabStop } from "../js/tab_stop.js";
+import { button, clockText, html, reconcile, setAttributes, svg } from "../../js/nodes.js";
+import { defineView } from "../../js/runtime.js";
+import { shareTabStop } from "../../js/tab_stop.js";
 import { drawShapes, drawTicks } from "./shapes.js";
 import { TimeWindow } from "./time_window.js";
 
-/** @import { Model, Send } from "../js/runtime.js" */
+/** @import { Model, Send } from "../../js/runtime.js" */
 /** @import { Drawing } from "./shapes.js" */
 
 const AXIS_PX = 14;

@@ -14,9 +14,9 @@ from msgspec import Struct, to_builtins
 from raftcore.checks.format import describe_configuration
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
+from widgets.models.memberships import Membership
+from widgets.models.series import Band, Condition, Operation, ServerSeries, TimelineSeries
 from widgets.text.commands import configuration_label
-from widgets.timeline.memberships import Membership
-from widgets.timeline.series import Band, Condition, Operation, ServerSeries, TimelineSeries
 
 # Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
 # changed, the clients if they sent commands.

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from html import escape
 
 from raftcore.vocabulary.basic_types import Term
+from widgets.models.timeline import GLYPHS, LOOKS, Bar, Drawing, Point
 from widgets.palette import term_colours
-from widgets.timeline.drawing import GLYPHS, LOOKS, Bar, Drawing, Point
 from widgets.views.svg import BAD, INK, SOFT, attributes, box, picture, text
 
 WIDTH, LEFT, AXIS = 1_120, 58, 16

@@ -25,7 +25,7 @@ from raftcore.vocabulary.events import (
     RoleChanged,
 )
 from raftcore.vocabulary.link_state import Link
-from widgets.timeline.series import (
+from widgets.models.series import (
     BANDS,
     STEP_MS,
     WINDOW_MS,

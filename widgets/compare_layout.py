@@ -17,8 +17,8 @@ from widgets.views.stores.kv_table import KvTable
 class RunViews:
     """The views of one run.
 
-    `box` has them under the run's title: the servers beside the commit plot, then the logs beside
-    the stores.
+    `box` has them under the run's title: the servers beside the commit plot, then the logs and
+    kvStore.
     """
 
     def __init__(self, available_commands: tuple[str, ...] | None) -> None:
@@ -42,18 +42,19 @@ class RunViews:
 
 class CompareLayout(FrameObserver):
     """`box` holds the views of the selected run, and those of the compared run while there is one;
-    they are created when first needed.
+    they are created when first needed. `actions` lies across both, between the ring and the logs.
     """
 
     def __init__(
-        self, player: Player, first: Box, available_commands: tuple[str, ...] | None
+        self, player: Player, first: Box, actions: Box, available_commands: tuple[str, ...] | None
     ) -> None:
         self._player = player
         self._first = first
+        self._actions = actions
         self._available_commands = available_commands
         self._second: Box | None = None
         self._is_swapped = False
-        self.box = Box([first], "rl-lab-runs")
+        self.box = Box([first, actions], "rl-lab-runs")
 
     def show(self, frame: Frame) -> None:
         """Show one run or two: the older one, from which the other was forked, on the left."""
@@ -62,8 +63,9 @@ class CompareLayout(FrameObserver):
         if (compared is not None and selected > compared) != self._is_swapped:
             self._is_swapped = not self._is_swapped
             (self.box.add_class if self._is_swapped else self.box.remove_class)("rl-lab-swapped")
-        if two != (len(self.box.children) == 2):
-            self.box.children = (self._first, self._compared_views()) if two else (self._first,)
+        if two != (self._second in self.box.children):
+            second = [self._compared_views()] if two else []
+            self.box.children = (self._first, *second, self._actions)
             (self.box.add_class if two else self.box.remove_class)("rl-lab-comparing")
 
     def end(self, _reason: str) -> None:

@@ -123,7 +123,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
             view.follow(player)
         views.ring.on_watch(self._watch)
         self._plot, self._timeline = views.plot, Timeline()
-        runs = CompareLayout(player, views.box, self._available_commands)
+        actions = Box([commands, forks], "rl-lab-row", "rl-lab-actions")
+        runs = CompareLayout(player, views.box, actions, self._available_commands)
         player.attach(runs)
         drawer = make_drawer(player, self._timeline)
         self._picture = StaticOutput(self._static_svg, "The lab")
@@ -133,7 +134,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
             Box([bar], "rl-lab-transport"),
             self._narration,
             runs.box,
-            Box([commands, forks]),
             drawer,
         ]
         super().__init__([row.add_class("rl-lab-row") for row in rows], "rl-lab")

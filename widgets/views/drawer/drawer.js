@@ -10,7 +10,7 @@ class Drawer {
     this.root = root;
     /** @type {TabState[]} */
     this.tabs = [];
-    this.open = 0; // the place of the open tab; -1: none
+    this.open = -1; // the place of the open tab; -1: none
     this.list = html("div", {
       class: "rl-tabs",
       role: "tablist",
@@ -55,10 +55,6 @@ class Drawer {
   choose(place) {
     this.open = place;
     this.show();
-    this.root
-      .closest(".jupyterlab-sidecar .rl-drawer")
-      ?.querySelectorAll(".rl-panel")
-      [place]?.scrollIntoView({ block: "nearest" });
   }
 
   show() {

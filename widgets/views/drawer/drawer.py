@@ -1,4 +1,4 @@
-"""The drawer at the foot of the lab: panels behind tabs, of which one is open.
+"""The drawer at the foot of the lab: panels behind tabs, of which at most one is open.
 
 The tabs show how much is behind them.
 """
@@ -96,7 +96,7 @@ class Drawer(View):
 
 
 def make_drawer(player: Player, timeline: View) -> Box:
-    """All panels, each behind a tab with its title. The first one is open."""
+    """All panels, each behind a tab with its title. None is open at first."""
     panels = {
         "Events": EventFeed(),
         "Checks": ChecksPanel(),
@@ -106,11 +106,10 @@ def make_drawer(player: Player, timeline: View) -> Box:
         "Sessions": Sessions(),
         "Space-time": SpaceTimePanel(),
     }
-    for place, (title, panel) in enumerate(panels.items()):
+    for title, panel in panels.items():
         panel.follow(player)
         panel.add_class("rl-panel")
         if title in TALL_PANELS:
             panel.add_class("rl-tall")
-        if place:
-            panel.start_hidden()
+        panel.start_hidden()
     return Box([Drawer(tuple(panels)).follow(player), *panels.values()], "rl-drawer")

@@ -171,7 +171,7 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     expect(answer(notebook)).to_have_count(0)
 
     button(notebook, "why-operation").click()
-    expect(answer(notebook)).to_contain_text("Why does C1 wait for set y=7?", timeout=LIMIT_MS)
+    expect(answer(notebook)).to_contain_text("Why does C1 wait for SET y 7?", timeout=LIMIT_MS)
     answer(notebook).get_by_role("button", name="Close the answer").click()
     expect(answer(notebook)).to_have_count(0)
 

@@ -42,7 +42,7 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     first = leader(lab)
     submit(lab, "colour", "green")
     expect(held(lab, "colour")).to_have_text(["green"] * 5, timeout=LIMIT_MS)
-    expect(lab.locator(".rl-outcomes")).to_contain_text("C1 set colour=green → ok")
+    expect(lab.locator(".rl-outcomes")).to_contain_text("C1 SET colour green → ok")
     expect(lab.locator(".rl-log")).to_contain_text("colour")
 
     submit(lab, "<b>x</b>", "<img src=x onerror=alert(1)>")  # markup is shown as text

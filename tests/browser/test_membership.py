@@ -62,4 +62,4 @@ def test_controls_and_read_modes_are_explained(lab: Page):
     expect(lab.locator(".rl-command .rl-about")).to_contain_text("(thesis 6.4.1)")
     lab.locator("[data-field=key]").fill("x")
     button(lab, "submit").click()
-    expect(lab.locator(".rl-outcomes")).to_contain_text("C1 get x (lease) →", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-outcomes")).to_contain_text("C1 GET x LEASE →", timeout=LIMIT_MS)

@@ -293,7 +293,7 @@ def test_a_run_of_100_000_events_opens_and_can_be_navigated(open_page):
         cluster.run_for(1_000)
     page = open_page(cluster)
     page.keyboard.press("End")
-    expect(page.locator(".rl-log")).to_contain_text("x=1")
+    expect(page.locator(".rl-log")).to_contain_text("SET x 1")
     applied = str(cluster.view.servers["S1"].last_applied)
     expect(page.locator(".rl-kv [data-store=S1]")).to_have_attribute(
         "title", f"S1 has applied its log up to entry {applied}."

@@ -39,7 +39,7 @@ from widgets.figures.canvas import (
 )
 from widgets.models.timeline import period
 from widgets.palette import term_colours
-from widgets.text.commands import command_label
+from widgets.text.commands import command_text
 from widgets.text.format import clip
 
 # white reads on slate, and slate on light and on dark
@@ -358,7 +358,7 @@ def _words(operation: Operation) -> str:
     )
     failed = " ✗" if operation.ok is False else ""
     stale = " stale" if operation.stale else ""
-    return plain(f"{command_label(operation.command)}{found}{failed}{stale}")
+    return plain(f"{command_text(operation.command, 10)}{found}{failed}{stale}")
 
 
 def _found(operation: Operation) -> str:

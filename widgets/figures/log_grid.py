@@ -27,7 +27,7 @@ from widgets.figures.panels import (
 )
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
-from widgets.text.commands import command_label
+from widgets.text.commands import command_text
 from widgets.text.format import LONGEST, clip
 
 FEWEST_COLUMNS, COLUMNS = 8, 10
@@ -150,7 +150,7 @@ def _cells(view: ClusterView, columns: range) -> list[LogCell]:
             server.id,
             index,
             server.log[index].term,
-            command_label(server.log[index].command, LONGEST),
+            command_text(server.log[index].command, LONGEST),
             index <= server.commit_index if server.alive else None,
         )
         for server in view.servers.values()

@@ -4,8 +4,10 @@ from collections.abc import Iterable
 from typing import assert_never
 
 from msgspec import UNSET
+from msgspec.structs import asdict, replace
 
 from raftcore.checks.format import describe_configuration
+from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.key_value_store import FAILURES
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import ServerId
@@ -16,46 +18,8 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     Entry,
 )
-from widgets.text.format import LONGEST, clip, span
+from widgets.text.format import LONGEST, clip, shorten, span
 from widgets.text.reasons import reason_suffix
-
-
-def command_label(command: Command | Configuration | None, limit: int = 12) -> str:
-    """A command in a few characters, for a log entry's box.
-
-    >>> command_label(Set("x", "1"))
-    'x=1'
-    >>> command_label(Append("x", "a"))
-    'x+=a'
-    >>> command_label(Cas("x", "1", "2"))
-    'x:1→2'
-    >>> command_label(None)
-    'no-op'
-    >>> command_label(Configuration(("S1", "S2"), ("S1", "S2", "S4")))
-    '1 2→1 2 4'
-    >>> command_label(Configuration(("S1", "S2"), learners=("S3",)))
-    'voters 1 2+3'
-    """
-    match command:
-        case None:
-            return "no-op"
-        case Set(key, value):
-            text = f"{key}={value}"
-        case Get(key):
-            text = f"get {key}"
-        case Delete(key):
-            text = f"del {key}"
-        case Append(key, value):
-            text = f"{key}+={value}"
-        case Cas(key, expected, value):
-            text = f"{key}:{expected}→{value}"
-        case OpenSession():
-            text = "session"
-        case Configuration():
-            text = configuration_label(command)
-        case _:
-            assert_never(command)
-    return clip(text, limit)
 
 
 def configuration_label(configuration: Configuration) -> str:
@@ -89,33 +53,56 @@ def server_numbers(servers: Iterable[ServerId]) -> str:
     )
 
 
-def command_text(command: Command) -> str:
-    """A command in a sentence.
+def command_text(command: Command | Configuration | None, limit: int = 30) -> str:
+    """A command as a person types it, with at most `limit` characters of each key and value.
 
-    >>> command_text(Set("x", "1"))
-    'set x=1'
-    >>> command_text(Append("x", "a"))
-    'append a to x'
-    >>> command_text(Cas("x", "1", "2"))
-    'change x from 1 to 2'
-    >>> command_text(Delete("x"))
-    'delete x'
+    >>> command_text(Set("city", "New York")), command_text(Cas("x", "1", "123456789"), 5)
+    ('SET city "New York"', 'CAS x 1 12…89')
+    >>> command_text(None), command_text(Configuration(("S1", "S2"), learners=("S3",)))
+    ('no-op', 'voters 1 2+3')
+    """
+    if command is None:
+        return "no-op"
+    if isinstance(command, Configuration):
+        return configuration_label(command)
+    if isinstance(command, OpenSession):
+        return "open a session"
+    texts = {name: text for name, text in asdict(command).items() if isinstance(text, str)}
+    short = {name: shorten(text, limit) for name, text in texts.items()}
+    return format_command(replace(command, **short))
+
+
+def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
+    """The two lines of a log entry's cell: the key, and what happens to it.
+
+    >>> command_lines(Set("city", "Paris")), command_lines(Cas("x", "1", "2"))
+    (('city', 'Paris'), ('x', '1→2'))
     """
     match command:
+        case None:
+            return command_text(command), ""
         case OpenSession():
-            return "open a session"
-        case Get(key, mode):
-            return f"get {clip(key, 40)}{f' ({mode.value})' if mode else ''}"
-        case Set():
-            return f"set {command_label(command, 40)}"
+            return "new client", ""
+        case Configuration():
+            return "voters", configuration_label(command).removeprefix("voters ")
+        case Set(key, value):
+            return key, value_text(value)
         case Append(key, value):
-            return f"append {clip(value, 20)} to {clip(key, 20)}"
+            return key, f"+= {value_text(value)}"
         case Cas(key, expected, value):
-            return f"change {clip(key, 15)} from {clip(expected, 15)} to {clip(value, 15)}"
-        case Delete(key):
-            return f"delete {clip(key, 40)}"
+            return key, f"{value_text(expected)}→{value_text(value)}"
+        case Get(key) | Delete(key):
+            return key, type(command).__name__.upper()
         case _:
             assert_never(command)
+
+
+def value_text(value: str | None) -> str:
+    """A value in a cell. An absent one is a dash, and a blank one is quoted."""
+    if value is None:
+        return "–"
+    short = shorten(value)
+    return short if short.strip() else f'"{short}"'
 
 
 def entry_text(entry: Entry) -> str:
@@ -125,7 +112,7 @@ def entry_text(entry: Entry) -> str:
     what = (
         f"configuration: {describe_configuration(command)}"
         if isinstance(command, Configuration)
-        else command_label(command, LONGEST)
+        else command_text(command, LONGEST)
     )
     if not entry.term:  # of an opaque node
         return "an entry without a command — its term is unknown"
@@ -133,7 +120,7 @@ def entry_text(entry: Entry) -> str:
 
 
 def outcome_text(done: events.Completed) -> str:
-    """A command and its outcome: "C1 set x=1 → ok, index 5, 31 ms"."""
+    """A command and its outcome: "C1 SET x 1 → ok, index 5, 31 ms"."""
     what = f"{done.client} {command_text(done.command)} →"
     if done.ok is None:
         return f"{what} unknown: gave up after {done.latency_ms:,.0f} ms"

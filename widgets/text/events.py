@@ -11,7 +11,6 @@ from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.link_state import Link
 from widgets.text.commands import (
     action_text,
-    command_label,
     command_text,
     outcome_text,
     timing_text,
@@ -35,7 +34,7 @@ def entries_appended(event: events.EntriesAppended) -> str:
     where = f"entry {last}" if last == event.first_index else f"entries {event.first_index}–{last}"
     return (
         f"{event.server} appended {where}: "
-        f"{' '.join(command_label(entry.command) for entry in event.entries[:4])}"
+        f"{', '.join(command_text(entry.command, 12) for entry in event.entries[:4])}"
     )
 
 
@@ -287,8 +286,7 @@ OPAQUE_TEXTS: dict[type, EventText] = {
         else f"{e.server} is in term {e.term}, and does not lead"
     ),
     events.EntriesAppended: lambda e: (
-        f"{e.server} gives entry {e.first_index} to its store: "
-        f"{command_label(e.entries[0].command, 40)}"
+        f"{e.server} gives entry {e.first_index} to its store: {command_text(e.entries[0].command)}"
     ),
     events.Committed: lambda e: f"{e.server} treats entry {e.index} as committed",
     events.Synced: lambda e: f"{e.server} stored its state on disk",

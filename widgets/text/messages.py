@@ -23,7 +23,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from widgets.text.commands import command_label, command_text
+from widgets.text.commands import command_text
 from widgets.text.format import clip, printable
 from widgets.text.reasons import reason_suffix, reason_text
 
@@ -151,7 +151,7 @@ def entries_text(entries: tuple[Entry, ...]) -> str:
     """The entries of an AppendEntries: the first commands, and how many more."""
     if not entries:
         return "heartbeat"
-    named = " ".join(command_label(entry.command) for entry in entries[:3])
+    named = ", ".join(command_text(entry.command, 12) for entry in entries[:3])
     rest = f" and {len(entries) - 3} more" if len(entries) > 3 else ""
     return f"AppendEntries {named}{rest}"
 

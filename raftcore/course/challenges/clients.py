@@ -186,7 +186,7 @@ CLIENTS = (
     ChallengeSpec(
         name="Applied twice",
         goal=(
-            "These servers keep no client sessions. Have C1 send “append 1 to x” once, and get "
+            "These servers keep no client sessions. Have C1 send “APPEND x 1” once, and get "
             "it applied twice."
         ),
         start=lambda seed: cluster_with_leader(
@@ -198,7 +198,7 @@ CLIENTS = (
         judge=judge_applied_twice,
         hints=(
             "Without sessions, a server can't tell a repeated command from a new one.",
-            "Let C1 send: append 1 to x.",
+            "Let C1 send: APPEND x 1.",
             "Click this message, then Duplicate. Or drop the answer, so that C1 sends it again.",
         ),
         solution=solve_applied_twice,

@@ -108,7 +108,7 @@ def test_reads_are_hollow_and_open_operations_thin() -> None:
 def test_typed_text_is_escaped() -> None:
     figure = history_figure([Operation("C1", Set("<b>", "$x$"), 1, 2, True)])
     bars = traces(figure)["operations"]
-    assert bars.text[0] == "&lt;b&gt;=&#36;x&#36;"
+    assert bars.text[0] == "SET &lt;b&gt; &#36;x&#36;"
     assert "<b>" not in bars.hovertext[0]
 
 
@@ -129,7 +129,7 @@ def test_a_long_history_is_cut_to_the_part_before_the_contradiction() -> None:
     colours = bars_of(figure)[1]
     assert len(colours) == MAX_OPERATIONS
     assert colours.count(RED) == 1
-    assert [note.text for note in figure.layout.annotations] == ["get x → 7"]
+    assert [note.text for note in figure.layout.annotations] == ["GET x → 7"]
 
 
 def test_an_argument_that_is_no_history_is_refused() -> None:
@@ -147,7 +147,7 @@ def test_a_command_that_was_applied_twice_is_the_contradiction() -> None:
     cluster.run_for(250)
     cluster.client("C2").get("x")
     notes = [note.text for note in history_figure(cluster).layout.annotations]
-    assert notes == ["get x → aaa"], "appended by each try"
+    assert notes == ["GET x → aaa"], "appended by each try"
 
 
 def bars_of(figure: Any) -> tuple[list[str], list[str]]:

@@ -261,7 +261,7 @@ def test_no_fault_is_hidden_by_a_later_action_at_the_same_time():
     cluster.submit("C1", "SET x 1", through="S1")
     text = latest(cluster).text
     assert text.startswith("S5 crashes. ")
-    assert text == Mentions("same time: S4 crashed … C1 … set x=1 … 1 more action")
+    assert text == Mentions("same time: S4 crashed … C1 … SET x 1 … 1 more action")
 
 
 def test_timeouts_that_end_together_are_told_together():

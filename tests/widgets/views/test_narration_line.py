@@ -61,8 +61,8 @@ def test_a_write_is_told_as_asked_copied_committed_and_applied():
     cluster.run_for(500)
     cluster.submit("C1", "SET x 1", through="S2")
     asked, copied, committed, applied = told_while_playing(cluster, 300)
-    assert asked == "C1 asks S2 to set x=1. §8"
-    assert copied == Mentions("S2 appends … “set x=1” … entry 2")
+    assert asked == "C1 asks S2 to SET x 1. §8"
+    assert copied == Mentions("S2 appends … “SET x 1” … entry 2")
     assert committed == Mentions("S2 commits entry 2 … 3 of 5 … answers C1")
     assert applied == Mentions("from S2 … entry 2 is committed … applies")
 

@@ -294,9 +294,9 @@ def test_equal_entries_are_sent_once():
     assert [row["cells"] for row in drawn["servers"]] == [[0, 1, 2], [0, 1, 3]]
     assert [entry[:2] for entry in drawn["entries"]] == [
         (1, "no-op"),
-        (1, "x=1"),
+        (1, "SET x 1"),
         (2, "no-op"),
-        (1, "x:1→2"),
+        (1, "CAS x 1 2"),
     ]
 
 
@@ -326,8 +326,8 @@ def test_an_outcome_has_its_command():
         Frame(view=replace(split_brain(), at_ms=12_340.0, pending=pending, completed=done))
     )
 
-    assert drawn["outcomes"] == [{"text": "C1 set y=2 → ok, index 5, 31 ms", "ok": True}]
-    assert drawn["pending"] == [{"client": "C2", "text": "C2 set y=7 → waiting, 2.1 s"}]
+    assert drawn["outcomes"] == [{"text": "C1 SET y 2 → ok, index 5, 31 ms", "ok": True}]
+    assert drawn["pending"] == [{"client": "C2", "text": "C2 SET y 7 → waiting, 2.1 s"}]
 
 
 def test_every_event_has_a_text():

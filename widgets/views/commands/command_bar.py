@@ -58,6 +58,6 @@ def read_mode_options(usual: ReadMode, has_nodes: bool) -> list[ReadModeState]:
 
 
 def pending_text(operation: OperationView, now_ms: float) -> str:
-    """A pending command: "C2 set y=7 → waiting, 2.1 s"."""
+    """A pending command: "C2 SET y 7 → waiting, 2.1 s"."""
     seconds = (now_ms - operation.invoked_at_ms) / 1000
     return f"{operation.client} {command_text(operation.command)} → waiting, {seconds:.1f} s"

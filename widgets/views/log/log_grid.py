@@ -27,7 +27,7 @@ from widgets.jupyter.boxes import LayoutLike
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
-from widgets.text.commands import command_label, entry_text
+from widgets.text.commands import command_text, entry_text
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
 from widgets.views.log.log_svg import log_svg
@@ -183,13 +183,13 @@ def entry_state(entry: Entry) -> EntryState:
     if isinstance(entry.command, Configuration):
         return (
             entry.term,
-            command_label(entry.command),
+            command_text(entry.command),
             f"{entry_text(entry)}. {CONFIGURATION}",
             "configuration",
         )
     if isinstance(entry.command, OpenSession):
         return (entry.term, entry.client_id, f"{entry_text(entry)}. {SESSION}", "session")
-    return (entry.term, command_label(entry.command), entry_text(entry), "")
+    return (entry.term, command_text(entry.command), entry_text(entry), "")
 
 
 def row(

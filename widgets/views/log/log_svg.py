@@ -2,7 +2,7 @@
 
 from raftcore.trace.view import ClusterView, ServerView
 from widgets.palette import term_colours
-from widgets.text.commands import command_label
+from widgets.text.commands import command_text
 from widgets.views.ring.servers import role_name
 from widgets.views.svg import INK, SOFT, box, faded, picture, text
 
@@ -61,7 +61,7 @@ def log_row(server: ServerView, first: int, columns: int, y: float) -> str:
         ]
         drawn += [
             text(
-                x + 29, y + 28, command_label(entry.command, 8), size=11, fill=ink if solid else INK
+                x + 29, y + 28, command_text(entry.command, 8), size=11, fill=ink if solid else INK
             )
         ]
     if server.alive and first - 1 <= server.commit_index < first + columns:

@@ -9,6 +9,7 @@ from browser.lab_page import (
     button,
     clock_ms,
     leader,
+    open_tab,
     opened,
     printed,
     server,
@@ -72,6 +73,7 @@ def test_the_past_is_shown_by_mouse_and_keys(notebook: Page):
     expect_clock(lab, f"{end_ms:,}")
     expect(button(lab, "now")).to_be_hidden(timeout=LIMIT_MS)
 
+    open_tab(lab, "Events")
     elected = lab.locator(".rl-events li", has_text="is leader of term").first
     elected.get_by_role("button").click()
     at = elected.locator(".rl-at").inner_text()

@@ -442,6 +442,7 @@ interface MessagesState {
 
 /** What has just happened, and what that is about.
 
+text: "" leaves the line to the status.
 message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none. */
 interface NarrationState {
   text: string;

@@ -9,7 +9,7 @@ from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.text.narration import beginning
-from widgets.views.narration.narration import narration_of
+from widgets.views.narration.narration import narration_of, narration_span_ms
 
 MAX_SENTENCES = 1_000
 """In a longer run some are left out, evenly."""
@@ -25,10 +25,17 @@ def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> lis
     if checked.failure and checked.failure.cause:
         chosen.add(checked.failure.cause.at_ms)
     frames = (frame_at(run, at_ms, checked) for at_ms in sorted(chosen))
-    narrated = [(frame.view.at_ms, narration_of(frame)) for frame in frames]
+    narrated = [(frame.view, narration_of(frame)) for frame in frames]
+    start = run.trace.view_at(0)
     return [
-        {"at_ms": at_ms, "text": one.text, "servers": list(one.servers), "entry": one.entry}
-        for at_ms, one in [(0.0, beginning(run.trace.view_at(0))), *narrated]
+        {
+            "at_ms": view.at_ms,
+            "until_ms": view.at_ms + narration_span_ms(view),
+            "text": one.text,
+            "servers": list(one.servers),
+            "entry": one.entry,
+        }
+        for view, one in [(start, beginning(start)), *narrated]
     ]
 
 

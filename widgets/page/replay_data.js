@@ -13,7 +13,9 @@
  *   max_flights: number, max_lines_per_kind: number, first: ViewStates, at: number[], patches:
  *   any[], entries: EntryState[],
  *   start: number, end: number, story: CaptionState | null,
- *   narrations: { at_ms: number, text: string, servers: string[], entry: number }[],
+ *   narrations: {
+ *     at_ms: number, until_ms: number, text: string, servers: string[], entry: number,
+ *   }[],
  *   names: string[], texts: string[], marks: Mark[], kinds: string[], timeline: Drawing, overview:
  *   OverviewState,
  *   commit_lines: CommitLinesState,
@@ -122,11 +124,14 @@ export class ReplayData {
     return this.moments[countUpTo(this.moments, now - 1) - 1] ?? 0;
   }
 
-  /** The latest narration. @param {number} now @returns {NarrationState} */
+  /** The latest narration, while it is recent. @param {number} now @returns {NarrationState} */
   narrationAt(now) {
     const { narrations } = this.run;
     const place = countUpTo(this.narrationTimes, now) - 1;
-    const { text, servers, entry } = narrations[place];
+    const isOld = now > Math.round(narrations[place].until_ms * 1000);
+    const { text, servers, entry } = isOld
+      ? { text: "", servers: [], entry: 0 }
+      : narrations[place];
     return {
       text,
       servers,

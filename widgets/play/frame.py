@@ -115,7 +115,7 @@ class Frame(Struct, frozen=True, kw_only=True):
         position: how many events there are up to this moment. discontinuity: counts the jumps in
         time and from run to run. changed_keys: the keys whose values changed in any store since the
         frame before, None if a whole store may have changed.
-    paused_position: the position at which this run was last shown paused.
+    paused_position: the position at which this run was last shown paused at an event.
     syncing: the servers whose disks are syncing, where a sync lasts until somebody ends it (model
         checker).
     """
@@ -137,6 +137,13 @@ class Frame(Struct, frozen=True, kw_only=True):
     discontinuity: int = 0
     changed_keys: frozenset[str] | None = None
     syncing: tuple[ServerId, ...] = ()
+
+    @property
+    def is_paused_at_event(self) -> bool:
+        """Whether time stands at an event, as it does after a step or an action."""
+        if self.lab.playing or not self.position:
+            return False
+        return self.trace[self.position - 1].at_ms == self.view.at_ms
 
     @property
     def run_name(self) -> str:

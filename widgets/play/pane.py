@@ -142,7 +142,10 @@ class Pane:
         )
         view = moment.view
         goes_on = branch is self._latest_branch and position >= before.position
-        paused_position = before.paused_position if lab.playing and goes_on else position
+        paused_position = 0
+        if goes_on:
+            stepped = before.is_paused_at_event
+            paused_position = before.position if stepped else before.paused_position
         self._latest_branch = branch
         return Frame(
             view=view,

@@ -127,9 +127,9 @@ def test_a_fork_made_in_code_is_shown_beside_its_parent(cluster: Cluster):
 def test_the_second_column_is_created_once_and_on_demand(cluster: Cluster):
     with Lab(cluster, playing=False) as lab:
         halves = next(box for box in lab.children if "rl-lab-runs" in box._dom_classes)
-        assert len(halves.children) == 1
+        assert len(halves.children) == 2
         handle_command(lab._player, {"type": "ForkRun"})
-        wait_until(lambda: len(halves.children) == 2)
+        wait_until(lambda: len(halves.children) == 3)
         second = halves.children[1]
         title, ring = second.children[0], second.children[1].children[0]
         wait_until(lambda: title.state["name"] == "run 1")
@@ -137,9 +137,9 @@ def test_the_second_column_is_created_once_and_on_demand(cluster: Cluster):
         assert not cluster.view.servers["S2"].alive
         assert lab.cluster.view.servers["S2"].alive
         handle_command(lab._player, {"type": "StopComparing"})
-        wait_until(lambda: len(halves.children) == 1)
-        handle_command(lab._player, {"type": "SelectRun", "run": 1})
         wait_until(lambda: len(halves.children) == 2)
+        handle_command(lab._player, {"type": "SelectRun", "run": 1})
+        wait_until(lambda: len(halves.children) == 3)
         assert halves.children[1] is second
         wait_until(lambda: title.state["name"].startswith("fork at"))
 

@@ -8,7 +8,7 @@ from helpers.mentions import Mentions
 from raftcore import FIGURE_2, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.staging import by_hand
-from widgets import Lab
+from widgets import Lab, StatusLine
 from widgets.play.branch import Branch
 from widgets.play.frame import LabState
 from widgets.play.pane import Pane
@@ -48,12 +48,29 @@ def told_while_playing(cluster: Cluster, span_ms: int) -> list[str]:
         pane.publish(pane.moment_at(None), LabState(playing=passed_ms > 0), lambda show: show())
         told.append(line.state["text"])
         cluster.run_for(1)
-    return [text for text, _ in groupby(told)]
+    return [text for text, _ in groupby(told) if text]
 
 
-def test_play_does_not_go_back_to_an_older_event(led: Cluster):
-    (paused,) = told_while_playing(led, 100)
+def test_play_does_not_go_back_to_an_older_event():
+    cluster = Cluster(size=3, seed=2)
+    cluster.run_until_elected()
+    cluster.run_for(60)
+    stepped = cluster.fork(at_ms=cluster.trace[len(cluster.trace) - 1].at_ms)
+    (paused,) = told_while_playing(stepped, 100)
     assert "leads term" not in paused
+
+
+def test_heartbeats_leave_the_line_to_the_status(led: Cluster):
+    led.run_for(0.5)
+    assert told_while_playing(led, 100) == []
+
+
+def test_hopeless_elections_do_not_hide_that_no_leader_is_possible():
+    cluster = Cluster(size=3, config=FIGURE_2)
+    cluster.crash("S1")
+    cluster.crash("S2")
+    cluster.run_for(1)
+    assert told_while_playing(cluster, 600) == []
 
 
 def test_a_write_is_told_as_asked_copied_committed_and_applied():
@@ -101,11 +118,15 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         )
 
 
-def test_a_violation_is_told_at_its_moment():
+def test_a_violation_is_stated_once_by_the_notice_and_then_by_the_narration():
     cluster = PLANTED_BUGS["9"].reproduce()
     with Lab(cluster, playing=False):
         line = line_of(cluster)
-        first = cluster.violations[0]
+        first, status = cluster.violations[0], StatusLine(cluster)
+        texts = (status.state["notice"], status.state["text"], line.state["text"])
+        assert ["violated" in text for text in texts] == [True, False, False]
         handle_command(Player.of(cluster), {"type": "GoToTime", "at_ms": first.at_ms})
+        handle_command(Player.of(cluster), {"type": "Dismiss"})
         Player.of(cluster).publish()
+        assert status.state["tone"] == "alarm"
         assert line.state["text"].startswith(f"{first.property} is violated ({first.section}): ")

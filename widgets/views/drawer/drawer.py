@@ -23,11 +23,6 @@ TabNote = Callable[[Frame], tuple[str, bool]]
 """What a tab shows beside its name, and whether it is alarming."""
 
 
-def events_note(frame: Frame) -> tuple[str, bool]:
-    """How many events there are up to the moment shown."""
-    return f"{frame.position:,}", False
-
-
 def checks_note(frame: Frame) -> tuple[str, bool]:
     """How many properties are violated; if none is, how many hold although the run could have
     violated them.
@@ -58,7 +53,6 @@ def messages_note(frame: Frame) -> tuple[str, bool]:
 
 
 TAB_NOTES: Mapping[str, TabNote] = {
-    "Events": events_note,
     "Checks": checks_note,
     "Links": links_note,
     "Messages": messages_note,
@@ -80,7 +74,7 @@ class Drawer(View):
         super().__init__()
 
     def show(self, frame: Frame) -> None:
-        """Count the events as often as their panel is updated."""
+        """Update the notes less often than the ring, so that they can be read."""
         if self.is_due(frame, FRAMES_PER_UPDATE):
             super().show(frame)
 

@@ -72,9 +72,10 @@ function startNarration(root, send) {
   const spoken = html("span", { class: "rl-spoken", role: "status", "aria-live": "polite" });
   root.append(previous, next, text, spoken);
   const refreshTabStop = shareTabStop(root, "[data-do]");
-  const visible = new HeldText(VISIBLE_MS, (sentence) =>
-    setAttributes(text, { text: sentence, title: sentence }),
-  );
+  const visible = new HeldText(VISIBLE_MS, (sentence) => {
+    setAttributes(text, { text: sentence, title: sentence });
+    root.classList.toggle("rl-narrating", sentence !== "");
+  });
   const audible = new HeldText(SPEAKING_MS, (sentence) =>
     setAttributes(spoken, { text: sentence }),
   );
@@ -100,7 +101,7 @@ function startNarration(root, send) {
   /** @param {NarrationState} state */
   function update(state) {
     visible.update(state.text, state.playing);
-    audible.update(state.text, state.playing);
+    if (state.text) audible.update(state.text, state.playing);
     setAvailability(previous, state.has_previous ? "" : NARRATION.atBeginning, NARRATION.previous);
     setAvailability(next, state.has_next ? "" : NARRATION.atEnd, NARRATION.next);
     refreshTabStop();

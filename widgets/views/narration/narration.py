@@ -1,11 +1,12 @@
 """The narration: what has just happened, in a sentence, and steps to the notable events before and
-after it.
+after it. It shares a line with the status, which is shown while there is nothing to tell.
 """
 
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.run_checker import ViolationReport
+from widgets.text.cluster_status import why_no_quorum
 from widgets.text.error_text import violation_text
 from widgets.text.format import clip
 from widgets.text.narration import Narration, beginning, narrate
@@ -13,6 +14,8 @@ from widgets.views.base import View
 from widgets.views.narration.state import NarrationState
 
 LONGEST = 200
+RECENT_MS = 150.0
+"""How long a sentence stays, in simulated time: three seconds at the default speed."""
 
 
 class NarrationLine(View):
@@ -25,15 +28,18 @@ class NarrationLine(View):
         return (
             frame.run,
             narrated_position(frame),
+            replaces_status(frame),
+            frame.lab.notice,
             frame.lab.playing,
             frame.view.at_ms > 0,
             can_go_on(frame),
         )
 
     def view_state(self, frame: Frame) -> NarrationState:
-        narration = narration_of(frame)
+        narration = narration_of(frame) if replaces_status(frame) else Narration("")
+        is_in_notice = narration.text.rstrip(".…") in frame.lab.notice
         return {
-            "text": narration.text,
+            "text": "" if is_in_notice else narration.text,
             "servers": list(narration.servers),
             "message": narration.message,
             "entry": narration.entry,
@@ -46,12 +52,26 @@ class NarrationLine(View):
         return ""  # a ClusterView has no history
 
 
+def replaces_status(frame: Frame) -> bool:
+    """Whether to narrate: after a step, or after a recent event."""
+    if frame.is_paused_at_event:
+        return True
+    position = narrated_position(frame)
+    age_ms = frame.view.at_ms - (frame.trace[position - 1].at_ms if position else 0.0)
+    return age_ms <= narration_span_ms(frame.view)
+
+
+def narration_span_ms(view: ClusterView) -> float:
+    """How long the status can wait: not at all with rival leaders, or without a quorum."""
+    return 0.0 if len(view.leaders) > 1 or why_no_quorum(view) else RECENT_MS
+
+
 def narrated_position(frame: Frame) -> int:
     """Up to where the events are narrated.
 
-    While time passes, a sentence has to be read: only a notable event replaces it.
+    Routine events, such as heartbeats, are told only to a person who steps to them.
     """
-    if not frame.lab.playing:
+    if frame.is_paused_at_event:
         return frame.position
     notable = frame.notable_events.before(frame.position)
     return max(frame.paused_position, frame.trace.position_at(notable.at_ms) if notable else 0)

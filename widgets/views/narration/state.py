@@ -6,6 +6,7 @@ from typing import TypedDict
 class NarrationState(TypedDict):
     """What has just happened, and what that is about.
 
+    text: "" leaves the line to the status.
     message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none.
     """
 

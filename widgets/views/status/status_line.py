@@ -30,7 +30,7 @@ def status_state(frame: Frame) -> StatusState:
     fork, status, finding = (
         frame.lab.fork_progress,
         cluster_status(frame.view),
-        finding_text(frame.check_report),
+        finding_text(frame.check_report, frame.lab.notice),
     )
     # the line may stand above the other run
     whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
@@ -46,15 +46,17 @@ def status_state(frame: Frame) -> StatusState:
     }
 
 
-def finding_text(checked: CheckReport) -> str:
+def finding_text(checked: CheckReport, notice: str) -> str:
     """What the checks have found up to this moment, briefly; the panel of the checks has the
-    evidence.
+    evidence. A violation that the notice states is not repeated.
     """
     broken = [
         visible.violation.property
         for visible in checked.visible_violations
         if visible.detected_at_position < checked.position
     ]
+    if any(f"{name} is violated" in notice for name in broken):
+        return ""
     if broken:
         return (
             f"{broken[0]} is violated. "

@@ -1,28 +1,14 @@
 """Who led when, and what was wrong when: the background of a figure of clients' operations."""
 
-from typing import TypeVar
-
 import plotly.graph_objects as go
 from msgspec import Struct
 
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
-from widgets.models.series import Condition, Fault, TimelineSeries, series_of
+from widgets.models.commit_bars import LeadershipPeriod, in_lanes, leadership_periods
+from widgets.models.series import Fault, series_of
 from widgets.models.timeline import period as span_text
-
-
-class LeadershipPeriod(Struct, frozen=True):
-    """A server led a term from `begin_ms` to `end_ms`; the end is infinite while it still leads."""
-
-    begin_ms: float
-    end_ms: float
-    server: ServerId
-    term: Term
-
-
-Period = TypeVar("Period", LeadershipPeriod, Fault)
 
 
 class Background(Struct, frozen=True):
@@ -79,35 +65,3 @@ def fault_bars(faults: tuple[Fault, ...], window: Span, names: Span, foot: float
             ],
         ),
     ]
-
-
-def leadership_periods(series: TimelineSeries) -> list[LeadershipPeriod]:
-    """One period for each server and term, in the order in which they began.
-
-    A pause does not end a period, a crash does.
-    """
-    periods: dict[tuple[ServerId, Term], LeadershipPeriod] = {}
-    for server, lane in series.servers.items():
-        for band in lane.bands:
-            if band.role is Role.LEADER and band.condition is not Condition.CRASHED:
-                begin_ms = (
-                    periods[server, band.term].begin_ms
-                    if (server, band.term) in periods
-                    else band.begin_ms
-                )
-                periods[server, band.term] = LeadershipPeriod(
-                    begin_ms, band.end_ms, server, band.term
-                )
-    return sorted(periods.values(), key=lambda period: period.begin_ms)
-
-
-def in_lanes(periods: list[Period]) -> tuple[tuple[Period, ...], ...]:
-    """Each period in the first lane that is free."""
-    lanes: list[list[Period]] = []
-    for period in periods:
-        free = next((lane for lane in lanes if lane[-1].end_ms <= period.begin_ms), None)
-        if free is None:
-            lanes.append([period])
-        else:
-            free.append(period)
-    return tuple(map(tuple, lanes))

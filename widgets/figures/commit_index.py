@@ -1,7 +1,7 @@
 """The commit indexes of all servers over time, with the leaders and faults that explain them."""
 
 from collections.abc import Iterator, Sequence
-from itertools import dropwhile, groupby, pairwise
+from itertools import dropwhile, pairwise
 from math import ceil, inf, isnan, log10
 from typing import ClassVar
 
@@ -10,7 +10,6 @@ import pandas as pd
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace as Events
 from raftcore.trace.view import ClusterView
-from widgets.figures.background import LeadershipPeriod, Period, in_lanes, leadership_periods
 from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
 from widgets.figures.lines import (
     LABEL_PX,
@@ -22,8 +21,9 @@ from widgets.figures.lines import (
     whole_run,
 )
 from widgets.figures.panels import SHADE, Box, Drawing, Trace, boxes, pale, static_figure
+from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.samples import commit_indexes
-from widgets.models.series import FULL_BANDS, Condition, Fault, Retention, TimelineSeries
+from widgets.models.series import FULL_BANDS, Retention, TimelineSeries
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
 
@@ -31,6 +31,7 @@ LANE_PX, PADDING_PX = 16, 8
 MOST_BANDS = 30
 """Of leaders, and of faults: more could not be told apart, and would be slow to draw."""
 
+LEFT_OUT = "…", " earlier leaders and faults are not shown"
 HOVER = "%{fullData.name}: index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
 
@@ -120,55 +121,22 @@ class CommitIndexes(Lines):
         self._folded = trace, end, series
         return series
 
-    def _lanes(
-        self, frame: Frame, from_ms: float, to_ms: float
-    ) -> list[Sequence[LeadershipPeriod | Fault]]:
-        """The lanes from top to bottom. A band without a label stands for all that is left out."""
+    def _lanes(self, frame: Frame, from_ms: float, to_ms: float) -> list[Sequence[CommitBar]]:
+        """The lanes from top to bottom."""
         series = self._series(frame)
-        leaders = [
-            leadership
-            for leadership in leadership_periods(series)
-            if _overlaps(leadership, from_ms, to_ms)
-        ]
-        faults = [fault for fault in _faults(series) if _overlaps(fault, from_ms, to_ms)]
-        left_out: list[LeadershipPeriod | Fault] = [*leaders[:-MOST_BANDS], *faults[:-MOST_BANDS]]
-        since_ms = max([series.since_ms, *(band.begin_ms for band in left_out)])
+        kinds = commit_bars(series, from_ms, to_ms)
+        left_out = [bar.begin_ms for bars in kinds for bar in bars[:-MOST_BANDS]]
+        since_ms = max([series.since_ms, *left_out])
+        leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in kinds)
         return [
-            *(in_lanes(_latest(leaders, since_ms)) or [()]),
-            *in_lanes(_latest(faults, since_ms)),
-            *([[Fault(0.0, since_ms, "")]] if since_ms > max(from_ms, 0) else []),
+            *(in_lanes(leaders) or [()]),
+            *in_lanes(faults),
+            *([[CommitBar(0.0, since_ms, LEFT_OUT)]] if since_ms > max(from_ms, 0) else []),
         ]
-
-
-def _overlaps(band: LeadershipPeriod | Fault, from_ms: float, to_ms: float) -> bool:
-    return band.begin_ms <= to_ms and from_ms < band.end_ms
-
-
-def _latest(bands: list[Period], since_ms: float) -> list[Period]:
-    return [band for band in bands if band.end_ms > since_ms]
-
-
-def _faults(series: TimelineSeries) -> list[Fault]:
-    """All faults in the order in which they began, each after its symbol."""
-    faults = [
-        Fault(band.begin_ms, band.end_ms, f"⚠\ufe0e {band.label}") for band in series.faults.bands
-    ]
-    stopped: dict[tuple[float, float, Condition], list[str]] = {}
-    for name, server in series.servers.items():
-        for condition, group in groupby(server.bands, key=lambda band: band.condition):
-            if condition is not Condition.RUNNING:
-                bands = list(group)
-                stopped.setdefault((bands[0].begin_ms, bands[-1].end_ms, condition), []).append(
-                    name
-                )
-    for (begin_ms, end_ms, condition), names in stopped.items():
-        symbol = "✕" if condition is Condition.CRASHED else "‖"
-        faults.append(Fault(begin_ms, end_ms, f"{symbol} {' '.join(names)} {condition.value}"))
-    return sorted(faults, key=lambda fault: fault.begin_ms)
 
 
 def _band_traces(
-    bands: list[tuple[float, LeadershipPeriod | Fault]],
+    bands: list[tuple[float, CommitBar]],
     now_ms: float,
     times: Span,
     area: Span,
@@ -182,23 +150,20 @@ def _band_traces(
     for y, band in bands:
         # plotly hides the text of a box that ends beyond the axis, even by a rounding error
         left, right = max(band.begin_ms, times[0]), min(band.end_ms, times[1] - 1e-6)
-        if isinstance(band, LeadershipPeriod):
+        parts = [plain(part) for part in band.parts]
+        if band.term is not None:
             fill, ink = term_colours(band.term)
-            parts = [f"<b>{band.server}</b>", f" leads term {band.term}"]
+            parts[0] = f"<b>{parts[0]}</b>"
             tints.append(Box(sum(area) / 2, left, right, fill=pale(fill, 0.1)))
-        elif band.label:
-            fill, ink = pale(RED, 0.22), GREY
-            symbol, word, *rest = plain(band.label).split(" ", 2)
-            parts = [symbol, *(f" {later_word}" for later_word in (word, *rest))]
         else:
-            fill, ink, parts = SHADE, GREY, ["…", " earlier leaders and faults are not shown"]
+            fill, ink = SHADE if band.parts == LEFT_OUT else pale(RED, 0.22), GREY
         until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
         hover = f"{''.join(parts)}<br>from {band.begin_ms:,.0f} {until}"
         shown.append(Box(y, left, right, "", hover, fill))
         # Each part follows an invisible copy of those before it, so a label is as long as fits.
         for count, part in enumerate(parts):
             before = f'<span style="fill-opacity:0">{"".join(parts[:count])}</span>'
-            is_symbol = count == 0 and isinstance(band, Fault)
+            is_symbol = count == 0 and band.term is None
             (symbols if is_symbol else labels).append(Box(y, left, right, before + part, ink=ink))
     yield boxes("tints of terms", tints, area[1] - area[0], hoverinfo="skip")
     yield boxes("leaders and faults", shown, 0.9 * lane)

@@ -188,7 +188,7 @@ def commit_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]
 def _line(server: ServerSeries, end_ms: float) -> Line:
     """A server's commit index, with a gap before each restart."""
     # the steps are thinned out, and may have lost a restart
-    restarts = [(at_ms, value) for at_ms, index, _ in server.restarts for value in (None, index)]
+    restarts = [(at_ms, value) for at_ms, index in server.restarts for value in (None, index)]
     steps = sorted([*restarts, *server.commits.steps], key=itemgetter(0))
     line: Line = []
     for at_ms, index in (*steps, (end_ms, steps[-1][1])):

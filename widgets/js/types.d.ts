@@ -227,35 +227,31 @@ interface CommandBarState {
   outcomes: OutcomeState[];
 }
 
-/** A server's commit index and its log's last index, as steps: (from this moment on, the index
-or None while it is down).
+/** A server's commit index, as steps: (from this moment on, the index or None while it is down).
 
-After a restart, `commits` is None until the server learns a commit index.
-restarts: their moments, each with the log's last index. */
+After a restart, it is None until the server learns a commit index.
+restarts: the steps with which the line then continues. */
 interface CommitLineState {
   server: string;
   commits: ([number, number | null])[];
-  log_ends: ([number, number | null])[];
   restarts: [number, number][];
 }
 
-/** What was wrong in a span of time. end_ms: None while it lasts.
-
-shorter: what stands for the label where it has no room, longest first. The last is a symbol. */
-interface FaultState {
+/** A CommitBar. end_ms: None while it lasts. */
+interface CommitBarState {
   begin_ms: number;
   end_ms: number | null;
-  label: string;
-  shorter: string[];
+  parts: string[];
+  term: number | null;
 }
 
-/** The lines and the faults of a part of the run.
+/** The lines and the lanes of bars for a part of the run.
 
 span_ms: the longest time that the plot shows. */
 interface CommitLinesState {
   span_ms: number;
   lines: CommitLineState[];
-  faults: FaultState[];
+  lanes: CommitBarState[][];
   is_opaque: boolean;
 }
 

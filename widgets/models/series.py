@@ -1,5 +1,5 @@
-"""The data of a timeline: bands of role and term, steps of commit indexes and log ends, faults,
-client operations.
+"""The data of a timeline: bands of role and term, steps of commit indexes, faults, client
+operations.
 
 An incremental fold over trace events. Each event costs O(1), and memory is bounded however long the
 run is: what ended before the retained period is dropped, and no list exceeds its limit.
@@ -29,12 +29,10 @@ from raftcore.vocabulary.events import (
     Crashed,
     Created,
     DiskChanged,
-    EntriesAppended,
     Event,
     Halted,
     Invoked,
     LinkChanged,
-    LogTruncated,
     NodeStarted,
     Paused,
     Restarted,
@@ -158,24 +156,17 @@ class Steps:
 
 
 class ServerSeries:
-    """One server: the bands that ended, the one that is `open`, and the steps of its commit index
-    and of its log's last index. restarts: when it started again, with which commit index and which
-    last index.
+    """One server: the bands that ended, the one that is `open`, and the steps of its commit index.
+
+    restarts: when it started again, and with which commit index.
     """
 
-    def __init__(
-        self,
-        begin_ms: float,
-        retention: Retention,
-        commit: Index | None = 0,
-        log_end: Index | None = 0,
-    ) -> None:
+    def __init__(self, begin_ms: float, retention: Retention, commit: Index | None = 0) -> None:
         self._retention = retention
         self.ended: deque[Band] = deque(maxlen=retention.bands)
         self.open = Band(begin_ms, inf, Role.FOLLOWER, 0, Condition.RUNNING)
         self.commits = Steps((begin_ms, commit), retention)
-        self.log_ends = Steps((begin_ms, log_end), retention)
-        self.restarts: deque[tuple[float, Index, Index]] = deque(maxlen=retention.bands)
+        self.restarts: deque[tuple[float, Index]] = deque(maxlen=retention.bands)
 
     @property
     def bands(self) -> Iterator[Band]:
@@ -191,11 +182,10 @@ class ServerSeries:
         self.open = Band(at_ms, inf, role, term, condition)
         forget_before(at_ms - self._retention.window_ms, self.ended)
 
-    def restart(self, at_ms: float, term: Term, commit: Index, log_end: Index) -> None:
+    def restart(self, at_ms: float, term: Term, commit: Index) -> None:
         self.set_state(at_ms, Role.FOLLOWER, term, Condition.RUNNING)
         self.commits.add(at_ms, commit)
-        self.log_ends.add(at_ms, log_end)
-        self.restarts.append((at_ms, commit, log_end))
+        self.restarts.append((at_ms, commit))
 
 
 class FaultSeries:
@@ -310,8 +300,6 @@ class TimelineSeries:
         self._fold: dict[type[Event], Callable[[Any], None]] = {
             RoleChanged: self._role_changed,
             Committed: self._committed,
-            EntriesAppended: self._entries_appended,
-            LogTruncated: self._log_truncated,
             NodeStarted: self._node_started,
             Created: self._created,
             Crashed: self._crashed,
@@ -379,14 +367,6 @@ class TimelineSeries:
     def _committed(self, event: Committed) -> None:
         self.servers[event.server].commits.add(event.at_ms, event.index)
 
-    def _entries_appended(self, event: EntriesAppended) -> None:
-        self.servers[event.server].log_ends.add(
-            event.at_ms, event.first_index + len(event.entries) - 1
-        )
-
-    def _log_truncated(self, event: LogTruncated) -> None:
-        self.servers[event.server].log_ends.add(event.at_ms, event.last_index)
-
     def _created(self, event: Created) -> None:
         server = self.servers.get(event.server)
         if server is None:
@@ -394,15 +374,13 @@ class TimelineSeries:
             self.faults.add_server(event.server)
             return
         # the new server continues in the lane of the one that it replaces
-        server.restart(event.at_ms, 0, 0, 0)
+        server.restart(event.at_ms, 0, 0)
         for part in ("clock", "disk"):
             self.faults.set_server_fault(event.at_ms, event.server, part, "")
 
     def _snapshot_installed(self, event: SnapshotInstalled) -> None:
         server = self.servers[event.server]
         server.commits.add(event.at_ms, event.last_included_index)
-        if not event.kept:
-            server.log_ends.add(event.at_ms, event.last_included_index)
         self._mark(event)
 
     def _clock_rate_changed(self, event: ClockRateChanged) -> None:
@@ -418,19 +396,14 @@ class TimelineSeries:
         server = self.servers[event.server]
         server.set_state(event.at_ms, server.open.role, server.open.term, Condition.CRASHED)
         server.commits.add(event.at_ms, None)
-        server.log_ends.add(event.at_ms, None)
 
     def _started(self, event: Started) -> None:
         server = self.servers[event.server]
         server.set_state(event.at_ms, Role.FOLLOWER, event.current_term, Condition.RUNNING)
-        server.log_ends.add(event.at_ms, len(event.entries))
 
     def _restarted(self, event: Restarted) -> None:
-        log_end = max(event.kept_index, event.snapshot_index) + len(event.entries)
         # beyond the snapshot, the commit index is volatile (Figure 2)
-        self.servers[event.server].restart(
-            event.at_ms, event.current_term, event.snapshot_index, log_end
-        )
+        self.servers[event.server].restart(event.at_ms, event.current_term, event.snapshot_index)
 
     def _paused(self, event: Paused) -> None:
         server = self.servers[event.server]

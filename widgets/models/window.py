@@ -85,8 +85,7 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
 
 def server_series(server: ServerView, at_ms: float) -> ServerSeries:
     """One server's series, which begins with its state at this moment."""
-    indexes = (server.commit_index, server.log.last_index) if server.alive else (None, None)
-    series = ServerSeries(at_ms, LIVE_RETENTION, *indexes)
+    series = ServerSeries(at_ms, LIVE_RETENTION, server.commit_index if server.alive else None)
     condition = (
         Condition.CRASHED
         if not server.alive

@@ -3,9 +3,8 @@
 
 export const COMMIT_PLOT = {
   title: "Commit index",
-  legend: "dotted: end of the log",
-  restart: "○ restart",
-  restarted: "restarted, and has not learned the commit index yet",
+  restart: "○ after a restart",
+  gap: "none since its crash",
   click: "Click to go to this moment.",
 };
 
@@ -41,7 +40,6 @@ export const APPLIED = {
   title: "Applied entries",
   legend: "last applied · this Raft does not show its log",
   plot: "Last applied",
-  restarted: "restarted, and has not applied an entry yet",
 };
 
 export const ENTRY = {

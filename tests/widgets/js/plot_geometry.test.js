@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   indexRange,
-  placeFaultLabels,
+  placeBars,
   placeLabels,
   ROW_PX,
   stepPath,
@@ -50,11 +50,12 @@ test("labels of close lines neither overlap nor leave the plot", () => {
   );
 });
 
-test("a fault's label ends before the next fault, and faults that begin together take rows", () => {
-  const wordings = ["S1 crashed", "✕S1", "✕"];
-  const faults = [0, 15, 50, 50, 50, 50].map((x) => ({ x, wordings }));
-  assert.deepEqual(
-    placeFaultLabels(faults, 200).map(({ text, row }) => `${row} ${text}`),
-    ["0 ✕", "0 ✕S1", "0 S1 crashed", "1 S1 crashed", "2 S1 crashed", "0 "],
-  );
+test("a fault's label ends before the next bar, and a leader's inside its own", () => {
+  const labels = (/** @type {number | null} */ term) => {
+    const parts = ["A", " longer", " label"];
+    const lane = [0, 15, 80].map((at) => ({ begin_ms: at, end_ms: at + 15, parts, term }));
+    return placeBars(lane, 100, same, 200).map(({ text }) => text);
+  };
+  assert.deepEqual(labels(null), ["A", "A longer", "A longer label"]);
+  assert.deepEqual(labels(1), ["A", "A", "A"]);
 });

@@ -5,15 +5,20 @@ with the run.
 import re
 
 import pytest
+from helpers.mentions import Mentions
+from helpers.screen_runs import SCREEN_RUNS
 
 from raftcore import Cluster, Config
 from raftcore.vocabulary.events import Restarted
 from widgets import CommitPlot
+from widgets.figures import commit_index
+from widgets.models.commit_bars import WARNING
 from widgets.models.series import STEP_MS, Step
 from widgets.play.autopilot import Autopilot
 from widgets.play.branch import Branch
 from widgets.play.frame import Frame
 from widgets.views.commit_plot.commit_lines import SPAN_MS
+from widgets.views.commit_plot.state import CommitBarState
 
 
 def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
@@ -21,6 +26,10 @@ def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
     view = cluster.trace.view_at(cluster.now_ms if at_ms is None else at_ms)
     plot.show(Frame(view=view, trace=cluster.trace, end_ms=cluster.now_ms))
     return plot
+
+
+def label(bar: CommitBarState) -> str:
+    return "".join(bar["parts"])
 
 
 def index_at(steps: list[Step], at_ms: float) -> int | None:
@@ -56,25 +65,41 @@ def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
         view = cluster.trace.view_at(step * STEP_MS - 1e-6)
         for line in lines:
             server = view.servers[line["server"]]
-            indexes = index_at(line["commits"], view.at_ms), index_at(line["log_ends"], view.at_ms)
+            index = index_at(line["commits"], view.at_ms)
             if not server.alive:
-                assert indexes == (None, None)
-            elif indexes[0] is None:  # it knows no more than its snapshot says
+                assert index is None
+            elif index is None:  # it knows no more than its snapshot says
                 assert server.commit_index == restarted_with(cluster, server.id, view.at_ms)
-                assert indexes[1] == server.log.last_index
             else:
-                assert indexes == (server.commit_index, server.log.last_index)
+                assert index == server.commit_index
 
 
-def test_a_crashed_server_has_no_label_and_faults_are_shaded():
+def test_a_crashed_server_has_no_label_and_overlapping_faults_have_a_lane_each():
     cluster = partitioned()
     cluster.crash("S5")
     plot = plotted(cluster)
     assert list(plot.state["commits"]) == ["S1", "S2", "S3", "S4"]
-    assert [(it["label"], it["end_ms"]) for it in plot.drawing["faults"]] == [
-        ("S1 isolated", None),
-        ("S5 crashed", None),
-    ]
+    _, (cut,), (crash,) = plot.drawing["lanes"]
+    assert (label(cut), label(crash)) == (Mentions("S1 isolated"), Mentions("S5 crashed"))
+    assert cut["end_ms"] is crash["end_ms"] is None
+
+
+def test_two_leaders_and_the_partition_have_the_same_bars_in_lab_picture_and_figure():
+    cluster = SCREEN_RUNS[2]()
+    plot = plotted(cluster)
+    old, new, split = bars = [bar for (bar,) in plot.drawing["lanes"]]
+    assert {old["term"], new["term"]} == {one.current_term for one in cluster.view.leaders}
+    assert "partition" in label(split)
+    (drawn,) = commit_index(cluster).select_traces({"name": "leaders and faults"})
+    for bar, hover in zip(bars, drawn.hovertext, strict=True):
+        assert label(bar) in re.sub("</?b>", "", hover)
+        assert label(bar) in plot.static_svg(cluster.view)
+
+
+def test_servers_that_agree_share_a_line():
+    cluster = Cluster(seed=2)
+    cluster.run_for(100)
+    assert len(set(re.findall('<path d="(.*?)"', plotted(cluster).static_svg(cluster.view)))) == 1
 
 
 @pytest.mark.parametrize("down_ms", [0, 100])
@@ -89,7 +114,7 @@ def test_a_restart_is_a_mark_and_the_line_resumes_with_what_the_server_learns(do
     plot = plotted(cluster)
     (line,) = (it for it in plot.drawing["lines"] if it["server"] == name)
     assert [index for at_ms, index in line["commits"] if at_ms >= crashed_ms][-2:] == [None, 4]
-    assert line["restarts"] == [(crashed_ms + down_ms, 4)]
+    assert line["restarts"] == line["commits"][-1:]
     assert plot.static_svg(cluster.view).count("<circle") == 1
     assert "<circle" not in plot.static_svg(cluster.trace.view_at(crashed_ms - 1))
 
@@ -106,7 +131,7 @@ def test_in_the_static_picture_close_faults_each_have_a_label_or_a_symbol():
     cluster.isolate("S4")
     cluster.run_for(300)
     texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
-    assert {"✂", "✕S2", "‖S3", "S4 isolated"} <= set(texts)
+    assert {WARNING, "✕ S2 crashed", "‖ S3 paused", f"{WARNING} S4 isolated"} <= set(texts)
 
 
 def test_in_the_past_the_labels_are_those_of_that_moment():
@@ -133,7 +158,7 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
         "4",
         "0 ms",
         "200 ms",
-        "S1 isolated",
+        f"{WARNING} S1 isolated",
         "S1: 3",
         "S2 S3 S4 S5: 4",
     } <= set(texts)

@@ -1,14 +1,15 @@
-// The commit plot: a step line for each server's commit index, the end of its log dotted, its
-// restarts as rings, and faults shaded. A click goes to that moment.
+// The commit plot: a step line for each server's commit index, below bars for leaders and faults.
+// A click goes to that moment. Lengths are pixels at a font size of FONT_PX, and grow with it.
 
-import { clockText, html, reconcile, setAttributes, svg } from "../../js/nodes.js";
+import { clockText, html, reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { APPLIED, COMMIT_PLOT } from "../../text/views.js";
 import { roomFor, roundNumbers, TimeWindow } from "../timeline/time_window.js";
 import {
+  INSET_PX,
   indexRange,
   LETTER_PX,
-  placeFaultLabels,
+  placeBars,
   placeLabels,
   ROW_PX,
   stepPath,
@@ -16,14 +17,16 @@ import {
 } from "./plot_geometry.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
-/** @import { Label, Step } from "./plot_geometry.js" */
+/** @import { Label } from "./plot_geometry.js" */
 
-const LABELS_PX = 66; // at the right of the lines
+const FONT_PX = 13;
+const LABELS_PX = 77; // at the right of the lines
 const AXIS_PX = 17; // below them
-const FAULTS_PX = 13; // above them
+const LANE_PX = 15; // above them
+const LEGIBLE_PX = 9; // a lower lane has no labels
+const LANES_SHARE = 0.55; // of the height, at most
 const MARGIN_PX = 7; // between the outermost lines and the edge
-const TICK_PX = 26;
-const APART_PX = 1.5; // between the lines of servers with the same index, so that all are visible
+const TICK_PX = 18;
 const SHORTEST_MS = 400;
 const FOLLOW_SHARE = 0.7; // of the width: where a moment that left the window appears again
 
@@ -36,21 +39,22 @@ class CommitPlot {
     this.model = model;
     this.time = new TimeWindow();
     this.size = { width: 0, height: 0 };
+    this.scale = 1;
     this.left = 0; // where time begins, at the right of the indexes
     this.axesKey = ""; // what the axes were drawn for
-    this.shades = svg("g");
+    this.bars = svg("g");
     this.axes = svg("g");
     this.lines = svg("g");
     this.restarts = svg("g");
     this.title = html("b");
     this.legend = html("small");
-    this.later = svg("rect", { class: "rl-later", y: FAULTS_PX });
-    this.cursor = svg("line", { class: "rl-cursor", y1: FAULTS_PX });
+    this.later = svg("rect", { class: "rl-later" });
+    this.cursor = svg("line", { class: "rl-cursor" });
     this.labels = svg("g", { class: "rl-labels" });
     this.plot = svg(
       "g",
       {},
-      this.shades,
+      this.bars,
       this.axes,
       this.lines,
       this.restarts,
@@ -71,7 +75,11 @@ class CommitPlot {
     );
     root.append(html("div", { class: "rl-heading" }, this.title, this.legend), this.track);
     this.resizes = new ResizeObserver(([{ contentRect }]) => {
-      this.size = contentRect;
+      this.scale = Number.parseFloat(getComputedStyle(root).fontSize) / FONT_PX || 1;
+      this.size = {
+        width: contentRect.width / this.scale,
+        height: contentRect.height / this.scale,
+      };
       this.draw();
     });
     this.resizes.observe(this.track);
@@ -100,28 +108,23 @@ class CommitPlot {
     const { time, state, size } = this;
     if (!state || !size.width) return;
     const end = Math.min(state.end_ms, time.begin + time.span);
-    const lines = this.drawing.lines.map(({ server, commits, log_ends, restarts }) => ({
+    const lines = this.drawing.lines.map(({ server, commits, restarts }) => ({
       server,
       commits: stepsBetween(commits, time.begin, end),
-      log_ends: stepsBetween(log_ends, time.begin, end),
       restarts: restarts.filter(([at]) => time.begin <= at && at <= end),
     }));
-    const [low, high] = indexRange(lines.flatMap((line) => [...line.commits, ...line.log_ends]));
+    const [low, high] = indexRange(lines.flatMap((line) => line.commits));
     const bottom = size.height - AXIS_PX;
-    const unit = (bottom - FAULTS_PX - 2 * MARGIN_PX) / (high - low);
-    const y = (/** @type {number} */ index) => bottom - MARGIN_PX - (index - low) * unit;
     this.left = 6 + LETTER_PX * high.toLocaleString("en").length;
     time.width = Math.max(1, size.width - this.left - LABELS_PX);
-    setAttributes(this.plot, { transform: `translate(${this.left} 0)` });
-    this.drawFaults(end, bottom);
+    setAttributes(this.plot, { transform: `scale(${this.scale}) translate(${this.left} 0)` });
+    const top = this.drawBars(end, Math.max(0, LANES_SHARE * bottom));
+    const unit = (bottom - top - 2 * MARGIN_PX) / (high - low);
+    const y = (/** @type {number} */ index) => bottom - MARGIN_PX - (index - low) * unit;
     this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / unit)), y, bottom);
-    this.drawLines(lines, end, y, Math.min(APART_PX, unit / (2 * lines.length)));
+    this.drawLines(lines, end, y);
     this.drawRestarts(lines, y);
-    this.drawMoment(
-      end,
-      placeLabels(state.commits, y, FAULTS_PX + ROW_PX / 2, bottom - ROW_PX / 2),
-      bottom,
-    );
+    this.drawMoment(placeLabels(state.commits, y, top + ROW_PX / 2, bottom - ROW_PX / 2), bottom);
   }
 
   /** @param {number} ms */
@@ -129,41 +132,38 @@ class CommitPlot {
     return Math.max(0, this.time.x(ms));
   }
 
-  /** @param {number} end @param {number} bottom */
-  drawFaults(end, bottom) {
-    const faults = this.drawing.faults.filter(
-      (fault) => fault.begin_ms <= end && (fault.end_ms ?? end) >= this.time.begin,
-    );
-    const labels = placeFaultLabels(
-      faults.map((fault) => ({
-        x: this.x(fault.begin_ms),
-        wordings: [fault.label, ...fault.shorter],
-      })),
-      this.time.width + LABELS_PX,
+  /** The lanes that have bars between two moments. @param {number} begin @param {number} end */
+  lanesBetween(begin, end) {
+    return this.drawing.lanes
+      .map((lane) => lane.filter((bar) => bar.begin_ms <= end && begin < (bar.end_ms ?? Infinity)))
+      .filter((lane) => lane.length);
+  }
+
+  /** Returns how much of the room the bars take. @param {number} end @param {number} room */
+  drawBars(end, room) {
+    const lanes = this.lanesBetween(this.time.begin, end);
+    const height = Math.min(LANE_PX, room / (lanes.length || 1));
+    const right = this.time.width + LABELS_PX;
+    const bars = lanes.flatMap((lane, row) =>
+      placeBars(lane, end, this.x.bind(this), right).map((bar, place) => ({ ...bar, row, place })),
     );
     reconcile(
-      this.shades,
-      faults,
-      (fault) => `${fault.begin_ms} ${fault.label}`,
-      () =>
-        svg(
-          "g",
-          {},
-          svg("rect", { class: "rl-fault", y: 0 }),
-          svg("text", { class: "rl-fault-label" }),
-        ),
-      ({ children: [shade, name] }, fault) => {
-        const { begin_ms, end_ms } = fault;
-        const x = this.x(begin_ms);
-        setAttributes(shade, {
-          x,
-          width: Math.max(1.5, this.x(Math.min(end_ms ?? end, end)) - x),
-          height: bottom,
+      this.bars,
+      bars,
+      ({ row, place }) => `${row} ${place}`,
+      () => svg("g", {}, svg("rect"), svg("text")),
+      (node, { left, width, text, term, row }) => {
+        const [box, label] = node.children;
+        setAttributes(node, { class: term === null ? "rl-fault" : `rl-led ${termClass(term)}` });
+        setAttributes(box, { x: left, y: row * height, width, height: 0.92 * height });
+        setAttributes(label, {
+          x: left + INSET_PX,
+          y: (row + 0.5) * height + 3.4,
+          text: height < LEGIBLE_PX ? "" : text,
         });
-        const { text, row } = labels[faults.indexOf(fault)];
-        setAttributes(name, { x: x + 1, y: 10 + row * ROW_PX, text });
       },
     );
+    return height * (lanes.length || 1);
   }
 
   /** @param {number[]} indexes @param {(index: number) => number} y @param {number} bottom */
@@ -175,7 +175,7 @@ class CommitPlot {
     const moments = roundNumbers(
       time.begin,
       time.begin + time.span,
-      (time.span * 2 * TICK_PX) / time.width,
+      (time.span * 2.5 * TICK_PX) / time.width,
     );
     this.axes.replaceChildren(
       ...indexes.flatMap((index) => [
@@ -201,29 +201,18 @@ class CommitPlot {
   }
 
   /**
-   * The solid line covers the dotted one where both are equal.
+   * Where lines agree, the first one covers the others.
    * @param {CommitLineState[]} lines
    * @param {number} end
    * @param {(index: number) => number} y
-   * @param {number} apart
    */
-  drawLines(lines, end, y, apart) {
-    const paths = () => [
-      svg("path", { class: "rl-log-end" }),
-      svg("path", { class: "rl-commit-line" }),
-    ];
+  drawLines(lines, end, y) {
     reconcile(
       this.lines,
-      lines,
+      [...lines].reverse(),
       (line) => line.server,
-      (line) =>
-        svg("g", { class: `rl-s${lines.indexOf(line)}`, "data-line": line.server }, ...paths()),
-      ({ children }, line) => {
-        const shift = (lines.indexOf(line) - (lines.length - 1) / 2) * apart;
-        const [across, up] = [this.x.bind(this), (/** @type {number} */ index) => y(index) + shift];
-        setAttributes(children[0], { d: stepPath(line.log_ends, end, across, up) });
-        setAttributes(children[1], { d: stepPath(line.commits, end, across, up) });
-      },
+      (line) => svg("path", { class: `rl-commit-line rl-s${lines.indexOf(line)}` }),
+      (node, line) => setAttributes(node, { d: stepPath(line.commits, end, this.x.bind(this), y) }),
     );
   }
 
@@ -239,24 +228,22 @@ class CommitPlot {
       ({ place }) => svg("circle", { class: `rl-restart rl-s${place}`, r: 4 }),
       (node, { at, index }) => setAttributes(node, { cx: this.x(at), cy: y(index) }),
     );
-    const { legend, restart } = COMMIT_PLOT;
-    const parts = [!this.drawing.is_opaque && legend, marks.length > 0 && restart];
-    setAttributes(this.legend, { text: parts.filter(Boolean).join(" · ") });
+    setAttributes(this.legend, { text: marks.length ? COMMIT_PLOT.restart : "" });
   }
 
   /**
    * The labels stand at the moment shown.
-   * @param {number} end @param {Label[]} labels @param {number} bottom
+   * @param {Label[]} labels @param {number} bottom
    */
-  drawMoment(end, labels, bottom) {
+  drawMoment(labels, bottom) {
     const { at_ms, end_ms } = this.state;
     const x = this.x(at_ms);
     setAttributes(this.later, {
       x,
-      width: at_ms < end_ms ? this.x(end) - x + 1 : 0,
-      height: bottom - 3 - FAULTS_PX,
+      width: at_ms < end_ms ? Math.max(0, this.time.width + LABELS_PX - x) : 0,
+      height: Math.max(0, bottom - 3),
     });
-    setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : FAULTS_PX });
+    setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : 0 });
     setAttributes(this.labels, { transform: `translate(${(x + 5).toFixed(1)} 0)` });
     const rows = labels.flatMap(({ rows, y }) =>
       rows.map((words, row) => ({ words, y: y + 4 + row * ROW_PX })),
@@ -275,24 +262,18 @@ class CommitPlot {
 
   /** @param {MouseEvent} event */
   momentOf(event) {
-    const x = event.clientX - this.track.getBoundingClientRect().left - this.left;
+    const x = (event.clientX - this.track.getBoundingClientRect().left) / this.scale - this.left;
     return Math.min(this.state.end_ms, this.time.ms(Math.max(0, x)));
   }
 
   /** @param {number} ms */
   showTitle(ms) {
-    const { lines, faults } = this.drawing;
-    const indexIn = (/** @type {Step[]} */ steps) => stepsBetween(steps, ms, ms).at(-1)?.[1];
-    const commits = lines.flatMap(({ server, commits, log_ends }) => {
-      const { restarted } = this.drawing.is_opaque ? APPLIED : COMMIT_PLOT;
-      const gap = indexIn(log_ends) === null ? "down" : restarted;
-      return stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? gap]);
-    });
-    const wrong = faults
-      .filter((fault) => fault.begin_ms <= ms && ms <= (fault.end_ms ?? ms))
-      .map((fault) => `${fault.shorter.at(-1)} ${fault.label}`);
+    const commits = this.drawing.lines.flatMap(({ server, commits }) =>
+      stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? COMMIT_PLOT.gap]),
+    );
+    const bars = this.lanesBetween(ms, ms).map(([bar]) => bar.parts.join(""));
     setAttributes(this.track, {
-      title: [clockText(ms), commitsText(commits), ...wrong, COMMIT_PLOT.click].join("\n"),
+      title: [clockText(ms), commitsText(commits), ...bars, COMMIT_PLOT.click].join("\n"),
     });
   }
 

@@ -1,4 +1,4 @@
-"""The commit plot: each server's commit index and the end of its log over time, with the faults.
+"""The commit plot: each server's commit index over time, below the leaders and the faults.
 
 Only the seconds around the moment shown are sent, so the cost does not grow with the run.
 """
@@ -38,7 +38,7 @@ class CommitPlot(View):
         self._lines: CommitLinesState = {
             "span_ms": SPAN_MS,
             "lines": [],
-            "faults": [],
+            "lanes": [],
             "is_opaque": False,
         }
         super().__init__(run, layout=layout)

@@ -1,20 +1,31 @@
 """The static picture of the commit plot."""
 
 from collections.abc import Iterator, Sequence
+from itertools import accumulate
 from math import ceil, floor, log10
 
 from raftcore.trace.view import ClusterView
 from widgets.models.series import Step
-from widgets.palette import server_colour
-from widgets.views.commit_plot.state import CommitLinesState
-from widgets.views.svg import BAD, LINE, PANEL, SOFT, attributes, box, circle, picture, stroke, text
+from widgets.palette import server_colour, term_colours
+from widgets.views.commit_plot.state import CommitBarState, CommitLinesState
+from widgets.views.svg import (
+    BAD,
+    INK,
+    LINE,
+    PANEL,
+    SOFT,
+    attributes,
+    box,
+    circle,
+    picture,
+    stroke,
+    text,
+)
 
 WIDTH, HEIGHT = 700, 380
-LEFT, RIGHT, TOP, BOTTOM = 48, 560, 40, 350
+LEFT, RIGHT, TOP, BOTTOM = 48, 560, 28, 350
 LABEL_PX, LETTER_PX = 14, 6.8
-SYMBOL_PX, FAULT_ROWS = 11, 3
-APART_PX = 1.6
-"""Between the lines of servers with the same index, so that all are visible."""
+LANE_PX = 16
 
 
 def commit_svg(lines: CommitLinesState, view: ClusterView) -> str:
@@ -41,10 +52,13 @@ class StaticPlot:
         self._lines, self._view = lines, view
         self._end_ms = max(view.at_ms, 1.0)
         self._begin_ms = max(0.0, self._end_ms - lines["span_ms"])
-        steps = [step for line in lines["lines"] for step in (*line["commits"], *line["log_ends"])]
+        steps = [step for line in lines["lines"] for step in line["commits"]]
         indexes = [index for at_ms, index in steps if index is not None and at_ms <= view.at_ms]
         self._low = min(indexes, default=0)
         self._high = max([self._low + 3, *indexes])
+        lanes = (list(filter(self._is_shown, lane)) for lane in lines["lanes"])
+        self._lanes = [lane for lane in lanes if lane]
+        self._top = TOP + LANE_PX * len(self._lanes)
 
     def svg(self) -> str:
         """The whole picture."""
@@ -58,16 +72,14 @@ class StaticPlot:
             anchor="start",
         )
         restarts = list(self._restarts())
-        explained = " · ".join(
-            ["dotted: end of the log"] * (not is_opaque) + ["○ restart"] * bool(restarts)
-        )
+        explained = "○ after a restart" * bool(restarts)
         legend = text(RIGHT, 18, explained, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,
             HEIGHT,
             title,
             legend,
-            *self._faults(),
+            *self._bars(),
             *self._axes(),
             *self._paths(),
             *restarts,
@@ -80,29 +92,28 @@ class StaticPlot:
         ) * (RIGHT - LEFT)
 
     def _y(self, index: float) -> float:
-        return BOTTOM - 8 - (index - self._low) / (self._high - self._low) * (BOTTOM - TOP - 24)
+        return (
+            BOTTOM - 8 - (index - self._low) / (self._high - self._low) * (BOTTOM - self._top - 24)
+        )
 
-    def _faults(self) -> Iterator[str]:
-        """The labels are placed as by placeFaultLabels in plot_geometry.js."""
-        shown = [
-            (self._x(band["begin_ms"]), self._x(end_ms), band)
-            for band in self._lines["faults"]
-            for end_ms in [self._end_ms if band["end_ms"] is None else band["end_ms"]]
-            if band["begin_ms"] <= self._view.at_ms and end_ms >= self._begin_ms
-        ]
-        free = [0.0] * FAULT_ROWS
-        for left, right, fault in shown:
-            yield box(left, TOP, max(right - left, 1.5), BOTTOM - TOP, fill=BAD, fill_opacity=0.08)
-            row = next((row for row, x in enumerate(free) if x <= left), None)
-            if row is None:
-                continue
-            room = next((x for x, _, _ in shown if x >= left + SYMBOL_PX), WIDTH) - left
-            *longer, symbol = fault["label"], *fault["shorter"]
-            words = next(
-                (wording for wording in longer if LETTER_PX * len(wording) <= room), symbol
-            )
-            free[row] = left + max(SYMBOL_PX, LETTER_PX * len(words))
-            yield text(left + 1, TOP - 4 + row * LABEL_PX, words, size=11, fill=BAD, anchor="start")
+    def _is_shown(self, bar: CommitBarState) -> bool:
+        end_ms = bar["end_ms"]
+        return bar["begin_ms"] <= self._view.at_ms and (end_ms is None or end_ms > self._begin_ms)
+
+    def _bars(self) -> Iterator[str]:
+        """They are placed as by placeBars in plot_geometry.js."""
+        for row, lane in enumerate(self._lanes):
+            y, lefts = TOP + row * LANE_PX, [self._x(bar["begin_ms"]) for bar in lane]
+            for bar, left, following in zip(lane, lefts, [*lefts[1:], WIDTH], strict=True):
+                width = max(self._x(bar["end_ms"] or self._end_ms) - left - 1, 2)
+                if bar["term"] is None:
+                    fill, ink, opacity, room = BAD, INK, 0.22, following - left
+                else:
+                    (fill, ink), opacity, room = term_colours(bar["term"]), 1, width
+                yield box(left, y, width, LANE_PX - 1, fill=fill, fill_opacity=opacity)
+                labels = accumulate(bar["parts"], initial="")
+                *_, label = (label for label in labels if LETTER_PX * len(label) <= room)
+                yield text(left + 3, y + 11.5, label, size=11, fill=ink, anchor="start")
 
     def _restarts(self) -> Iterator[str]:
         for place, line in enumerate(self._lines["lines"]):
@@ -119,22 +130,12 @@ class StaticPlot:
             yield text(self._x(at_ms), BOTTOM + 16, f"{at_ms:,} ms", size=11, fill=SOFT)
 
     def _paths(self) -> Iterator[str]:
-        lines = self._lines["lines"]
-        apart = min(APART_PX, (self._y(0) - self._y(1)) / (2 * len(lines) or 1))
-        for place, line in enumerate(lines):
-            paint: dict[str, object] = {
-                "fill": "none",
-                "stroke": server_colour(place),
-                "stroke_width": 1.6,
-            }
-            shift = (place - (len(lines) - 1) / 2) * apart
-            yield (
-                f'<path d="{self._path(line["log_ends"], shift)}" stroke-dasharray="2 '
-                f'3"{attributes(paint)}/>'
-            )
-            yield f'<path d="{self._path(line["commits"], shift)}"{attributes(paint)}/>'
+        """Where lines agree, the first one covers the others."""
+        for place, line in reversed(list(enumerate(self._lines["lines"]))):
+            paint = attributes({"fill": "none", "stroke": server_colour(place), "stroke_width": 2})
+            yield f'<path d="{self._path(line["commits"])}"{paint}/>'
 
-    def _path(self, steps: Sequence[Step], shift: float) -> str:
+    def _path(self, steps: Sequence[Step]) -> str:
         path, is_drawing = "", False
         for at_ms, index in [
             *(step for step in steps if step[0] <= self._view.at_ms),
@@ -143,7 +144,7 @@ class StaticPlot:
             path += f"H{self._x(at_ms):.1f}" if is_drawing else ""
             if index is not None:
                 move = "V" if is_drawing else f"M{self._x(at_ms):.1f} "
-                path += f"{move}{self._y(index) + shift:.1f}"
+                path += f"{move}{self._y(index):.1f}"
             is_drawing = index is not None
         return path
 

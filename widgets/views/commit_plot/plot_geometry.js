@@ -12,8 +12,8 @@
 
 export const ROW_PX = 12;
 export const LETTER_PX = 6.6;
-const SYMBOL_PX = 11;
-const FAULT_ROWS = 3;
+const BAR_LETTER_PX = 6.1;
+export const INSET_PX = 3; // of a label in its bar
 const WORDS_PER_ROW = 3;
 const FEWEST_INDEXES = 3;
 
@@ -86,20 +86,21 @@ export function placeLabels(commits, y, top, bottom) {
 }
 
 /**
- * For each fault, its longest wording that ends before the next fault begins, or else its symbol.
- * Faults that begin together take a row each. If the rows run out, the text is "".
- * @param {{ x: number, wordings: string[] }[]} faults From left to right.
+ * The bars of a lane, each with as much of its label as fits. A leader's label stays inside its
+ * bar. A fault's may extend to the next bar, so that a short fault has a name too.
+ * @param {CommitBarState[]} lane
+ * @param {number} end The last moment that is drawn.
+ * @param {(ms: number) => number} x
  * @param {number} right Where the room ends.
  */
-export function placeFaultLabels(faults, right) {
-  const free = Array(FAULT_ROWS).fill(0);
-  return faults.map(({ x, wordings }) => {
-    const row = free.findIndex((from) => from <= x);
-    if (row < 0) return { text: "", row: 0 };
-    const room = (faults.find((next) => next.x >= x + SYMBOL_PX)?.x ?? right) - x;
-    const text =
-      wordings.find((one) => one.length * LETTER_PX <= room) ?? wordings[wordings.length - 1];
-    free[row] = x + Math.max(SYMBOL_PX, text.length * LETTER_PX);
-    return { text, row };
+export function placeBars(lane, end, x, right) {
+  return lane.map(({ begin_ms, end_ms, parts, term }, place) => {
+    const left = x(begin_ms);
+    const width = Math.max(2, x(Math.min(end_ms ?? end, end)) - left - 1);
+    const next = lane[place + 1];
+    const room = term === null ? (next ? x(next.begin_ms) : right) - left : width;
+    const labels = parts.map((_, last) => parts.slice(0, last + 1).join(""));
+    const text = labels.findLast((label) => INSET_PX + label.length * BAR_LETTER_PX <= room) ?? "";
+    return { left, width, text, term };
   });
 }

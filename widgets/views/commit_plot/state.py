@@ -2,44 +2,39 @@
 
 from typing import TypedDict
 
-from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
 
 
 class CommitLineState(TypedDict):
-    """A server's commit index and its log's last index, as steps: (from this moment on, the index
-    or None while it is down).
+    """A server's commit index, as steps: (from this moment on, the index or None while it is down).
 
-    After a restart, `commits` is None until the server learns a commit index.
-    restarts: their moments, each with the log's last index.
+    After a restart, it is None until the server learns a commit index.
+    restarts: the steps with which the line then continues.
     """
 
     server: ServerId
     commits: list[tuple[float, Index | None]]
-    log_ends: list[tuple[float, Index | None]]
     restarts: list[tuple[float, Index]]
 
 
-class FaultState(TypedDict):
-    """What was wrong in a span of time. end_ms: None while it lasts.
-
-    shorter: what stands for the label where it has no room, longest first. The last is a symbol.
-    """
+class CommitBarState(TypedDict):
+    """A CommitBar. end_ms: None while it lasts."""
 
     begin_ms: float
     end_ms: float | None
-    label: str
-    shorter: list[str]
+    parts: list[str]
+    term: Term | None
 
 
 class CommitLinesState(TypedDict):
-    """The lines and the faults of a part of the run.
+    """The lines and the lanes of bars for a part of the run.
 
     span_ms: the longest time that the plot shows.
     """
 
     span_ms: float
     lines: list[CommitLineState]
-    faults: list[FaultState]
+    lanes: list[list[CommitBarState]]
     is_opaque: bool
 
 

@@ -12,6 +12,7 @@ from raftcore.checks.explain.connectivity import (
 )
 from raftcore.checks.explain.election import why_no_leader
 from raftcore.checks.explain.node_reasons import ABOUT_COMMITS, recent_departure
+from raftcore.checks.explain.slow_parts import bad_link, slow_disk
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -268,6 +269,14 @@ def _why_not_counted(view: ClusterView, leader: ServerView, name: ServerId, inde
         return "has not synced it to its own disk"
     if why_unreachable(view, leader, name):
         return why_unreachable(view, leader, name)
+    fault = slow_disk(view, server) or bad_link(view, name, [leader.id])
+    progress = _progress(view, leader, server, index)
+    return f"{progress} ({fault})" if fault else progress
+
+
+def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: Index) -> str:
+    """How far the entry has come on its way to a follower and back, as a predicate."""
+    name = server.id
     if not _holds_same(leader, server, index):
         if (leader.node or server.node) and (refusal := _recent_refusal(view, leader, server)):
             return (

@@ -17,6 +17,7 @@ from raftcore.checks.explain.connectivity import (
 )
 from raftcore.checks.explain.node_reasons import ABOUT_ELECTIONS, recent_departure
 from raftcore.checks.explain.refusal import vote_refused
+from raftcore.checks.explain.slow_parts import slow_disk, slow_parts
 from raftcore.checks.explain.timing import timing_problem
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
@@ -39,7 +40,8 @@ def why_no_leader(view: ClusterView) -> str:
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
     if view.is_opaque:
-        return _too_few_run(view) or _links_forbid(view) or _no_opaque_leader(view)
+        unknown = f"{slow_parts(view)} {_no_opaque_leader(view)}".lstrip()
+        return _too_few_run(view) or _links_forbid(view) or unknown
     impossible = "" if somebody_can_win(view) else _too_few_run(view) or _links_forbid(view)
     if impossible:
         return impossible
@@ -48,7 +50,8 @@ def why_no_leader(view: ClusterView) -> str:
     )
     # a node may ignore check_quorum
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
-    return f"{timing_problem(config)} {now}{recent_departure(view, ABOUT_ELECTIONS)}".lstrip()
+    sentences = filter(None, [timing_problem(config), slow_parts(view), now])
+    return " ".join(sentences) + recent_departure(view, ABOUT_ELECTIONS)
 
 
 def _no_opaque_leader(view: ClusterView) -> str:
@@ -274,6 +277,8 @@ def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
         return why_unreachable(view, candidate, name)
     if name in candidate.denied:
         return _why_denied(voter, candidate)
+    if slow_disk(view, voter) and voter.synced_index < voter.log.last_index:
+        return "is waiting for a sync"
     if voter.log.end > candidate.log.end:
         return "has a more up-to-date log (§5.4.1)"
     wants_vote = not candidate.pre_votes

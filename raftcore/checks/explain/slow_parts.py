@@ -1,0 +1,50 @@
+"""Disks, links and clocks that work, but too badly for the election timeout (§5.6)."""
+
+from raftcore.checks.explain.connectivity import clauses_by_server, is_running
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import ServerId
+
+
+def slow_parts(view: ClusterView) -> str:
+    """A sentence about those of the running voters; "" if there are none."""
+    running = [name for name in view.configuration.all_voters if is_running(view.servers[name])]
+    faults = {
+        name: f"has {fault}"
+        for name in running
+        if (
+            fault := slow_disk(view, view.servers[name])
+            or bad_link(view, name, running)
+            or _wrong_clock(view, view.servers[name])
+        )
+    }
+    return f"{clauses_by_server(faults, faults.__getitem__)}." if faults else ""
+
+
+def slow_disk(view: ClusterView, server: ServerView) -> str:
+    """A phrase for a server's slow disk; "" if it is not slow."""
+    if server.disk is None or not _is_slow(view, server.disk.sync_ms, view.config.sync_ms):
+        return ""
+    return f"a disk that takes {server.disk.sync_ms:,.0f} ms to sync"
+
+
+def bad_link(view: ClusterView, name: ServerId, peers: list[ServerId]) -> str:
+    """A phrase for a lossy or slow link between a server and a peer; "" if there is none."""
+    directions = [pair for peer in peers for pair in ((name, peer), (peer, name))]
+    links = [link for pair in directions if (link := view.links.get(pair)) and link.up]
+    if loss := max((link.loss for link in links), default=0):
+        return f"a link that loses {100 * loss:g}% of its messages"
+    delay_ms = max((link.delay_ms[1] for link in links), default=0)
+    if _is_slow(view, delay_ms, view.config.delay_ms[1]):
+        return f"a link with a delay of up to {delay_ms:,.0f} ms"
+    return ""
+
+
+def _is_slow(view: ClusterView, takes_ms: float, healthy_ms: float) -> bool:
+    """A vote needs two syncs and two messages before the candidate's timer runs out."""
+    return takes_ms > healthy_ms and 2 * takes_ms >= view.config.election_timeout_ms[0]
+
+
+def _wrong_clock(view: ClusterView, server: ServerView) -> str:
+    if abs(server.clock_rate - 1) <= view.config.max_clock_drift:
+        return ""
+    return f"a clock that runs at {server.clock_rate:g}× speed"

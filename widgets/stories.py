@@ -20,34 +20,39 @@ STORES = ["ring", "logs", "stores"]
 
 
 def raft_in_five_minutes() -> Story:
-    """For a reader who knows no Raft: an election, a write, a crashed leader and a partition."""
+    """For a reader who knows no Raft: an election, writes, a crashed leader and a partition."""
     # With this seed, the timers that run out are those of S1, S4, S2 and S3, in that order.
-    cluster = Cluster(5, seed=38, config=replace(FIGURE_2, delay_ms=(10, 14), client_retry_ms=9000))
-    cluster.run_to(400)
+    cluster = Cluster(
+        5, seed=2727, config=replace(FIGURE_2, delay_ms=(10, 14), client_retry_ms=9000)
+    )
+    cluster.run_to(405)
+    cluster.submit("C1", "SET name alice", through="S1")
+    cluster.run_to(600)
     cluster.cut("S1", "S4")
     cluster.cut("S1", "S5")
-    cluster.run_to(405)
-    cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_to(470)
+    cluster.run_to(605)
+    cluster.submit("C1", "SET city Paris", through="S1")
+    cluster.run_to(670)
     cluster.crash("S1")
     cluster.heal()
-    cluster.run_to(900)
-    cluster.restart("S1")
     cluster.run_to(1100)
+    cluster.restart("S1")
+    cluster.run_to(1300)
     cluster.partition({"S1", "S2"})
-    cluster.run_to(1110)
-    cluster.submit("C1", "SET x 2", through="S2")
-    cluster.run_to(1400)
-    cluster.submit("C2", "SET x 3", through="S3")
-    cluster.run_to(1550)
+    cluster.run_to(1310)
+    cluster.submit("C2", "SET city Berlin", through="S2")
+    cluster.run_to(1600)
+    cluster.submit("C1", "SET city Rome", through="S3")
+    cluster.run_to(1750)
     cluster.heal()
-    cluster.run_to(1700)
+    cluster.run_to(1900)
 
     steps = [
         Step(
             40,
             "Data on a single server is lost when that server fails. Raft keeps a copy on several "
-            "servers, five in this story, and the hard part is keeping the copies the same.",
+            "servers, five in this story. The hard part is getting them to agree on every change, "
+            "which is called consensus.",
         ),
         Step(
             150,
@@ -62,143 +67,156 @@ def raft_in_five_minutes() -> Story:
             servers=["S1"],
         ),
         Step(
-            195,
+            196,
             "Each server votes once per term, so only one candidate can get a majority: three of "
             "the five. S1 has three votes, counting its own, and is now the leader (L).",
             servers=["S1"],
         ),
         Step(
             352,
-            "The other servers are followers. The leader keeps sending them small messages, called "
-            "heartbeats, that restart their timers.",
-            task="In the whole lab, click S1, crash it and press Play. Who takes over?",
+            "The other servers are followers. The leader keeps sending them small messages, "
+            "called heartbeats, that restart their timers.",
+            task="In the whole lab, crash S1 and press Play. Who takes over?",
         ),
         Step(
             390,
             "Each server keeps a log: a numbered list of changes to the data, called entries. A "
-            "new leader first adds a “no-op”, an entry that changes nothing (t1 stands for term "
-            "1).",
+            "new leader first adds a “no-op”, an entry that changes nothing.",
             show=LOGS,
             entry=1,
         ),
         Step(
+            411,
+            "A program that uses the data, the client C1, sends the leader a write: SET name "
+            "alice. It means “set the key name to the value alice”.",
+            show=LOGS,
+            servers=["S1"],
+        ),
+        Step(
             424,
-            "A program that uses the data, the client C1, asks the leader to write x=1. S1 adds "
-            "that to its log and sends it to the others, but its connections to S4 and S5 have "
-            "just failed.",
+            "S1 adds the write to its log and sends it to the followers. C1 has to wait, because "
+            "so far only one server has it.",
             show=LOGS,
             servers=["S1"],
             entry=2,
         ),
         Step(
             448,
-            "S2 and S3 confirm the entry, so a majority has it. Only now does S1 mark it as "
-            "committed (full colour) and promise C1 that the write will never be lost.",
+            "The followers confirm the entry. Once a majority has it, S1 marks it as committed "
+            "(full colour) and promises C1 that the write will never be lost.",
             show=LOGS,
-            servers=["S1", "S2", "S3"],
             entry=2,
         ),
         Step(
-            465,
-            "When a server learns that an entry is committed, it makes the change in its store, "
-            "which is its copy of the data. Three stores now say that x is 1.",
+            520,
+            "When a server learns that an entry is committed, it makes the change in its "
+            "key-value store (kvStore), its copy of the data. All five now say that name is "
+            "alice.",
             show=STORES,
-            servers=["S1", "S2", "S3"],
         ),
         Step(
-            560,
-            "Now S1 crashes; its log fades but is still on its disk. S4 and S5 never got x=1: if "
-            "one of them became the leader, the write would be lost.",
+            665,
+            "Now things go wrong: S1's connections to S4 and S5 fail. The next write, SET city "
+            "Paris, is committed anyway, because S1, S2 and S3 are a majority.",
+            show=STORES,
+            servers=["S1", "S2", "S3"],
+            entry=3,
+        ),
+        Step(
+            760,
+            "Then S1 crashes; its log fades but is still on its disk. S4 and S5 never got "
+            "“Paris”: if one of them became the leader, the write would be lost.",
             show=STORES,
             servers=["S4", "S5"],
             task="In the whole lab, click S4, then Time out, then Play. Can S4 win?",
         ),
         Step(
-            640,
+            840,
             "S4 becomes a candidate, but a server never votes for a candidate whose log is behind "
             "its own. S2 and S3 refuse, which leaves S4 with only two votes.",
             show=STORES,
             servers=["S4"],
         ),
         Step(
-            700,
-            "This is why a write needs a majority: the servers that lack it are too few to elect a "
-            "leader. If only two servers had x=1, the other three could elect one of their own and "
-            "lose the write.",
+            900,
+            "This is why a write needs a majority: the servers that lack it are too few to elect "
+            "a leader. If only two servers had “Paris”, the other three could elect one of their "
+            "own and lose the write.",
             show=STORES,
             servers=["S1", "S2", "S3"],
-            entry=2,
+            entry=3,
         ),
         Step(
-            880,
+            1080,
             "S2 has the write, and it wins the next election. It adds its no-op and sends S4 and "
-            "S5 what they missed, so x=1 has survived the crash.",
+            "S5 what they missed, so “Paris” has survived the crash.",
             show=STORES,
             servers=["S2"],
-            entry=2,
+            entry=3,
         ),
         Step(
-            1000,
+            1200,
             "S1 restarts with the log that it saved on its disk. It hears from the new leader and "
             "catches up.",
             show=STORES,
             servers=["S1"],
-            task="In the whole lab, crash two servers, send a write and press Play. Then try it "
+            task="In the whole lab, crash two servers, submit a write and press Play. Then try it "
             "with three.",
         ),
         Step(
-            1200,
-            "Next, the network splits, and S1 and S2 can't reach the others. S2 adds a new write, "
-            "x=2, to its log but can't commit it, because two servers are not a majority.",
+            1400,
+            "Next, the network splits, and S1 and S2 can't reach the others. S2 adds another "
+            "client's write, SET city Berlin, to its log but can't commit it, because two servers "
+            "are not a majority.",
             show=STORES,
             servers=["S1", "S2"],
-            entry=4,
+            entry=5,
         ),
         Step(
-            1360,
+            1560,
             "The other three hear no heartbeats and elect S3. Now there are two leaders, because "
             "S2 doesn't know that it has been replaced.",
             show=STORES,
             servers=["S2", "S3"],
-            task="In the whole lab, crash S5 and send a write. Can either leader commit it?",
+            task="In the whole lab, crash S5 and submit a write. Can either leader commit it?",
         ),
         Step(
-            1540,
+            1740,
             "Two leaders do no harm, because only the one with a majority can commit. S3 commits "
-            "x=3 for another client, while S2 is still stuck with x=2.",
+            "“Rome” for C1, while S2 is still stuck with C2's “Berlin”.",
             show=STORES,
             servers=["S3", "S4", "S5"],
+            entry=6,
+        ),
+        Step(
+            1800,
+            "The network is repaired. S2 hears about term 4, which is newer than its own term, "
+            "and becomes a follower.",
+            show=STORES,
+            servers=["S2"],
             entry=5,
         ),
         Step(
-            1600,
-            "The network is repaired. S2 hears about term 4, which is newer than its own term, and "
-            "becomes a follower.",
-            show=STORES,
-            servers=["S2"],
-            entry=4,
-        ),
-        Step(
-            1680,
-            "S1 and S2 replace x=2 with the leader's entries, and all five copies agree again. No "
-            "promise is broken: x=2 was never committed, so its client was never told that it was "
-            "safe.",
+            1880,
+            "S1 and S2 replace “Berlin” with the leader's entries, and all five copies agree "
+            "again. No promise is broken: “Berlin” was never committed, so its client was never "
+            "told that it was safe.",
             show=STORES,
             servers=["S1", "S2"],
-            entry=4,
+            entry=5,
         ),
         Step(
-            1700,
-            "The solid lines show how many entries each server knew to be committed. S1 and S2 "
-            "fell behind during the split, but the majority kept working.",
+            1900,
+            "The lines show how many entries each server knew to be committed. S1 and S2 fell "
+            "behind during the split, but the majority kept working.",
             show=["ring", "plot"],
             servers=["S1", "S2"],
         ),
         Step(
-            1700,
-            "That is Raft: it takes a majority to elect a leader, and a majority to commit a "
-            "write. Any two majorities share a server, so every new leader has every committed "
-            "write.",
+            1900,
+            "That is how Raft reaches consensus: it takes a majority to elect a leader, and a "
+            "majority to commit a write. Any two majorities share a server, so every new leader "
+            "has every committed write.",
         ),
     ]
     return Story("Raft in five minutes", cluster, steps)
@@ -212,10 +230,12 @@ def figure_8() -> Story:
         heartbeat_ms=50,
         max_entries_per_message=1,
     )
-    cluster = Cluster(5, seed=1, config=config)
-    elect(cluster, "S2")
+    cluster = Cluster(5, seed=1, config=config, term=1)
+    elect(
+        cluster, "S1"
+    )  # its no-op is entry 1, so that the write has the index and term of the paper
     cluster.run_to(120)
-    cluster.time_out("S1")  # (a)
+    cluster.submit("C1", "SET city Paris", through="S1")  # (a)
     _run_losing_entries(cluster, 180, S3=[2], S4=[2], S5=[2])
     cluster.crash("S1")  # (b)
     cluster.run_to(200)
@@ -247,14 +267,14 @@ def figure_8() -> Story:
         Step(
             110,
             "Is an entry safe as soon as a majority has it? Not always, as Figure 8 of the Raft "
-            "paper shows. We begin with five servers that agree on entry 1.",
+            "paper shows. S1 leads term 2, and all five servers agree on entry 1.",
             show=LOGS,
             entry=1,
         ),
         Step(
             175,
-            "(a) S1 is elected in term 2 and adds entry 2, its no-op. Some messages get lost, and "
-            "the entry reaches only S2.",
+            "(a) S1 adds a client's write, SET city Paris, as entry 2. Some messages get lost, "
+            "and the entry reaches only S2.",
             show=LOGS,
             servers=["S1", "S2"],
             entry=2,
@@ -262,7 +282,7 @@ def figure_8() -> Story:
         Step(
             255,
             "(b) S1 crashes, and S5 wins term 3 with the votes of S3 and S4. It adds a different "
-            "entry 2, which reaches nobody else.",
+            "entry 2, its no-op, which reaches nobody else.",
             show=LOGS,
             servers=["S5"],
             entry=2,
@@ -276,13 +296,13 @@ def figure_8() -> Story:
         ),
         Step(
             445,
-            "(c) S1 copies its old entry 2 to S3. Now a majority has it, yet S1 does not commit "
-            "it. The next steps show why.",
+            "(c) S1 copies its old entry 2, the write, to S3. Now a majority has it, yet S1 does "
+            "not commit it. The next steps show why.",
             show=LOGS,
             servers=["S1", "S2", "S3"],
             entry=2,
-            task="In the whole lab, play until entry 3 is committed. Can S5 still win if you crash "
-            "S1 and restart S5?",
+            task="In the whole lab, play until entry 3 is committed. Can S5 still win if you "
+            "crash S1 and restart S5?",
         ),
         Step(
             525,
@@ -294,16 +314,17 @@ def figure_8() -> Story:
         ),
         Step(
             655,
-            "(d) S5 copies its own entry 2 to the others, overwriting the one that a majority had. "
-            "If S1 had committed that one, a committed entry would now be lost.",
+            "(d) S5 copies its own entry 2 to the others, overwriting “Paris”, which a majority "
+            "had. The write is lost. If S1 had committed it, the client would have been told that "
+            "it was safe.",
             show=LOGS,
             servers=["S2", "S3"],
             entry=2,
         ),
         Step(
             795,
-            "That is why a majority is enough only for an entry from the leader's own term. Once a "
-            "majority has S5's entry 3, from term 5, it is committed, along with every entry "
+            "That is why a majority is enough only for an entry from the leader's own term. Once "
+            "a majority has S5's entry 3, from term 5, it is committed, along with every entry "
             "before it.",
             show=LOGS,
             servers=["S5"],

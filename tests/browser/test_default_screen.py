@@ -51,9 +51,9 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     expect(laptop.locator("#filebrowser")).to_be_hidden()
     run_cell(laptop, "introduction=True")
     caption = laptop.locator(".rl-caption p[data-current]")
-    expect(caption).to_contain_text("Your turn: click the leader, S2", timeout=4 * LIMIT_MS)
+    expect(caption).to_contain_text("Your turn", timeout=4 * LIMIT_MS)
     expect_in_sight(laptop, [*RUN, ".rl-caption"])
-    expect(laptop.locator(".rl-kv [data-key=x]")).to_have_text(["1"] * 5)
+    expect(laptop.locator(".rl-kv [data-key=mykey]")).to_have_text(["myvalue"] * 5)
     expect(laptop.get_by_role("img", name="commit index")).to_contain_text("at 3")
 
     server(laptop, "S2").click()

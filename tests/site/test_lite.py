@@ -60,7 +60,7 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(
 ) -> None:
     page = open_notebook(visit, "00_tour.ipynb")
     run_cell(page, "introduction=True")
-    shows(page.locator(".jupyterlab-sidecar"), "x=1")
+    shows(page.locator(".jupyterlab-sidecar"), "myvalue")
     expect(page.locator("#filebrowser")).to_be_hidden()
 
     run_in_first_cell(page, code_cells("00_tour.ipynb")[-2])

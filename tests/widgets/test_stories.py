@@ -8,8 +8,9 @@ import pytest
 from raftcore import Cluster
 from raftcore.staging import elect
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, VoteCounted
-from raftcore.vocabulary.messages import AppendEntries, RequestVote
+from raftcore.vocabulary.messages import AppendEntries, ClientRequest, RequestVote
 from widgets import Story
 from widgets.stories import figure_8, raft_in_five_minutes
 
@@ -33,7 +34,8 @@ class Moment:
             "".join(str(entry.term) for entry in one.log.window(1, 9)) or "-" for one in every
         )
         self.commits = " ".join(str(one.commit_index) for one in every)
-        self.x = " ".join(one.kv_store.get("x", "-") for one in every)
+        self.city = " ".join(one.kv_store.get("city", "-") for one in every)
+        self.names = {one.kv_store.get("name") for one in every}
         self.sent = {type(sent.message) for sent in self.view.messages.values()}
         self.answered = [
             event.command.value for event in self.events if isinstance(event, Completed)
@@ -65,49 +67,51 @@ FIVE_MINUTES: Claims = {
     "five in this story": lambda m: m.logs == "- - - - -",
     "isn't one yet": lambda m: m.roles == "F0 F0 F0 F0 F0",
     "S1's time": lambda m: m.roles == "C1 F0 F0 F0 F0" and m.sent == {RequestVote},
-    "three votes": lambda m: m.roles == "L1 F1 F1 F1 F1" and m.counted == {"S1", "S2", "S5"},
+    "three votes": lambda m: m.roles == "L1 F1 F1 F1 F1" and len(m.counted) == 3,
     "heartbeats": lambda m: m.roles == "L1 F1 F1 F1 F1" and m.sent == {AppendEntries},
-    "no-op": lambda m: m.logs == "1 1 1 1 1" and m.x == "- - - - -",
-    "x=1": lambda m: m.logs == "11 1 1 1 1" and m.cut_from_s1 == {"S4", "S5"} and not m.answered,
-    "committed": lambda m: m.logs == "11 11 11 1 1" and m.commits == "2 1 1 1 1",
-    "store": lambda m: m.x == "1 1 1 - -" and m.answered == ["1"],
-    "S1 crashes": lambda m: m.roles == "down F1 F1 F1 F1" and m.logs == "11 11 11 1 1",
+    "no-op": lambda m: m.logs == "1 1 1 1 1" and m.names == {None},
+    "SET name alice": lambda m: m.logs == "1 1 1 1 1" and ClientRequest in m.sent,
+    "only one server": lambda m: m.logs == "11 1 1 1 1" and not m.answered,
+    "committed": lambda m: m.logs == "11 11 11 11 11" and m.commits == "2 1 1 1 1",
+    "store": lambda m: m.names == {"alice"} and m.answered == ["alice"] and not m.view.links,
+    "SET city Paris": lambda m: m.city == "Paris Paris Paris - -" and m.cut_from_s1 == {"S4", "S5"},
+    "S1 crashes": lambda m: m.roles == "down F1 F1 F1 F1" and m.logs == "111 111 111 11 11",
     "refuse": lambda m: (
         m.voters("S4") == {"S4", "S5"} and m.refused_for_its_log("S4") == {"S2", "S3"}
     ),
-    "why a write": lambda m: m.logs == "11 11 11 1 1" and not m.view.leaders,
-    "survived": lambda m: m.roles == "down L3 F3 F3 F3" and m.x == "- 1 1 1 1",
-    "restarts": lambda m: m.logs == "113 113 113 113 113" and m.x == "1 1 1 1 1",
-    "splits": lambda m: m.logs == "1133 1133 113 113 113" and m.commits == "3 3 3 3 3",
+    "why a write": lambda m: m.logs == "111 111 111 11 11" and not m.view.leaders,
+    "survived": lambda m: m.roles == "down L3 F3 F3 F3" and m.city == "- Paris Paris Paris Paris",
+    "restarts": lambda m: m.logs.split() == ["1113"] * 5 and m.city.split() == ["Paris"] * 5,
+    "splits": lambda m: m.logs == "11133 11133 1113 1113 1113" and m.commits == "4 4 4 4 4",
     "two leaders": lambda m: m.roles == "F3 L3 L4 F4 F4",
-    "x=3": lambda m: m.commits == "3 3 5 5 5" and m.x == "1 1 3 3 3",
-    "repaired": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.logs.startswith("1133 1133 "),
+    "Rome": lambda m: m.commits == "4 4 6 6 6" and m.city == "Paris Paris Rome Rome Rome",
+    "repaired": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.logs.startswith("11133 11133 "),
     "replace": lambda m: (
-        m.logs == "11344 11344 11344 11344 11344"
-        and m.x == "3 3 3 3 3"
-        and m.answered == ["1", "3"]
+        m.logs.split() == ["111344"] * 5
+        and m.city.split() == ["Rome"] * 5
+        and m.answered == ["alice", "Paris", "Rome"]
     ),
-    "solid lines": lambda m: m.commits == "5 5 5 5 5",
-    "every committed write": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.x == "3 3 3 3 3",
+    "lines": lambda m: m.commits == "6 6 6 6 6",
+    "every committed write": lambda m: m.roles == "F4 F4 L4 F4 F4" and m.names == {"alice"},
 }
 
 FIGURE_8: Claims = {
-    "entry 1": lambda m: m.logs == "1 1 1 1 1" and m.commits == "1 1 1 1 1",
-    "(a)": lambda m: m.roles.startswith("L2") and m.logs == "12 12 1 1 1",
+    "entry 1": lambda m: m.logs == "2 2 2 2 2" and m.commits == "1 1 1 1 1",
+    "(a)": lambda m: m.roles.startswith("L2") and m.logs == "22 22 2 2 2",
     "(b)": lambda m: (
         m.roles == "down F3 F3 F3 L3"
         and m.voters("S5") == {"S3", "S4", "S5"}
-        and m.logs == "12 12 1 1 13"
+        and m.logs == "22 22 2 2 23"
     ),
-    "term 4": lambda m: m.roles == "L4 F4 F4 F4 down" and m.logs == "124 12 1 1 13",
+    "term 4": lambda m: m.roles == "L4 F4 F4 F4 down" and m.logs == "224 22 2 2 23",
     "(c)": lambda m: (
-        m.logs == "124 12 12 1 13"
+        m.logs == "224 22 22 2 23"
         and [m.servers["S1"].progress[name].match_index for name in ("S2", "S3")] == [2, 2]
         and m.servers["S1"].commit_index < 2
     ),
     "term 5": lambda m: m.roles == "down F5 F5 F5 L5" and m.voters("S5") >= {"S2", "S3"},
-    "(d)": lambda m: m.logs == "124 13 13 13 135" and m.commits == "0 1 1 1 0",
-    "own term": lambda m: m.logs == "124 135 135 135 135" and m.commits == "0 3 3 3 3",
+    "(d)": lambda m: m.logs == "224 23 23 23 235" and m.commits == "0 1 1 1 0",
+    "own term": lambda m: m.logs == "224 235 235 235 235" and m.commits == "0 3 3 3 3",
     "refuse": lambda m: (
         m.roles == "C6 F6 F6 F6 down" and m.refused_for_its_log("S1") == {"S2", "S3", "S4"}
     ),
@@ -128,6 +132,7 @@ def test_each_caption_is_true_at_its_moment(make: Callable[[], Story], claims: C
 @pytest.mark.parametrize(
     "word, explanation",
     [
+        ("consensus", "agree"),
         ("leader", "in charge"),
         ("candidate", "asks the others to vote"),
         ("term", "called a term"),
@@ -166,10 +171,25 @@ def test_the_tasks_of_the_first_story_turn_out_as_it_teaches():
     assert not crashes.client("C1").set("x", "6").ok
 
     split.crash("S5")
-    split.submit("C2", "SET y 2", through="S2")
+    split.submit("C1", "SET y 2", through="S2")
     split.submit("C3", "SET z 3", through="S3")
     split.run_for(1000)
-    assert {key for server in split.view.servers.values() for key in server.kv_store} == {"x"}
+    assert {key for server in split.view.servers.values() for key in server.kv_store} == {
+        "name",
+        "city",
+    }
+
+
+def test_the_first_client_is_free_at_each_task_of_the_first_story():
+    assert not any("C1" in run.view.pending for run in at_tasks(raft_in_five_minutes()))
+
+
+def test_figure_8_loses_a_write_that_a_majority_had_and_that_was_never_answered():
+    story = figure_8()
+    stored, lost = (Moment(story, story.steps[number].at_ms) for number in (4, -1))
+    for name in ("S1", "S2", "S3"):
+        assert stored.servers[name].log[2].command == Set("city", "Paris")
+    assert (lost.city, lost.answered) == ("- - - - -", [])
 
 
 def test_s5_cannot_win_once_entry_3_of_figure_8_is_committed():

@@ -23,6 +23,8 @@ READING_MS_PER_LETTER = 50
 """Real time."""
 LONGEST_WAIT_MS = 2_000
 """Simulated time, for each step of the rehearsal."""
+KEY, VALUE = "mykey", "myvalue"
+WRITE = f"SET {KEY} {VALUE}"
 WRITE_STEP = 2
 """The step at which there is a leader, and the client submits its write."""
 
@@ -81,7 +83,7 @@ def rehearse(cluster: Cluster) -> tuple[Step, ...]:
 
 
 def _write(leader: str) -> SubmitText:
-    return SubmitText("C1", "SET x 1", through=leader)
+    return SubmitText("C1", WRITE, through=leader)
 
 
 def _steps(cluster: Cluster) -> Iterator[Step]:
@@ -103,25 +105,25 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
     no_op = " It begins its log with an empty entry, the no-op." if entries else ""
     yield step(f"A majority voted for {name}, so it leads.{no_op}", name, entry=entries or None)
     execute_command(cluster, _write(name))
-    log = wait_for(lambda server: server.log.last_index > entries).log
-    if log[log.last_index].command != Set("x", "1"):
-        yield step(
-            f"Client C1 wants to write. Entry {log.last_index} opens its session, "
-            "so that a repeated request counts only once.",
-            entry=log.last_index,
-        )
-        entries = log.last_index
-    index = wait_for(lambda server: server.log.last_index > entries).log.last_index
+    index = wait_for(_ends_with_the_write).log.last_index
     yield step(
-        f"C1's write, x=1, is entry {index}. {name} copies it to the others, "
-        "and waits until a majority has it.",
+        f"Client C1 sends {WRITE}. {name} adds it to its log as entry {index}, "
+        "and copies it to the others.",
         entry=index,
     )
     wait_for(lambda server: server.kv_store)
     yield step(
-        f"A majority has entry {index}, so it is committed: {name} puts x=1 into its store, "
+        f"A majority has entry {index}, so it is committed: {name} sets {KEY} in its kvStore, "
         "and then tells the others.",
         entry=index,
     )
     wait_for(lambda _: all(server.kv_store for server in cluster.view.servers.values()))
-    yield step(f"Every store has x=1. Your turn: click the leader, {name}, and then Crash.", name)
+    yield step(
+        f"All servers have {KEY}. Your turn: click Crash below, and choose the leader, {name}.",
+        name,
+    )
+
+
+def _ends_with_the_write(server: ServerView) -> bool:
+    last = server.log.last_index
+    return any(entry.command == Set(KEY, VALUE) for entry in server.log.window(last, last))

@@ -73,15 +73,16 @@ def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(p
     assert read("S2 … vote").servers["S2"].role.value == "candidate"
     view = read("S2 … leads … no-op")
     assert [(one.id, one.log.last_index) for one in view.leaders] == [("S2", 1)]
-    assert read("Entry 2 … session").servers["S2"].log.last_index == 2
-    leader = read("x=1 … entry 3 … waits").servers["S2"]
-    assert (leader.log[3].command, leader.commit_index) == (Set("x", "1"), 2)
+    leader = read("SET mykey myvalue … entry 3").servers["S2"]
+    assert (leader.log[3].command, leader.commit_index) == (Set("mykey", "myvalue"), 2)
     servers = read("entry 3 … committed … S2").servers
     assert sum(server.log.last_index == 3 for server in servers.values()) >= 3
     assert [name for name, server in servers.items() if server.kv_store] == ["S2"]
-    assert all(server.kv_store["x"] == "1" for server in player.cluster.view.servers.values())
+    assert all(
+        server.kv_store["mykey"] == "myvalue" for server in player.cluster.view.servers.values()
+    )
     watch(player, lambda _: False, limit_s=30)
-    assert caption(player) == Mentions("Your turn … leader … S2 … Crash")
+    assert caption(player) == Mentions("Your turn … Crash … leader … S2")
     assert (len(player.cluster.scenario.actions), player.speed) == (1, DEFAULT_SPEED)
 
 

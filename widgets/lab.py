@@ -117,7 +117,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
             ForkTree(),
             NarrationLine(),
             StatusLine(),
-            CommandBar(),
+            CommandBar(available_commands=self._available_commands),
         )
         for view in (*views.all, *controls):
             view.follow(player)

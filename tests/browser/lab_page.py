@@ -72,8 +72,7 @@ def step_until(page: Page, node: Locator) -> None:
 
 
 def submit(page: Page, key: str, value: str) -> None:
-    page.locator("[data-field=key]").fill(key)
-    page.locator("[data-field=value]").fill(value)
+    page.locator("[data-field=text]").fill(f'SET "{key}" "{value}"')
     button(page, "submit").click()
 
 

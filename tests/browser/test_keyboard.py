@@ -59,7 +59,7 @@ def test_exactly_the_listed_keys_act(notebook: Page):
     expect(lab.locator(".jp-Notebook .jp-CodeCell")).to_have_count(1)
 
 
-def test_a_leader_is_isolated_and_healed_by_keyboard(notebook: Page):
+def test_a_leader_is_isolated_healed_and_partitioned_by_keyboard(notebook: Page):
     lab = opened(notebook, LAB)
     first = leader(lab)
     button(lab, "pause").focus()
@@ -76,3 +76,11 @@ def test_a_leader_is_isolated_and_healed_by_keyboard(notebook: Page):
     expect(server(lab, first)).to_have_attribute(
         "aria-label", re.compile(f"follower.*follows {second}"), timeout=LIMIT_MS
     )
+
+    button(lab, "partition-menu").press("Enter")
+    expect(lab.locator(".rl-dropdown :focus")).to_contain_text("minority")
+    lab.keyboard.press("ArrowDown")
+    expect(lab.locator(".rl-dropdown :focus")).to_contain_text("majority")
+    lab.keyboard.press("Enter")
+    expect(lab.locator(".rl-ring .link.across")).to_have_count(2 * 3, timeout=LIMIT_MS)
+    expect(button(lab, "partition-menu")).to_be_focused()

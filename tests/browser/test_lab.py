@@ -42,7 +42,7 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     first = leader(lab)
     submit(lab, "colour", "green")
     expect(held(lab, "colour")).to_have_text(["green"] * 5, timeout=LIMIT_MS)
-    expect(lab.locator(".rl-outcomes")).to_contain_text("C1 SET colour green → ok")
+    expect(lab.locator(".rl-requests")).to_contain_text("C1 SET colour green → ok")
     expect(lab.locator(".rl-log")).to_contain_text("colour")
 
     submit(lab, "<b>x</b>", "<img src=x onerror=alert(1)>")  # markup is shown as text
@@ -69,9 +69,9 @@ def test_a_link_is_cut_and_servers_are_partitioned_by_pointer_and_by_finger(lab:
     expect(lab.locator(".rl-ring .half.cut")).to_have_count(2)
     expect(lab.locator(".rl-menu")).to_be_hidden()
 
-    button(lab, "heal").click()
+    button(lab, "heal-all").click()
     expect(lab.locator(".rl-ring .half.cut")).to_have_count(0)
-    expect(button(lab, "heal")).to_be_hidden()
+    expect(button(lab, "heal-all")).to_be_disabled()
 
     server(lab, "S1").click()
     expect(button(lab, "partition")).to_be_hidden()
@@ -85,7 +85,7 @@ def test_a_link_is_cut_and_servers_are_partitioned_by_pointer_and_by_finger(lab:
     lab.keyboard.up("Shift")
     button(lab, "partition").click()
     expect(lab.locator(".rl-ring .half.cut")).to_have_count(12)
-    button(lab, "heal").click()
+    button(lab, "heal-all").click()
     expect(lab.locator(".rl-ring .half.cut")).to_have_count(0)
 
     server(lab, "S3").tap()
@@ -155,7 +155,7 @@ def test_two_leaders_at_once_are_reported(notebook: Page):
     expect(status).to_contain_text(f"{second} (term")
     expect(server(lab, first)).to_have_attribute("aria-label", re.compile("without a majority"))
     expect(lab.locator(".rl-log .rl-heading")).to_contain_text(f"match, next: {second}'s")
-    button(lab, "heal").click()
+    button(lab, "heal-all").click()
     expect(status).not_to_contain_text("Two servers", timeout=LIMIT_MS)
     expect(lab.locator(".rl-log .rl-heading")).not_to_contain_text("match, next")
 

@@ -57,9 +57,7 @@ def test_controls_and_read_modes_are_explained(lab: Page):
     button(lab, "disk-slow").click()
     expect(lab.locator(f".rl-ring [data-notes={first}]")).to_have_text("", timeout=LIMIT_MS)
 
-    lab.locator("[data-field=op]").select_option("get")
-    lab.locator("[data-field=mode]").select_option("lease")
-    expect(lab.locator(".rl-command .rl-about")).to_contain_text("(thesis 6.4.1)")
-    lab.locator("[data-field=key]").fill("x")
+    lab.locator(".rl-command").get_by_label("Examples").click()
+    lab.locator(".rl-dropdown button", has_text="(thesis 6.4.1)").click()
     button(lab, "submit").click()
-    expect(lab.locator(".rl-outcomes")).to_contain_text("C1 GET x LEASE →", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-requests")).to_contain_text("C1 GET mykey LEASE →", timeout=LIMIT_MS)

@@ -136,11 +136,6 @@ def test_arrows_go_from_tab_to_tab_and_a_command_without_a_key_gets_advice(lab: 
     button(lab, "play").click()
     expect(lab.get_by_role("tabpanel", name="Links")).to_be_visible()
 
-    lab.get_by_label("key", exact=True).fill("")
-    button(lab, "submit").click()
-    expect(lab.locator(".rl-command")).to_contain_text("Enter a key, for example x.")
-    expect(lab.get_by_label("key", exact=True)).to_be_focused()
-
 
 def test_the_buttons_above_the_logs_reach_entries_that_do_not_fit(notebook: Page):
     opened(notebook, LONG_LOG)

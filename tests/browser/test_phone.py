@@ -61,3 +61,23 @@ def test_the_lab_works_on_a_phone(phone: Page) -> None:
     expect(titles).to_have_count(2, timeout=LIMIT_MS)
     upper = min(titles.all(), key=lambda title: title.bounding_box()["y"])  # type: ignore[index]
     expect(upper).to_contain_text("You control this run")
+
+
+@pytest.mark.parametrize("gesture", ["click", "tap"])
+def test_two_presses_split_five_servers_or_crash_one(phone: Page, gesture: str) -> None:
+    def press(*names: str) -> None:
+        for name in names:
+            getattr(phone.locator(".rl-command").get_by_role("button", name=name), gesture)()
+
+    across, first = phone.locator(".rl-ring .link.across"), leader(phone)
+    press("Partition", "Leader in the minority")
+    expect(across).to_have_count(2 * 3, timeout=LIMIT_MS)
+    press("Heal")
+    expect(across).to_have_count(0, timeout=LIMIT_MS)
+    expect(button(phone, "heal-all")).to_be_disabled()
+    press("Partition", "Choose the sides", "S1", "S2", "S1", "Split")
+    expect(across).to_have_count(1 * 4, timeout=LIMIT_MS)
+
+    press("Crash", "Crash the leader", "Crash", f"Restart {first}", "Submit", "Submit")
+    expect(phone.locator(".rl-ring .clients .waiting")).to_have_count(2, timeout=LIMIT_MS)
+    expect(server(phone, first)).to_have_accessible_name(re.compile("follower"))

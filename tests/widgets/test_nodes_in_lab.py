@@ -240,7 +240,8 @@ def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
 
 
 def test_the_read_modes_say_that_a_node_reads_through_its_log():
-    usual = CommandBar().view_state(frame_of(eventful(PlainRaft)))["reads"][0]
+    examples = CommandBar().view_state(frame_of(eventful(PlainRaft)))["examples"]
+    usual = next(one for one in examples if one["text"].startswith("GET"))
     assert usual["about"] == Mentions("another Raft … read … log")
 
 

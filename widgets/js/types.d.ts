@@ -196,35 +196,50 @@ interface ChoicesState {
   notice: string;
 }
 
-/** A read mode to select. mode: "" stands for the configured one. */
-interface ReadModeState {
-  mode: string;
+/** A server that a person can crash, restart or send a command to. */
+interface TargetState {
+  id: string;
+  status: "leader" | "old leader" | "crashed" | "halted" | "";
+}
+
+/** A partition that the menu offers. */
+interface SplitState {
   label: string;
+  groups: string[][];
+}
+
+/** A command that can be put into the field, and what it does. */
+interface ExampleState {
+  text: string;
   about: string;
 }
 
-/** An operation that waits for its outcome. */
-interface PendingState {
+/** A client's request. details: its command and answer, with more of long values. */
+interface RequestState {
   client: string;
+  status: "waiting" | "ok" | "not-ok";
   text: string;
+  details: string;
 }
 
-/** An operation's outcome. ok: None if it is unknown. */
-interface OutcomeState {
-  text: string;
-  ok: boolean | null;
-}
+/** The faults and commands on offer, and the latest requests.
 
-/** What clients can send, and the outcomes of what they sent.
-
-leader: the running leader of the latest term, which gets a command "to leader". */
+leader: the running leader of the latest term, which gets a command "to leader".
+free_clients: those of `clients` that are not waiting; there is at least one.
+mistake: why the latest invalid text is not a command. mistake_count: how many there have been. */
 interface CommandBarState {
-  servers: string[];
+  available_commands: string[] | null;
+  servers: TargetState[];
   leader: string | null;
+  sides: string[][];
+  splits: SplitState[];
+  can_heal: boolean;
   clients: string[];
-  reads: ReadModeState[];
-  pending: PendingState[];
-  outcomes: OutcomeState[];
+  free_clients: string[];
+  examples: ExampleState[];
+  requests: RequestState[];
+  mistake: string;
+  mistake_count: number;
 }
 
 /** A server's commit index, as steps: (from this moment on, the index or None while it is down).
@@ -478,7 +493,7 @@ interface DiskState {
 node: the name of its Raft; "" for the built-in one.
 lacks_majority: it leads and can't commit. followed: how the leader sends to it.
 
-tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it
+tally: how many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it
 asks for none.
 timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that
 the shortest rest is the shortest arc. */
@@ -582,7 +597,16 @@ interface DropState {
   reason: string;
 }
 
-/** Servers and links, without messages.
+/** A client beside the ring. server: the one that has received the request that it waits for. */
+interface ClientState {
+  id: string;
+  status: "idle" | "waiting" | "done";
+  label: string;
+  about: string;
+  server: string | null;
+}
+
+/** Servers, clients and links, without messages.
 
 sides: the servers that links connect; one side unless there is a partition. */
 interface ClusterState {
@@ -595,6 +619,7 @@ interface ClusterState {
   has_snapshots: boolean;
   is_opaque: boolean;
   servers: ServerState[];
+  clients: ClientState[];
   sides: string[][];
   membership: MembershipState;
   links: LinkState[];
@@ -613,6 +638,7 @@ interface RingState {
   has_snapshots: boolean;
   is_opaque: boolean;
   servers: ServerState[];
+  clients: ClientState[];
   sides: string[][];
   membership: MembershipState;
   links: LinkState[];

@@ -7,6 +7,7 @@ An action needs no "at_ms": it is taken now.
 """
 
 from collections.abc import Mapping
+from itertools import chain, count
 from typing import Any, Literal, TypeAlias, get_args
 
 from msgspec import Struct, ValidationError, convert
@@ -14,6 +15,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.cluster.internals import act_now
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action, ChangeMembership, Submit
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.errors import ControlError
@@ -43,7 +45,10 @@ class SetMembership(Struct, frozen=True, tag=True):
 
 
 class SubmitText(Struct, frozen=True, tag=True):
-    """Let a client submit a command that was typed, such as "SET x 1"."""
+    """Let a client submit a command that was typed, such as "SET x 1".
+
+    If that client is waiting, a free one submits it, so that it is sent at once.
+    """
 
     client: ClientId
     text: str
@@ -277,7 +282,8 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
         case SetMembership():
             act_now(cluster, changed_membership(cluster.view.configuration, command))
         case SubmitText():
-            cluster.submit(command.client, command.text, through=command.through)
+            client = free_client(cluster.view, command.client)
+            cluster.submit(client, command.text, through=command.through)
         case TakeActions():
             now_ms = cluster.now_ms
             for action in command.actions:
@@ -295,6 +301,12 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
                 cluster.release_message(message)
         case _:
             act_now(cluster, command)
+
+
+def free_client(view: ClusterView, preferred: ClientId) -> ClientId:
+    """This client, or if it is waiting for an answer, the first of C1, C2 … that is not."""
+    clients = chain([preferred], (f"C{number}" for number in count(1)))
+    return next(client for client in clients if client not in view.pending)
 
 
 def changed_membership(now: Configuration, command: SetMembership) -> ChangeMembership:

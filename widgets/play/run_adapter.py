@@ -43,6 +43,7 @@ from widgets.play.commands import (
     changed_membership,
     describe_command,
     execute_command,
+    free_client,
 )
 
 if TYPE_CHECKING:
@@ -290,9 +291,10 @@ class LiveClusterAdapter(LiveRecordingAdapter):
     def execute(self, command: ClusterCommand) -> None:
         match command:
             case SubmitText():
+                client = free_client(self.run.trace.view(), command.client)
                 act_now(
                     self._actor,
-                    Submit(0.0, command.client, parse_command(command.text), command.through),
+                    Submit(0.0, client, parse_command(command.text), command.through),
                 )
             case TakeActions() if not any(action.at_ms for action in command.actions):
                 for action in command.actions:

@@ -221,6 +221,7 @@ export const REFUSALS = {
   noTimers: "fewer than two servers have an election timer",
   leaderHasNoTimeout: "a leader has no election timeout",
   noOtherSide: "leave at least one server on the other side",
+  healthy: "all links between servers are healthy",
   isolated: "it is already isolated",
 };
 

@@ -89,9 +89,7 @@ export function noteWordings(server) {
   const narrow = lines.flatMap((line) =>
     line === tally ? [server.tally, kind] : inTwoLines(line),
   );
-  const explained = lines.flatMap((line) => (line === tally ? [line, "that it needs"] : [line]));
   return [
-    explained,
     lines,
     narrow,
     [lines.length > 1 ? `${first} …` : first],
@@ -138,7 +136,7 @@ function votes(server) {
   if (!server.tally) return [];
   const refusing = server.votes.filter((vote) => vote.state === "refused").map((vote) => vote.peer);
   return [
-    `has ${server.tally} ${voteKind(server)} that it needs`,
+    `has ${server.tally} ${voteKind(server)}`,
     ...(refusing.length ? [`refused by ${refusing.join(" and ")}`] : []),
   ];
 }

@@ -184,24 +184,33 @@ export const NARRATION = {
   atEnd: "nothing notable follows",
 };
 
+export const FAULTS = {
+  crash: "Crash a server, or restart one",
+  partition: "Split the network in two",
+  healthy: "All links are healthy",
+  noLeader: "there is none",
+  choose: "Choose the sides …",
+  howToChoose: "Click a server to move it across the line.",
+  split: "Split",
+};
+
 export const COMMANDS = {
-  client: "Who sends the command",
-  operation: "What the command does",
-  mode: "How the read is answered",
-  submit: "Send the command",
-  key: "key",
-  value: "value",
-  expected: "old value",
-  typed: "SET x 1",
-  noKey: "Enter a key, for example x.",
-  noCommand: "Enter a command, for example SET x 1.",
-  type: "Type the command instead",
+  client: "The client that sends the command. Each sends one at a time.",
+  submit: "Send the command (Enter)",
+  notAllowed: "This challenge does not allow it",
+  example: "SET mykey myvalue",
+  examples: "Examples",
+  verbs: "Submit a command: SET, GET, DELETE, APPEND or CAS. Its answer appears here.",
   through: "The server that gets the command first",
-  leader: "to leader",
-  aboutLeader:
-    "The server marked L; if there are two, the one in the later term. Without one, the client guesses.",
-  guess: "client's guess",
-  aboutGuess: "The server that the client asked last. It follows redirects, and retries elsewhere.",
+  toLeader: {
+    text: "to leader",
+    title:
+      "The server marked L; if there are two, the one in the later term. Without one, the client guesses.",
+  },
+  toGuess: {
+    text: "client's guess",
+    title: "The server that the client asked last. It follows redirects, and retries elsewhere.",
+  },
   whyWaiting: "What is it waiting for?",
 };
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { noteWordings } from "../../../widgets/text/ring.js";
 import { apart, distanceTo, overlap } from "../../../widgets/views/ring/geometry.js";
-import { buttonBoxes, clientBoxes, ringLayout } from "../../../widgets/views/ring/layout.js";
+import { cornerBoxes, ringLayout } from "../../../widgets/views/ring/layout.js";
 import { placeNotes } from "../../../widgets/views/ring/notes.js";
 import { termLabel } from "../../../widgets/views/ring/servers.js";
 
@@ -36,7 +36,7 @@ test("a single server stands in the middle", () => {
 });
 
 for (const [width, height] of ROOMS) {
-  test(`in ${width} x ${height} px, no partition puts a server on another or a button`, () => {
+  test(`in ${width} x ${height} px, no partition puts a server on another or a corner`, () => {
     for (const ids of [1, 2, 3, 4, 5, 6, 7, 8, 9].map(names)) {
       for (const sides of partitions(ids)) {
         const { positions, edge, clients } = ringLayout(ids, sides, width, height);
@@ -48,7 +48,7 @@ for (const [width, height] of ROOMS) {
           );
           for (const other of all.slice(place + 1))
             assert.ok(apart(one, other) >= 2 * edge, sides.join(" "));
-          for (const box of buttonBoxes(width))
+          for (const box of cornerBoxes({ width, height }))
             assert.ok(distanceTo(one, box) >= edge, sides.join(" "));
         }
         for (const { x, y } of clients.values())
@@ -100,7 +100,7 @@ test("where there is room, no client covers the name of a node", () => {
   const boxes = placeNotes(ring, notes).flatMap(({ box }) => box ?? []);
   assert.equal(boxes.length, 3);
   for (const box of boxes)
-    for (const client of clientBoxes(ring)) assert.equal(overlap(box, client), 0);
+    for (const client of cornerBoxes(ring)) assert.equal(overlap(box, client), 0);
 });
 
 test("notes cover neither servers nor each other", () => {

@@ -51,7 +51,12 @@ const SERVERS = [
 /** The first controls in the menu of these servers. S4 is isolated. */
 function offered(ids, available_commands = null) {
   /** @type {any} */
-  const state = { servers: SERVERS, sides: [["S1", "S2", "S3"], ["S4"]], available_commands };
+  const state = {
+    servers: SERVERS,
+    sides: [["S1", "S2", "S3"], ["S4"]],
+    links: [],
+    available_commands,
+  };
   const selected = state.servers.filter(({ id }) => ids.includes(id));
   return MAIN.filter((one) => isOffered(one, selected, state)).map(({ name }) => name);
 }

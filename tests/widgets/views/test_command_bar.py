@@ -1,8 +1,35 @@
-"""The command bar knows which server "to leader" means."""
+"""The command bar: the partitions on offer, who sends a command to whom, and the requests."""
+
+import pytest
+from helpers.mentions import Mentions
 
 from raftcore import BASIC, Cluster
+from raftcore.staging import cluster_with_leader
+from raftcore.statemachine.command_text import parse_command
+from raftcore.vocabulary.commands import Get, ReadMode, Set
+from widgets.play.commands import SubmitText, execute_command
 from widgets.play.frame import Frame
+from widgets.stories import raft_in_five_minutes
 from widgets.views.commands.command_bar import CommandBar
+from widgets.views.commands.state import CommandBarState
+from widgets.views.ring.clients import client_states
+
+
+def state_of(cluster: Cluster) -> CommandBarState:
+    return CommandBar().view_state(Frame(view=cluster.view))
+
+
+def write(cluster: Cluster, city: str, through: str | None) -> None:
+    client = state_of(cluster)["free_clients"][0]
+    execute_command(cluster, SubmitText(client, f"SET city {city}", through))
+
+
+def logs_with(cluster: Cluster, city: str) -> set[str]:
+    return {
+        server.id
+        for server in cluster.view.servers.values()
+        if any(entry.command == Set("city", city) for entry in server.log)
+    }
 
 
 def test_the_leader_is_the_running_one_of_the_latest_term():
@@ -24,3 +51,70 @@ def test_the_leader_is_the_running_one_of_the_latest_term():
     assert leader() == "S2"
     cluster.crash("S2")
     assert leader() is None
+
+
+def test_the_write_that_a_task_of_the_story_asks_for_reaches_a_log():
+    story = raft_in_five_minutes()
+    steps = [step for step in story.steps if "write" in (step.task or "")]
+    assert steps
+    for step in steps:
+        cluster = story.run.fork(at_ms=step.at_ms)
+        write(cluster, "Quito", state_of(cluster)["leader"])
+        assert "Quito" in state_of(cluster)["requests"][0]["text"]
+        cluster.run_for(100)
+        assert logs_with(cluster, "Quito"), step.task
+
+
+def test_commands_that_come_faster_than_frames_are_not_queued():
+    cluster = cluster_with_leader(1)
+    for number in range(4):
+        execute_command(cluster, SubmitText("C1", f"SET x {number}"))
+    assert set(cluster.view.pending) == {"C1", "C2", "C3", "C4"}
+    assert state_of(cluster)["free_clients"] == ["C5"]
+    assert client_states(cluster.view)[2]["about"] == Mentions("2 waiting")
+
+
+@pytest.mark.parametrize("sessions", [0, 1])
+@pytest.mark.parametrize("seed", range(5))
+def test_a_write_on_each_side_reaches_the_logs_of_that_side(seed, sessions):
+    cluster = cluster_with_leader(seed, config=BASIC, clients=sessions)
+    old = cluster.leader
+    minority, majority = state_of(cluster)["splits"][0]["groups"]
+    cluster.partition(minority, majority)
+    cluster.run_until(lambda view: view.leader in majority)
+    assert {"id": old, "status": "old leader"} in state_of(cluster)["servers"]
+
+    write(cluster, "Berlin", old)
+    write(cluster, "Paris", cluster.leader)
+    # a new client asks S1 for its session, and must time out if that is the old leader
+    cluster.run_for(200 + (BASIC.client_retry_ms if old == "S1" else 0))
+    assert logs_with(cluster, "Berlin") >= set(minority)
+    assert logs_with(cluster, "Paris") == set(majority)
+
+
+@pytest.mark.parametrize("size", [3, 4, 5, 9])
+def test_the_leader_is_on_the_side_that_a_split_names(size):
+    cluster = cluster_with_leader(1, size)
+    for side, split in enumerate(state_of(cluster)["splits"]):
+        assert cluster.leader in split["groups"][side]
+        assert len(split["groups"][1]) == size // 2 + 1
+
+
+def test_a_waiting_request_stays_in_view_and_says_that_it_needs_a_session():
+    cluster = cluster_with_leader(0, config=BASIC)
+    cluster.isolate("S1")
+    write(cluster, "Berlin", "S1")
+    for key in ("first", "second"):
+        cluster.client("C2").get(key, ReadMode.STALE)
+    assert [line["text"] for line in state_of(cluster)["requests"]] == [
+        Mentions("C2 … second"),
+        Mentions("C1 … Berlin … S1 … session"),
+    ]
+    drawn = [(one["status"], one["server"]) for one in client_states(cluster.view)]
+    assert drawn == [("waiting", "S1"), ("done", None)]
+
+
+def test_the_examples_have_every_verb_and_read_mode():
+    commands = [parse_command(one["text"]) for one in state_of(Cluster(config=BASIC))["examples"]]
+    assert len({type(command) for command in commands}) == 5
+    assert {one.mode or BASIC.reads for one in commands if isinstance(one, Get)} == set(ReadMode)

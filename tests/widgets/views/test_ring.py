@@ -33,8 +33,6 @@ from widgets.play.frame import Frame
 from widgets.play.player_commands import handle_command
 from widgets.text.cluster_status import cluster_status
 from widgets.text.events import event_text
-from widgets.text.tooltips import READ_MODES
-from widgets.views.commands.command_bar import CommandBar
 from widgets.views.ring.ring import Ring
 
 JOINT = Configuration(("S1", "S2", "S3"), ("S1", "S4", "S5"), ("S6",))
@@ -359,24 +357,6 @@ def test_each_control_is_explained_with_its_source():
 
 
 # ---- reads
-
-
-def test_each_read_mode_is_explained_and_reaches_the_command():
-    offered = CommandBar().view_state(Frame(view=split_brain()))["reads"]
-
-    assert [one["label"] for one in offered] == [
-        "as configured: read index",
-        "read index",
-        "lease",
-        "log",
-        "stale",
-    ]
-    assert all("§" in one["about"] or "thesis" in one["about"] for one in offered)
-    data = [
-        {"type": "Submit", "client": "C1", "command": ["get", "x", one["mode"] or None]}
-        for one in offered
-    ]
-    assert [parse_command(one).command.mode for one in data] == [None, *READ_MODES]
 
 
 # ---- texts

@@ -326,8 +326,10 @@ def test_an_outcome_has_its_command():
         Frame(view=replace(split_brain(), at_ms=12_340.0, pending=pending, completed=done))
     )
 
-    assert drawn["outcomes"] == [{"text": "C1 SET y 2 → ok, index 5, 31 ms", "ok": True}]
-    assert drawn["pending"] == [{"client": "C2", "text": "C2 SET y 7 → waiting, 2.1 s"}]
+    assert [line["text"] for line in drawn["requests"]] == [
+        Mentions("C2 … y … 7 … waiting … 2.1 s"),
+        Mentions("C1 … y … 2 … ok … 5 … 31 ms"),
+    ]
 
 
 def test_every_event_has_a_text():

@@ -1,217 +1,170 @@
-// The commands of clients: entered in fields, or typed as "SET x 1"; beside them the latest
-// outcomes.
+// The faults, a field for a client's command, and below them the latest requests.
 
-import { addOptions, button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
+import {
+  button,
+  html,
+  reconcile,
+  setAttributes,
+  setAvailability,
+  setHidden,
+} from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
-import { shareTabStop } from "../../js/tab_stop.js";
 import { COMMANDS } from "../../text/views.js";
+import { Dropdown } from "./dropdown.js";
+import { Faults, refusal } from "./faults.js";
 
-/** @import { Command, Send } from "../../js/runtime.js" */
+/** @import { Send } from "../../js/runtime.js" */
 
-const OPERATIONS = ["set", "get", "delete", "append", "cas"];
-const WITH_VALUE = new Set(["set", "append", "cas"]);
-
-/** @param {string} name @param {string} placeholder @param {object} [attributes] */
-function textInput(name, placeholder, attributes) {
-  const common = {
-    type: "text",
-    placeholder,
-    "aria-label": name,
-    "data-field": name,
-    spellcheck: "false",
-    autocomplete: "off",
-  };
-  return html("input", { ...common, ...attributes });
+/** @param {HTMLSelectElement} select @param {{ value: string, text: string }[]} options */
+function setOptions(select, options) {
+  reconcile(
+    select,
+    options,
+    ({ value }) => value,
+    () => html("option"),
+    setAttributes,
+  );
 }
 
 class CommandBar {
+  /** @type {CommandBarState} */
+  state;
+
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
-    this.client = html("select", {
-      "aria-label": "client",
-      title: COMMANDS.client,
-      "data-field": "client",
-    });
-    this.operation = html("select", {
-      "aria-label": "operation",
-      title: COMMANDS.operation,
-      "data-field": "op",
-      onchange: () => this.showFields(),
-    });
-    addOptions(this.operation, OPERATIONS);
-    // so that a person without a keyboard can send a command
-    this.keyInput = textInput("key", COMMANDS.key, { value: "x" });
-    this.mode = html("select", {
-      "aria-label": "read mode",
-      title: COMMANDS.mode,
-      "data-field": "mode",
-      onchange: () => this.explainMode(),
-    });
-    this.expected = textInput("expected", COMMANDS.expected);
-    this.value = textInput("value", COMMANDS.value, { value: "1" });
-    this.typed = textInput("text", COMMANDS.typed, {
+    this.faults = new Faults(send);
+    this.chosenClient = "";
+    this.client = html("select", { "aria-label": "client", title: COMMANDS.client });
+    this.field = html("input", {
+      type: "text",
+      value: COMMANDS.example,
+      placeholder: COMMANDS.example,
       "aria-label": "command",
-      class: "rl-mono rl-typed",
-      hidden: true,
+      "data-field": "text",
+      spellcheck: "false",
+      autocomplete: "off",
+      autocapitalize: "off",
     });
-    const title = COMMANDS.type;
-    this.toggle = button(
-      "",
-      { "data-do": "type", "aria-pressed": "false", title, onclick: () => this.toggleTyping() },
-      icon("keyboard"),
+    this.examples = new Dropdown("", { "aria-label": COMMANDS.examples, title: COMMANDS.examples });
+    this.through = html("select", { "aria-label": "through", title: COMMANDS.through });
+    this.submitButton = button("Submit", {
+      class: "rl-main",
+      "data-do": "submit",
+      onclick: () => this.submit(),
+    });
+    this.mistake = html("div", { class: "rl-mistake rl-not-ok", role: "alert" });
+    this.requests = html("div", { class: "rl-requests", role: "group", "aria-label": "requests" });
+    const field = html("span", { class: "rl-field" }, this.field, this.examples.node);
+    root.append(
+      this.faults.node,
+      html(
+        "div",
+        { class: "rl-row rl-submit" },
+        this.client,
+        field,
+        this.through,
+        this.submitButton,
+      ),
+      this.mistake,
+      this.requests,
     );
-    // Its value is the leader on the screen. Without a server as the value, the client chooses.
-    this.toLeader = html("option", { value: "", title: COMMANDS.aboutLeader }, COMMANDS.leader);
-    this.through = html(
-      "select",
-      { "aria-label": "through", title: COMMANDS.through, "data-field": "through" },
-      this.toLeader,
-      html("option", { value: "", title: COMMANDS.aboutGuess }, COMMANDS.guess),
-    );
-    const submit = html(
-      "button",
-      { type: "submit", class: "rl-main", "data-do": "submit", title: COMMANDS.submit },
-      "Submit",
-    );
-    const fields = [
-      this.operation,
-      this.keyInput,
-      this.mode,
-      this.expected,
-      this.value,
-      this.typed,
-      this.toggle,
-    ];
-    const form = html("form", { class: "rl-row" }, this.client, ...fields, this.through, submit);
-    this.hint = html("p", { class: "rl-about", role: "status", hidden: true });
-    this.outcomes = html("div", { class: "rl-outcomes", role: "log", "aria-label": "outcomes" });
-    this.refreshTabStop = shareTabStop(this.outcomes, "button");
-    this.listen(form);
-    root.append(form, this.hint, html("div", { class: "rl-latest" }, this.outcomes));
-    this.showFields();
+    this.listen();
+    this.explain("");
   }
 
-  /** @param {HTMLFormElement} form */
-  listen(form) {
-    // JupyterLab prevents Enter from submitting a form.
-    form.addEventListener("keydown", (event) => {
-      if (event.key !== "Enter" || !(event.target instanceof HTMLInputElement)) return;
+  listen() {
+    this.client.addEventListener("change", () => {
+      this.chosenClient = this.client.value;
+    });
+    this.field.addEventListener("input", () => this.explain(""));
+    this.field.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter" || event.isComposing) return;
       event.preventDefault();
-      form.requestSubmit();
-    });
-    form.addEventListener("submit", (event) => {
-      event.preventDefault();
-      if (this.isComplete()) this.send(this.command());
-    });
-    form.addEventListener("input", () => this.say("", false));
-  }
-
-  /**
-   * Shows this instead of the outcomes, until something is entered.
-   * @param {string} text @param {boolean} isError
-   */
-  say(text, isError) {
-    setAttributes(this.hint, {
-      text,
-      hidden: text === "",
-      class: isError ? "rl-about rl-not-ok" : "rl-about",
+      this.submitButton.click();
     });
   }
 
-  /** Says what is missing, and goes there. */
-  isComplete() {
-    const [field, advice] = this.typed.hidden
-      ? [this.keyInput, COMMANDS.noKey]
-      : [this.typed, COMMANDS.noCommand];
-    const isGiven = field.value !== "";
-    this.say(isGiven ? "" : advice, true);
-    if (!isGiven) field.focus();
-    return isGiven;
+  submit() {
+    const target = this.through.value;
+    const through = target === "leader" ? this.state.leader : target || null;
+    this.send({ type: "SubmitText", client: this.client.value, text: this.field.value, through });
   }
 
-  toggleTyping() {
-    this.typed.hidden = !this.typed.hidden;
-    this.showFields();
-    (this.typed.hidden ? this.keyInput : this.typed).focus();
+  /** Shows a mistake instead of the requests, or none for "". @param {string} text */
+  explain(text) {
+    setAttributes(this.mistake, { text, hidden: !text });
+    setAttributes(this.field, { "aria-invalid": String(text !== "") });
+    setHidden(this.requests, text !== "");
   }
 
-  /** Shows only the fields that the operation needs. */
-  showFields() {
-    const typing = !this.typed.hidden;
-    const operation = this.operation.value;
-    setAttributes(this.toggle, { "aria-pressed": String(typing) });
-    this.operation.hidden = this.keyInput.hidden = typing;
-    this.mode.hidden = typing || operation !== "get";
-    this.value.hidden = typing || !WITH_VALUE.has(operation);
-    this.expected.hidden = typing || operation !== "cas";
-  }
-
-  explainMode() {
-    this.say(this.mode.selectedOptions[0].title, false);
-  }
-
-  /** @returns {Command} */
-  command() {
-    const common = { client: this.client.value, through: this.through.value || null };
-    if (!this.typed.hidden) return { type: "SubmitText", ...common, text: this.typed.value };
-    const operation = this.operation.value;
-    const values = {
-      get: [this.mode.value || null],
-      delete: [],
-      cas: [this.expected.value, this.value.value],
-    }[operation];
-    return {
-      type: "Submit",
-      ...common,
-      command: [operation, this.keyInput.value, ...(values ?? [this.value.value])],
-    };
+  /** @param {string} text */
+  fill(text) {
+    this.field.value = text;
+    this.field.focus();
+    this.explain("");
   }
 
   /** @param {CommandBarState} state */
   update(state) {
-    addOptions(this.client, state.clients);
-    setAttributes(this.toLeader, { value: state.leader ?? "" });
-    const fixed = [...this.through.options].filter((option) => option !== this.toLeader);
-    const known = new Set(fixed.map((option) => option.value));
-    const added = state.servers.filter((id) => !known.has(id));
-    this.through.append(...added.map((id) => html("option", { value: id }, `to ${id}`)));
-    if (!this.mode.options.length) {
-      this.mode.append(
-        ...state.reads.map(({ mode, label, about }) =>
-          html("option", { value: mode, title: about }, label),
-        ),
-      );
-    }
-    const pending = state.pending.map((line) => ({ ...line, ok: null }));
-    const lines = [...pending, ...state.outcomes.map((line) => ({ ...line, client: "" }))];
-    reconcile(
-      this.outcomes,
-      lines,
-      (line) => `${line.client} ${lines.indexOf(line)}`,
-      ({ client }) => this.makeLine(client),
-      (node, { client, text, ok }) => {
-        setAttributes(node, {
-          title: text,
-          class: client ? "rl-pending" : ok ? "rl-ok" : "rl-not-ok",
-        });
-        setAttributes(node.children[0], { text });
-      },
+    if (this.state && state.mistake_count !== this.state.mistake_count) this.explain(state.mistake);
+    this.state = state;
+    this.faults.update(state);
+    this.updateClients(state);
+    this.examples.update(
+      state.examples.map(({ text, about }) => ({
+        label: text,
+        note: about,
+        act: () => this.fill(text),
+      })),
     );
-    this.refreshTabStop();
+    setOptions(this.through, [
+      { value: "leader", ...COMMANDS.toLeader },
+      ...state.servers.map(({ id, status }) => ({
+        value: id,
+        text: `to ${id}${status && ` (${status})`}`,
+      })),
+      { value: "", ...COMMANDS.toGuess },
+    ]);
+    const whyNot = refusal(state, "Submit");
+    setAvailability(this.submitButton, whyNot, COMMANDS.submit);
+    setAttributes(this.requests, { "data-empty": whyNot ? "" : COMMANDS.verbs });
+    this.updateRequests(state);
   }
 
-  /** @param {string} client Who waits, or "". */
-  makeLine(client) {
-    if (!client) return html("span", {}, html("span"));
-    const ask = () => this.send({ type: "AskAboutClient", client });
-    const label = { "aria-label": `Why does ${client} wait?`, title: COMMANDS.whyWaiting };
-    return html(
-      "span",
-      {},
-      html("span"),
-      button("Why?", { class: "rl-ask", "data-do": "why-operation", ...label, onclick: ask }),
+  /** A free client stands in while the chosen one is waiting. @param {CommandBarState} state */
+  updateClients({ clients, free_clients }) {
+    const options = clients.map((value) => {
+      const disabled = !free_clients.includes(value);
+      return { value, disabled, text: disabled ? `${value} (waiting)` : value };
+    });
+    setOptions(this.client, options);
+    const client = free_clients.includes(this.chosenClient) ? this.chosenClient : free_clients[0];
+    if (this.client.value !== client) this.client.value = client;
+  }
+
+  /** @param {CommandBarState} state */
+  updateRequests({ requests }) {
+    reconcile(
+      this.requests,
+      requests,
+      (request) => (request.status === "waiting" ? request.client : requests.indexOf(request)),
+      ({ client, status }) =>
+        html("div", {}, html("span"), status === "waiting" ? this.makeWhy(client) : ""),
+      (node, { status, text, details }) =>
+        setAttributes(node.children[0], { text, title: details, class: `rl-${status}` }),
     );
+  }
+
+  /** @param {string} client */
+  makeWhy(client) {
+    return button("Why?", {
+      class: "rl-ask",
+      "data-do": "why-operation",
+      "aria-label": `Why does ${client} wait?`,
+      title: COMMANDS.whyWaiting,
+      onclick: () => this.send({ type: "AskAboutClient", client }),
+    });
   }
 }
 

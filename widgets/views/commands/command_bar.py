@@ -1,63 +1,170 @@
-"""The command bar: clients' commands and their outcomes."""
+"""The command bar: Crash, Partition, Heal and Submit, and the latest requests of clients."""
 
-from raftcore.trace.view import ClusterView, OperationView
+from collections.abc import Iterable
+
+from raftcore.statemachine.command_text import format_command, parse_command
+from raftcore.trace.run import Run
+from raftcore.trace.view import ClusterView, OperationView, ServerView
 from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.errors import CommandError
+from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.messages import ClientRequest
 from widgets.assets import read_assets
+from widgets.jupyter.boxes import LayoutLike
+from widgets.play.commands import UiCommand, free_client
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text, outcome_text
-from widgets.text.tooltips import READ_MODES, READS_OF_NODES
+from widgets.text.format import clip
+from widgets.text.tooltips import READ_MODES, READS_OF_NODES, WRITE_EXAMPLES
 from widgets.views.base import View
-from widgets.views.commands.state import CommandBarState, ReadModeState
+from widgets.views.commands.state import (
+    CommandBarState,
+    ExampleState,
+    RequestState,
+    SplitState,
+    TargetState,
+)
+from widgets.views.ring.servers import sides
 
 CLIENTS = ("C1", "C2", "C3")
-OUTCOMES = 4
+LONGEST_DETAILS = 1_000
 
 
 class CommandBar(View):
-    """Sends Submit and SubmitText, and AskAboutClient for a client that waits
-    (play/commands.py).
+    """Crashes servers, partitions the network and submits commands.
+
+    Args:
+        run: The run to act on.
+        available_commands: The names of the actions that it offers; by default all.
+        layout: As for any ipywidget.
     """
 
     _esm = read_assets("js/dist/command_bar.js")
     _css = read_assets("views/commands/command_bar.css")
 
+    def __init__(
+        self,
+        run: Run | None = None,
+        available_commands: Iterable[str] | None = None,
+        *,
+        layout: LayoutLike = None,
+    ) -> None:
+        self._available_commands = None if available_commands is None else list(available_commands)
+        self._mistake, self._mistake_count = "", 0
+        super().__init__(run, layout=layout)
+
     def view_state(self, frame: Frame) -> CommandBarState:
         view = frame.view
-        latest = view.completed[-OUTCOMES:]
         # Not view.leader: the screen marks a winner as leader before a majority follows it.
-        leader = max(view.leaders, key=lambda server: server.current_term, default=None)
+        leader = view.latest_leader
+        clients = list(dict.fromkeys([*CLIENTS, free_client(view, CLIENTS[0])]))
+        healthy = view.config.healthy_link
         return {
-            "servers": list(view.servers),
+            "available_commands": self._available_commands,
+            "servers": [target_state(server, leader) for server in view.servers.values()],
             "leader": leader.id if leader else None,
-            "clients": sorted({*CLIENTS, *view.pending}),
-            "reads": read_mode_options(view.config.reads, view.has_nodes),
-            "pending": [
-                {"client": operation.client, "text": pending_text(operation, view.at_ms)}
-                for operation in view.waiting
-            ],
-            "outcomes": [{"text": outcome_text(done), "ok": done.ok} for done in reversed(latest)],
+            "sides": sides(view),
+            "splits": splits(view),
+            "can_heal": any(link != healthy for link in view.links.values()),
+            "clients": clients,
+            "free_clients": [client for client in clients if client not in view.pending],
+            "examples": examples(view),
+            "requests": latest_requests(view),
+            "mistake": self._mistake,
+            "mistake_count": self._mistake_count,
         }
+
+    def handle_locally(self, command: UiCommand) -> bool:
+        """Explain a text that is not a command at the field, instead of submitting it."""
+        if command["type"] == "SubmitText":
+            try:
+                parse_command(command.get("text", ""))
+            except CommandError as error:
+                self._mistake, self._mistake_count = str(error), self._mistake_count + 1
+                return True
+        return False
 
     def static_svg(self, view: ClusterView) -> str:
         return ""  # useless without a kernel
 
 
-def read_mode_options(usual: ReadMode, has_nodes: bool) -> list[ReadModeState]:
-    """The read modes; first the configured one, whose mode is ""."""
-    texts = dict(READ_MODES)
-    if has_nodes:
-        for mode in (ReadMode.READ_INDEX, ReadMode.LEASE):
-            texts[mode] = f"{READS_OF_NODES} The built-in Raft: {texts[mode]}"
-    chosen: list[ReadModeState] = [
-        {"mode": mode.value, "label": mode.value, "about": about} for mode, about in texts.items()
-    ]
+def target_state(server: ServerView, leader: ServerView | None) -> TargetState:
+    if not server.alive:
+        return {"id": server.id, "status": "halted" if server.halted else "crashed"}
+    if leader is None or server.role is not leader.role:
+        return {"id": server.id, "status": ""}
+    is_old = server.current_term < leader.current_term
+    return {"id": server.id, "status": "old leader" if is_old else "leader"}
+
+
+def splits(view: ClusterView) -> list[SplitState]:
+    """The largest minority with the leader, and without it. The first voter stands in for none."""
+    voters = [name for name in view.servers if name in view.configuration.voters]
+    size = (len(voters) - 1) // 2
+    if size < 1:
+        return []
+    leader = view.latest_leader
+    subject, label = (leader.id, "Leader") if leader else (voters[0], voters[0])
+    # The majority keeps the running servers, so that it can commit, and the first ones, which a
+    # new client asks for its session.
+    others = [name for name in reversed(voters) if name != subject]
+    others.sort(key=lambda name: view.servers[name].alive)
+    minorities = {"minority": [subject, *others][:size], "majority": others[:size]}
     return [
-        {"mode": "", "label": f"as configured: {usual.value}", "about": texts[usual]},
-        *chosen,
+        {
+            "label": f"{label} in the {side}",
+            "groups": [
+                [name for name in view.servers if name in minority],
+                [name for name in view.servers if name not in minority],
+            ],
+        }
+        for side, minority in minorities.items()
     ]
 
 
-def pending_text(operation: OperationView, now_ms: float) -> str:
-    """A pending command: "C2 SET y 7 → waiting, 2.1 s"."""
-    seconds = (now_ms - operation.invoked_at_ms) / 1000
-    return f"{operation.client} {command_text(operation.command)} → waiting, {seconds:.1f} s"
+def examples(view: ClusterView) -> list[ExampleState]:
+    """One command for each verb, and for each read mode other than the configured one."""
+    reads = dict(READ_MODES)
+    if view.has_nodes:
+        for mode in (ReadMode.READ_INDEX, ReadMode.LEASE):
+            reads[mode] = f"{READS_OF_NODES} The built-in Raft: {reads[mode]}"
+    texts = {**WRITE_EXAMPLES, "GET mykey": reads.pop(view.config.reads)}
+    texts |= {f"GET mykey {mode.name}": about for mode, about in reads.items()}
+    return [{"text": text, "about": about} for text, about in texts.items()]
+
+
+def latest_requests(view: ClusterView) -> list[RequestState]:
+    """The newest request, and one more: one that is waiting, or else the one answered last."""
+    requests: list[OperationView | Completed] = [*view.waiting[::-1], *view.completed[::-1]]
+    if not requests:
+        return []
+    newest = max(
+        requests,
+        key=lambda it: it.at_ms - it.latency_ms if isinstance(it, Completed) else it.invoked_at_ms,
+    )
+    requests.remove(newest)
+    return [
+        answered_state(it) if isinstance(it, Completed) else waiting_state(it, view.at_ms)
+        for it in (newest, *requests[:1])
+    ]
+
+
+def answered_state(done: Completed) -> RequestState:
+    answer = "" if done.value is None else f" → {done.value}"
+    return {
+        "client": done.client,
+        "status": "ok" if done.ok else "not-ok",
+        "text": outcome_text(done),
+        "details": clip(format_command(done.command) + answer, LONGEST_DETAILS),
+    }
+
+
+def waiting_state(operation: OperationView, now_ms: float) -> RequestState:
+    client, command, latest = operation.client, operation.command, operation.latest
+    waited_ms = now_ms - operation.invoked_at_ms
+    text = f"{client} {command_text(command)} → waiting for {waited_ms / 1000:.1f} s"
+    if latest and isinstance(latest.message, ClientRequest):
+        is_for_session = latest.message.sequence_num < 0
+        text += f", asked {latest.target}{' to open a session first' if is_for_session else ''}"
+    details = clip(format_command(command), LONGEST_DETAILS)
+    return {"client": client, "status": "waiting", "text": text, "details": details}

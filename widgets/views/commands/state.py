@@ -1,41 +1,57 @@
 """What the browser gets to draw the command bar."""
 
-from typing import TypedDict
+from typing import Literal, TypedDict
 
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 
 
-class ReadModeState(TypedDict):
-    """A read mode to select. mode: "" stands for the configured one."""
+class TargetState(TypedDict):
+    """A server that a person can crash, restart or send a command to."""
 
-    mode: str
+    id: ServerId
+    status: Literal["leader", "old leader", "crashed", "halted", ""]
+
+
+class SplitState(TypedDict):
+    """A partition that the menu offers."""
+
     label: str
+    groups: list[list[ServerId]]
+
+
+class ExampleState(TypedDict):
+    """A command that can be put into the field, and what it does."""
+
+    text: str
     about: str
 
 
-class PendingState(TypedDict):
-    """An operation that waits for its outcome."""
+class RequestState(TypedDict):
+    """A client's request. details: its command and answer, with more of long values."""
 
     client: ClientId
+    status: Literal["waiting", "ok", "not-ok"]
     text: str
-
-
-class OutcomeState(TypedDict):
-    """An operation's outcome. ok: None if it is unknown."""
-
-    text: str
-    ok: bool | None
+    details: str
 
 
 class CommandBarState(TypedDict):
-    """What clients can send, and the outcomes of what they sent.
+    """The faults and commands on offer, and the latest requests.
 
     leader: the running leader of the latest term, which gets a command "to leader".
+    free_clients: those of `clients` that are not waiting; there is at least one.
+    mistake: why the latest invalid text is not a command. mistake_count: how many there have been.
     """
 
-    servers: list[ServerId]
+    available_commands: list[str] | None
+    servers: list[TargetState]
     leader: ServerId | None
+    sides: list[list[ServerId]]
+    splits: list[SplitState]
+    can_heal: bool
     clients: list[ClientId]
-    reads: list[ReadModeState]
-    pending: list[PendingState]
-    outcomes: list[OutcomeState]
+    free_clients: list[ClientId]
+    examples: list[ExampleState]
+    requests: list[RequestState]
+    mistake: str
+    mistake_count: int

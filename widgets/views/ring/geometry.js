@@ -9,21 +9,27 @@
  *   distances at which the way begins and ends.
  */
 
+const CLIENT_EDGE = 14;
 export const ASIDE = 5;
 export const CROSS_MARK = "M-3.5 -3.5 3.5 3.5M3.5 -3.5-3.5 3.5";
 
 /**
- * The way from edge to edge. A client stands beside its server.
+ * The way from edge to edge.
  * @param {Layout} ring @param {string} source @param {string} target @returns {Path}
  */
 export function pathBetween(ring, source, target) {
-  const from = /** @type {Point} */ (ring.positions.get(source) ?? ring.clients.get(target));
-  const to = /** @type {Point} */ (ring.positions.get(target) ?? ring.clients.get(source));
+  const from = ring.positions.get(source) ?? clientPosition(ring, source);
+  const to = ring.positions.get(target) ?? clientPosition(ring, target);
   const length = apart(from, to);
   const unit = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
-  const start = ring.positions.has(source) ? ring.edge : 0;
-  const end = length - (ring.positions.has(target) ? ring.edge : 0);
+  const start = ring.positions.has(source) ? ring.edge : CLIENT_EDGE;
+  const end = length - (ring.positions.has(target) ? ring.edge : CLIENT_EDGE);
   return { from, unit, start, end };
+}
+
+/** C1 and C2 have a corner each; all others share one. @param {Layout} ring @param {string} id */
+export function clientPosition({ clients: [first, second, others] }, id) {
+  return id === "C1" ? first : id === "C2" ? second : others;
 }
 
 /** @param {Layout} ring @param {string} id */

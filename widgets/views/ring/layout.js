@@ -1,6 +1,6 @@
 // Where the servers stand, in pixels: clockwise on a curve that fills the room, with a gap between
 // the sides of a partition.
-// No server covers another one or a button, and no note covers a server.
+// No server covers another one or a corner, and no note covers a server.
 
 import { apart, distanceTo, movedInto, overlap } from "./geometry.js";
 
@@ -8,9 +8,9 @@ import { apart, distanceTo, movedInto, overlap } from "./geometry.js";
 /**
  * disc, edge: the radii of a server without and with its timer. gaps: a point between each two
  * sides.
- * clients: for each server, where its clients stand.
+ * clients: the middles of their three corners.
  * @typedef {Size & { positions: Map<string, Point>, disc: number, edge: number, gaps: Point[],
- *   clients: Map<string, Point> }} Layout
+ *   clients: Point[] }} Layout
  */
 
 const LARGEST_DISC = 30;
@@ -25,14 +25,16 @@ const GAP_SHARE = 0.2;
 const FEW_SERVERS = 5;
 const MAX_FLATNESS = 2.2;
 const CURVE_POINTS = 240;
-const CLIENT = { width: 36, height: 18 };
-const CLIENT_WAY_PX = 12;
+export const CLIENT = { width: 54, height: 18 };
 
-/** The room of Heal and Legend, in the upper corners. @param {number} width @returns {Box[]} */
-export function buttonBoxes(width) {
+/** The room of Legend, and then of the clients. @param {Size} size @returns {Box[]} */
+export function cornerBoxes({ width, height }) {
+  const [right, bottom] = [width - CLIENT.width, height - CLIENT.height];
   return [
-    { left: 0, top: 0, width: 46, height: 26 },
-    { left: width - 54, top: 0, width: 54, height: 26 },
+    { left: right, top: 0, width: CLIENT.width, height: 24 },
+    { left: 0, top: bottom, ...CLIENT },
+    { left: right, top: bottom, ...CLIENT },
+    { left: 0, top: 0, ...CLIENT },
   ];
 }
 
@@ -49,7 +51,6 @@ export function ringLayout(ids, sides, width, height) {
   let ring = arrange(seats, LARGEST_DISC, width, height);
   while (!hasRoom(ring) && ring.disc > SMALLEST_DISC)
     ring = arrange(seats, ring.disc - 1, width, height);
-  for (const id of ids) ring.clients.set(id, clientPosition(ring, id));
   return ring;
 }
 
@@ -123,9 +124,10 @@ function arrange(seats, disc, width, height) {
     return { x: width / 2 + x, y: height / 2 + y };
   };
   const positions = new Map(
-    seats.servers.map(([id, share]) => [id, belowButtons(place(share), edge, width)]),
+    seats.servers.map(([id, share]) => [id, clearOfCorners(place(share), edge, { width, height })]),
   );
-  return { positions, disc, edge, width, height, gaps: seats.gaps.map(place), clients: new Map() };
+  const clients = cornerBoxes({ width, height }).slice(1).map(middleOf);
+  return { positions, disc, edge, width, height, gaps: seats.gaps.map(place), clients };
 }
 
 /**
@@ -164,11 +166,12 @@ function stretchTo(points, { width, height }) {
   return (/** @type {Point} */ { x, y }) => ({ x: across(x), y: down(y) });
 }
 
-/** @param {Point} point @param {number} edge @param {number} width @returns {Point} */
-function belowButtons({ x, y }, edge, width) {
-  let below = y;
-  while (buttonBoxes(width).some((box) => distanceTo({ x, y: below }, box) < edge)) below += 1;
-  return { x, y: below };
+/** @param {Point} point @param {number} edge @param {Size} size @returns {Point} */
+function clearOfCorners({ x, y }, edge, size) {
+  const step = y < size.height / 2 ? 1 : -1;
+  const moved = { x, y };
+  while (cornerBoxes(size).some((box) => distanceTo(moved, box) < edge)) moved.y += step;
+  return moved;
 }
 
 /** @param {Layout} ring */
@@ -185,22 +188,9 @@ function hasRoom({ positions, disc, edge }) {
 const CLEARLY_FARTHER_PX = 9;
 // to the middle of a box; a wide one seems to belong to a server only above or below it
 const REACH_PX = 32;
+const LINK_SHARES = [0.2, 0.3, 0.4, 0.5, 0.6]; // where a link is tested for lying under a box
+const LINK_COST = 60;
 const DIRECTIONS = Array.from({ length: 24 }, (_, step) => (2 * Math.PI * step) / 24);
-
-/** @param {Layout} ring @param {string} id @returns {Point} */
-function clientPosition(ring, id) {
-  const box = freeBoxBeside(ring, id, CLIENT, CLIENT_WAY_PX, []);
-  return box ? middleOf(box) : { x: ring.width / 2, y: ring.height / 2 };
-}
-
-/** Where the clients of all servers stand. @param {Layout} ring @returns {Box[]} */
-export function clientBoxes(ring) {
-  return [...ring.clients.values()].map(({ x, y }) => ({
-    left: x - CLIENT.width / 2,
-    top: y - CLIENT.height / 2,
-    ...CLIENT,
-  }));
-}
 
 /** @param {Box} box @returns {Point} */
 export function middleOf({ left, top, width, height }) {
@@ -209,7 +199,7 @@ export function middleOf({ left, top, width, height }) {
 
 /**
  * A box at this distance from a server that covers nothing and is nearest to that server: of those,
- * one close to it and far from the middle, where the messages fly. Undefined if there is none.
+ * one off its links, close to it and far from the middle. Undefined if there is none.
  * @param {Layout} ring
  * @param {string} id
  * @param {Size} size
@@ -219,7 +209,7 @@ export function middleOf({ left, top, width, height }) {
 export function freeBoxBeside(ring, id, size, distance, taken) {
   const server = /** @type {Point} */ (ring.positions.get(id));
   const room = { left: 1, top: 1, width: ring.width - 2, height: ring.height - 2 };
-  const obstacles = [...buttonBoxes(ring.width), ...taken];
+  const obstacles = [...cornerBoxes(ring), ...taken];
   const others = [...ring.positions.values()].filter((other) => other !== server);
   const isFree = (/** @type {Box} */ box) =>
     distanceTo(server, box) >= ring.edge + distance - 2 &&
@@ -231,9 +221,18 @@ export function freeBoxBeside(ring, id, size, distance, taken) {
   const free = DIRECTIONS.map((angle) =>
     movedInto(boxAt(server, angle, ring.edge + distance, size), room),
   ).filter(isFree);
-  const costs = free
-    .map(middleOf)
-    .map((middle) => 3 * apart(middle, server) - apart(middle, middleOf(room)));
+  const onLinks = others.flatMap(({ x, y }) =>
+    LINK_SHARES.map((share) => ({
+      x: server.x + share * (x - server.x),
+      y: server.y + share * (y - server.y),
+    })),
+  );
+  const costs = free.map((box) => {
+    const covered = onLinks.filter((point) => distanceTo(point, box) < 3).length;
+    return (
+      LINK_COST * covered + 3 * apart(middleOf(box), server) - apart(middleOf(box), middleOf(room))
+    );
+  });
   return free.at(costs.indexOf(Math.min(...costs)));
 }
 

@@ -13,6 +13,7 @@ export class MessageCanvas {
     this.node = document.createElement("canvas");
     this.context = /** @type {CanvasRenderingContext2D} */ (this.node.getContext("2d"));
     this.isEmpty = true;
+    this.scale = 1; // CSS pixels for each of the ring
     this.density = 1; // pixels of the screen for each of the ring
     this.appearance = ""; // what all pictures depend on
     /** @type {Map<string, { canvas: HTMLCanvasElement, half: number }>} */
@@ -21,7 +22,7 @@ export class MessageCanvas {
 
   /** Makes new pictures after a change of the theme or of the zoom. */
   refresh() {
-    this.density = devicePixelRatio * (this.node.currentCSSZoom ?? 1);
+    this.density = devicePixelRatio * this.scale * (this.node.currentCSSZoom ?? 1);
     const appearance = `${getComputedStyle(this.layer).color} ${this.density}`;
     if (appearance === this.appearance) return;
     this.appearance = appearance;

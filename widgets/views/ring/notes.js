@@ -4,7 +4,7 @@
 import { reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { noteWordings } from "../../text/ring.js";
 import { round } from "./geometry.js";
-import { clientBoxes, freeBoxBeside, middleOf } from "./layout.js";
+import { freeBoxBeside, middleOf } from "./layout.js";
 
 /** @import { Box } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
@@ -33,10 +33,7 @@ export function placeNotes(ring, notes) {
         width: LETTER_PX * Math.max(...lines.map((line) => line.length)) + 4,
         height: LINE_PX * lines.length,
       };
-      // a client covers a note only for a moment, which is better than a shorter wording
-      const box =
-        freeBoxBeside(ring, id, size, DISTANCE_PX, [...taken, ...clientBoxes(ring)]) ??
-        freeBoxBeside(ring, id, size, DISTANCE_PX, taken);
+      const box = freeBoxBeside(ring, id, size, DISTANCE_PX, taken);
       if (!box) continue;
       taken.push(box);
       return { id, lines, box };

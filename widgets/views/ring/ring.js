@@ -1,11 +1,12 @@
 // The ring: draws each state, and animates messages and timers in between.
 
-import { html, reconcile, svg } from "../../js/nodes.js";
+import { html, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
+import { updateClients } from "./clients.js";
 import { makeClock } from "./clock.js";
-import { Corners } from "./corners.js";
 import { ringLayout } from "./layout.js";
+import { makeLegend } from "./legend.js";
 import { makeLine, makeLinkTarget, pairsOf, updateLine, updateLinkTarget } from "./links.js";
 import { updateQuorums, updateTransfers } from "./membership.js";
 import { updateNotes } from "./notes.js";
@@ -31,6 +32,7 @@ const REACHABLE = ".server, .link-target, .still .flight";
 const ARCS_INTERVAL_MS = 60;
 
 const MANY_SERVERS = 6;
+const UNSCALED_FONT_PX = 13;
 
 class Ring {
   /** @type {RingState} */
@@ -57,6 +59,7 @@ class Ring {
     this.lines = layer("lines");
     this.targets = layer("targets");
     this.transfers = layer("transfers");
+    this.clients = layer("clients");
     this.servers = layer("servers");
     this.notes = layer("notes");
     const messages = layer("messages");
@@ -66,6 +69,7 @@ class Ring {
       this.lines,
       this.targets,
       this.transfers,
+      this.clients,
       this.servers,
       this.notes,
       messages,
@@ -76,7 +80,7 @@ class Ring {
       ...layers,
     );
     this.refreshTabStop = shareTabStop(this.svg, REACHABLE);
-    this.corners = new Corners(send);
+    this.legend = makeLegend();
     this.quorums = html("div", {
       class: "rl-quorums",
       role: "group",
@@ -88,7 +92,7 @@ class Ring {
       { class: "rl-ring-box" },
       this.svg,
       this.traffic.canvas.node,
-      this.corners.node,
+      html("div", { class: "rl-corners" }, this.legend.opener, this.legend.panel),
     );
     root.append(box, this.quorums);
     this.menu = new SelectionMenu(root, send, this.selection);
@@ -135,7 +139,7 @@ class Ring {
     this.root.classList.toggle("rl-many", state.servers.length > MANY_SERVERS);
     this.traffic.absorb(state, this.clock.absorb(state, performance.now()));
     updateQuorums(this.quorums, state.membership);
-    this.corners.update(state);
+    this.legend.update(state);
     if (this.isLaidOut) this.refresh();
     else this.layOut();
     if (this.reducedMotion.matches) this.clock.catchUp();
@@ -143,9 +147,13 @@ class Ring {
   }
 
   layOut() {
+    const scale = Number.parseFloat(getComputedStyle(this.root).fontSize) / UNSCALED_FONT_PX;
     // not its size on the screen, since a story magnifies it
-    const { clientWidth: width, clientHeight: height } = this.svg;
+    const [width, height] = [this.svg.clientWidth / scale, this.svg.clientHeight / scale];
     if (!this.state || !width || !height) return;
+    setAttributes(this.svg, { viewBox: `0 0 ${width} ${height}` });
+    this.traffic.canvas.scale = scale;
+    this.traffic.canvas.refresh();
     const ids = this.state.servers.map((server) => server.id);
     this.ring = ringLayout(ids, this.state.sides, width, height);
     this.laidOut = this.state.sides.join(" ");
@@ -180,6 +188,7 @@ class Ring {
         });
       },
     );
+    updateClients(this.clients, state, ring);
     updateNotes(this.notes, state.servers, ring);
     updateTransfers(this.transfers, leaders, ring);
     this.menu.update(state, this.traffic);
@@ -239,7 +248,7 @@ class Ring {
     if (!this.state) return false;
     const server = this.state.servers[Number(name) - 1];
     if (server) this.selection.set([server.id]);
-    return Boolean(server) || this.corners.key(name, this.state) || this.menu.key(name, this.state);
+    return Boolean(server) || this.menu.key(name, this.state);
   }
 
   stop() {

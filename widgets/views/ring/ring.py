@@ -37,6 +37,7 @@ from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.messages import message_text
 from widgets.text.quorums import current_quorums
 from widgets.views.base import View
+from widgets.views.ring.clients import client_states
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.ring.servers import membership_state, server_state, sides
 from widgets.views.ring.state import (
@@ -175,6 +176,7 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
             server_state(view, one, configuration, config.sync_ms, one.id in syncing)
             for one in view.servers.values()
         ],
+        "clients": client_states(view),
         "membership": membership_state(view),
         "links": links(view),
     }

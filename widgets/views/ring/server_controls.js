@@ -24,7 +24,7 @@ const SLOW_SYNC_MS = 80;
 
 /**
  * Whether this view offers an action; those of a challenge or the model checker offer few.
- * @param {RingState} state @param {string} [type]
+ * @param {Pick<RingState, "available_commands">} state @param {string} [type]
  */
 export function isAvailable(state, type = "") {
   return !state.available_commands || state.available_commands.includes(type);
@@ -148,6 +148,14 @@ export const MAIN = [
     key: "l",
     refuses: (selected, state) => refusesForNodes(state) || refusesTransfer(selected, state),
     commands: ([target]) => [{ type: "TransferLeadership", target: target.id }],
+  },
+  {
+    name: "heal",
+    type: "Heal",
+    key: "h",
+    needsNoServer: true,
+    refuses: (_, state) => (state.links.length ? "" : REFUSALS.healthy),
+    commands: () => [{ type: "Heal" }],
   },
 ];
 

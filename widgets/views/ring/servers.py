@@ -84,13 +84,8 @@ def held_votes(candidate: ServerView) -> tuple[ServerId, ...]:
 
 
 def vote_tally(server: ServerView) -> str:
-    """How many votes it has of those that it needs, in each group of its configuration; "" if it
-    asks for none.
-    """
-    groups = quorums(server.configuration, held_votes(server)) if campaigns(server) else []
-    return " and ".join(
-        f"{min(len(group.counted), group.majority)} of {group.majority}" for group in groups
-    )
+    """How many voters of each group of its configuration vote for it; "" if it asks for none."""
+    return tally(quorums(server.configuration, held_votes(server))) if campaigns(server) else ""
 
 
 def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:

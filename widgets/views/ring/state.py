@@ -5,7 +5,7 @@ What is NotRequired is absent in an exported page.
 
 from typing import Literal, NotRequired, TypeAlias, TypedDict
 
-from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
 
 RoleName: TypeAlias = Literal["follower", "candidate", "leader", "non-leader"]
 ServerPlace: TypeAlias = Literal["voter", "learner", "outsider"]
@@ -48,7 +48,7 @@ class ServerState(TypedDict):
     node: the name of its Raft; "" for the built-in one.
     lacks_majority: it leads and can't commit. followed: how the leader sends to it.
 
-    tally: how many votes or pre-votes it has of those that it needs, such as "2 of 3"; "" if it
+    tally: how many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it
     asks for none.
     timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that
     the shortest rest is the shortest arc.
@@ -151,8 +151,18 @@ class DropState(FlightState):
     reason: str
 
 
+class ClientState(TypedDict):
+    """A client beside the ring. server: the one that has received the request that it waits for."""
+
+    id: ClientId
+    status: Literal["idle", "waiting", "done"]
+    label: str
+    about: str
+    server: ServerId | None
+
+
 class ClusterState(TypedDict):
-    """Servers and links, without messages.
+    """Servers, clients and links, without messages.
 
     sides: the servers that links connect; one side unless there is a partition.
     """
@@ -166,6 +176,7 @@ class ClusterState(TypedDict):
     has_snapshots: bool
     is_opaque: bool
     servers: list[ServerState]
+    clients: list[ClientState]
     sides: list[list[ServerId]]
     membership: MembershipState
     links: list[LinkState]

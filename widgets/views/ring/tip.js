@@ -26,7 +26,7 @@ export class Tip {
     this.hide();
     const node =
       target instanceof Element
-        ? target.closest("[role=button][aria-label], [aria-description]")
+        ? target.closest("[role=button][aria-label], [aria-description], [data-client]")
         : null;
     if (node) this.timer = setTimeout(() => this.show(node), DELAY_MS);
   }

@@ -1,0 +1,53 @@
+// A button that opens a list of choices.
+
+import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
+import { makePopover } from "../../js/popover.js";
+import { shareTabStop } from "../../js/tab_stop.js";
+
+/** @typedef {{ label: string, note: string, act: () => void, disabled?: boolean }} Choice */
+
+export class Dropdown {
+  /** @param {string} label @param {object} attributes Those of the button. */
+  constructor(label, attributes) {
+    /** @type {Choice[]} */
+    this.choices = [];
+    this.opener = button("", attributes, label, html("span", { "aria-hidden": "true" }, " ▾"));
+    this.list = html("div");
+    this.panel = makePopover(this.opener, this.list);
+    this.panel.classList.add("rl-dropdown");
+    this.refreshTabStop = shareTabStop(this.panel, "button");
+    this.panel.addEventListener("toggle", () => focusFirst(this.panel));
+    this.node = html("span", {}, this.opener, this.panel);
+  }
+
+  /** A row keeps its node, and so the focus, when its choice changes. @param {Choice[]} choices */
+  update(choices) {
+    this.choices = choices;
+    reconcile(
+      this.list,
+      [...choices.keys()],
+      (row) => row,
+      (row) => button("", { onclick: () => this.choose(row) }, html("span"), " ", html("small")),
+      (node, row) => {
+        const { label, note, disabled = false } = choices[row];
+        setAttributes(node, { disabled });
+        setAttributes(node.children[0], { text: label });
+        setAttributes(node.children[1], { text: note });
+      },
+    );
+    this.refreshTabStop();
+  }
+
+  /** @param {number} row */
+  choose(row) {
+    this.panel.hidePopover();
+    this.choices[row].act();
+  }
+}
+
+/** Does nothing while the panel is closed. @param {HTMLElement} panel */
+export function focusFirst(panel) {
+  [...panel.querySelectorAll("button")]
+    .find((one) => !one.disabled)
+    ?.focus({ preventScroll: true });
+}

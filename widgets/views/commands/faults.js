@@ -1,0 +1,125 @@
+// Crash, Partition and Heal.
+
+import { button, html, setAttributes, setAvailability } from "../../js/nodes.js";
+import { makePopover } from "../../js/popover.js";
+import { CONTROL_TEXTS } from "../../text/controls.js";
+import { COMMANDS, FAULTS } from "../../text/views.js";
+import { isAvailable } from "../ring/server_controls.js";
+import { Dropdown, focusFirst } from "./dropdown.js";
+
+/** @import { Command, Send } from "../../js/runtime.js" */
+/** @import { Choice } from "./dropdown.js" */
+
+/** Why none of these actions is offered, or "". @param {CommandBarState} state @param {string[]} types */
+export function refusal(state, ...types) {
+  return types.some((type) => isAvailable(state, type)) ? "" : COMMANDS.notAllowed;
+}
+
+export class Faults {
+  /** @type {CommandBarState} */
+  state;
+
+  /** @param {Send} send */
+  constructor(send) {
+    this.send = send;
+    this.crash = new Dropdown(CONTROL_TEXTS.crash.label, { "data-do": "crash-menu" });
+    this.partition = new Dropdown(CONTROL_TEXTS.partition.label, { "data-do": "partition-menu" });
+    this.sides = makePopover(this.partition.opener);
+    this.sides.addEventListener("toggle", () => focusFirst(this.sides));
+    // both panels appear beside this button, which opens only the list
+    this.partition.opener.popoverTargetElement = this.partition.panel;
+    this.heal = button(CONTROL_TEXTS.heal.label, {
+      "data-do": "heal-all",
+      onclick: () => send({ type: "Heal" }),
+    });
+    this.node = html(
+      "div",
+      { class: "rl-row" },
+      this.crash.node,
+      this.partition.node,
+      this.sides,
+      this.heal,
+    );
+  }
+
+  /** @param {CommandBarState} state */
+  update(state) {
+    this.state = state;
+    this.crash.update(this.crashChoices());
+    this.partition.update(this.partitionChoices());
+    setAvailability(this.crash.opener, refusal(state, "Crash", "Restart"), FAULTS.crash);
+    setAvailability(
+      this.partition.opener,
+      refusal(state, "Partition", "Isolate"),
+      FAULTS.partition,
+    );
+    const whyNot = refusal(state, "Heal") || (state.can_heal ? "" : FAULTS.healthy);
+    setAvailability(this.heal, whyNot, `${CONTROL_TEXTS.heal.about} (h)`);
+  }
+
+  /** @param {string} label @param {string} note @param {Command} command @returns {Choice} */
+  choice(label, note, command) {
+    return {
+      label,
+      note,
+      act: () => this.send(command),
+      disabled: !isAvailable(this.state, command.type),
+    };
+  }
+
+  /** @param {"Crash" | "Isolate"} type */
+  leaderChoice(type) {
+    const server = this.state.leader ?? "";
+    const choice = this.choice(`${type} the leader`, server, { type, server });
+    return server ? choice : { ...choice, note: FAULTS.noLeader, disabled: true };
+  }
+
+  crashChoices() {
+    const each = this.state.servers.map(({ id, status }) => {
+      const type = status === "crashed" || status === "halted" ? "Restart" : "Crash";
+      return this.choice(`${type} ${id}`, status, { type, server: id });
+    });
+    return [this.leaderChoice("Crash"), ...each];
+  }
+
+  partitionChoices() {
+    const splits = this.state.splits.map(({ label, groups }) =>
+      this.choice(label, groups.map((side) => side.join(" ")).join(" | "), {
+        type: "Partition",
+        groups,
+      }),
+    );
+    const disabled = !isAvailable(this.state, "Partition");
+    const choose = { label: FAULTS.choose, note: "", disabled, act: () => this.chooseSides() };
+    return [...splits, this.leaderChoice("Isolate"), choose];
+  }
+
+  /** Nothing is cut before Split, so the partition is one action, for Undo and for challenges. */
+  chooseSides() {
+    const ids = this.state.servers.map(({ id }) => id);
+    const moved = new Set(this.state.sides.slice(1).flat());
+    const groups = () => [true, false].map((side) => ids.filter((id) => moved.has(id) === side));
+    const draw = () => {
+      for (const [place, node] of servers.entries())
+        setAttributes(node, { "aria-pressed": String(moved.has(ids[place])) });
+      split.disabled = groups().some((side) => side.length === 0);
+    };
+    const move = (/** @type {string} */ id) => {
+      if (!moved.delete(id)) moved.add(id);
+      draw();
+    };
+    const apply = () => {
+      this.sides.hidePopover();
+      this.send({ type: "Partition", groups: groups() });
+    };
+    const servers = ids.map((id) => button(id, { onclick: () => move(id) }));
+    const split = button(FAULTS.split, { class: "rl-main", onclick: apply });
+    this.sides.replaceChildren(
+      FAULTS.howToChoose,
+      html("div", { class: "rl-sides" }, ...servers),
+      split,
+    );
+    draw();
+    this.sides.showPopover();
+  }
+}

@@ -1,0 +1,52 @@
+// The clients in the corners. A dotted line joins a waiting one to the server that has its request.
+
+import { reconcile, setAttributes, svg } from "../../js/nodes.js";
+import { clientPosition, pathBetween, pointOn, translateTo } from "./geometry.js";
+import { CLIENT } from "./layout.js";
+import { isAvailable } from "./server_controls.js";
+
+/** @import { Layout } from "./layout.js" */
+
+const LETTERS_THAT_FIT = 8;
+
+/** @param {Element} layer @param {RingState} state @param {Layout} ring */
+export function updateClients(layer, state, ring) {
+  reconcile(
+    layer,
+    state.clients.filter(({ status }) => status !== "idle" || isAvailable(state, "Submit")),
+    ({ id }) => id,
+    makeClient,
+    (node, { id, status, label, about, server }) => {
+      const [line, box] = node.children;
+      setAttributes(node, { class: status });
+      setAttributes(line, { d: server && curveTo(ring, id, server) });
+      setAttributes(box, { transform: translateTo(clientPosition(ring, id)), "aria-label": about });
+      const textLength = label.length > LETTERS_THAT_FIT && CLIENT.width - 4;
+      setAttributes(box.children[1], { text: label, textLength });
+    },
+  );
+}
+
+/** @param {ClientState} client */
+function makeClient({ id }) {
+  const box = svg(
+    "g",
+    { role: "img", "data-client": id },
+    svg("rect", { ...CLIENT, x: -CLIENT.width / 2, y: -CLIENT.height / 2, rx: 4 }),
+    svg("text", { y: 4, lengthAdjust: "spacingAndGlyphs" }),
+  );
+  return svg("g", {}, svg("path"), box);
+}
+
+/**
+ * It bends towards the middle, so that it passes a server in between and doesn't look like a link.
+ * @param {Layout} ring @param {string} client @param {string} server
+ */
+function curveTo(ring, client, server) {
+  const path = pathBetween(ring, client, server);
+  const { from, unit, end } = path;
+  const side = Math.sign(unit.x * (ring.height / 2 - from.y) - unit.y * (ring.width / 2 - from.x));
+  const bend = pointOn(path, 0.5, side * Math.min(0.7 * end, 2.6 * ring.edge));
+  const to = pointOn({ ...path, end: end + ring.edge }, 1);
+  return `M${from.x} ${from.y}Q${bend.x} ${bend.y} ${to.x} ${to.y}`;
+}

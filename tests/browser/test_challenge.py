@@ -27,9 +27,14 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     # all others would end the attempt
     expect(lab.locator(".rl-menu .rl-buttons button:visible")).to_have_text(["Crash", "Isolate"])
     lab.keyboard.press("Escape")
-    button(lab, "submit").click()
-    expect(status).to_contain_text("Not allowed here: send a command", timeout=LIMIT_MS)
+    expect(button(lab, "submit")).to_be_disabled()
+    button(lab, "partition-menu").click()
+    choices = lab.locator(".rl-dropdown button:visible:enabled")
+    expect(choices).to_have_count(1)
+    choices.get_by_text("Isolate the leader").click()
+    expect(panel).to_contain_text("1 of 4 actions", timeout=LIMIT_MS)
     button(lab, "start-again").click()
+    expect(panel).to_contain_text("0 of 4 actions", timeout=LIMIT_MS)
     expect(status).to_have_text("No more than one leader so far", timeout=LIMIT_MS)
 
     server(lab, "S4").click()

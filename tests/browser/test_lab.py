@@ -178,10 +178,11 @@ def test_keys_act_or_say_why_not(lab: Page):
     lab.keyboard.press("r")  # also after a click on a button
     expect(server(lab, "S3")).to_have_attribute("aria-label", re.compile("follower"))
 
-    lab.locator("[data-do=type]").click()
-    lab.locator("[data-field=text]").fill("SET x")
-    lab.locator("[data-field=text]").press("Enter")
-    expect(lab.locator(".rl-notice")).to_contain_text("SET x 1")
+    field = lab.locator("[data-field=text]")
+    field.fill("SET x")
+    field.press("Enter")
+    expect(lab.locator(".rl-mistake")).to_contain_text("SET x 1")
+    expect(field).to_have_value("SET x")
     before = clock_ms(lab)
     wait_until(lab, lambda: clock_ms(lab) > before)  # a malformed command does not stop the run
 

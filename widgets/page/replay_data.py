@@ -25,7 +25,14 @@ from raftcore.vocabulary.events import (
     TimerSet,
 )
 from raftcore.vocabulary.extension_messages import PreVoteReply
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, RequestVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Entry,
+    RequestVoteReply,
+)
 from widgets.page.patches import Patch, patch, rounded
 from widgets.play.frame import Frame, changed_keys
 from widgets.text.events import event_kind, event_participants, event_text
@@ -52,7 +59,7 @@ MAX_LINES = 40_000
 LONGEST_LINE = 120
 
 TRAFFIC = (MessageSent, MessageDelivered, MessageDropped)
-VOTES = (RequestVoteReply, PreVoteReply)
+IN_STATES = (RequestVoteReply, PreVoteReply, ClientRequest, ClientReply)
 TIMED = (TimerSet, QuorumHeard)
 SHAPE_FIELDS = ("kind", "reply", "ok", "hollow", "term")
 
@@ -215,9 +222,9 @@ class ViewStateBuilder:
 def changes_view_state(event: Event) -> bool:
     """Whether an event changes a state.
 
-    Messages are stored apart; only a vote in flight is also shown at the candidate.
+    Messages are stored apart; only those of votes and clients also change the ring.
     """
-    return not isinstance(event, TRAFFIC) or isinstance(event.message, VOTES)
+    return not isinstance(event, TRAFFIC) or isinstance(event.message, IN_STATES)
 
 
 def view_state_interval_ms(events: Iterable[Event]) -> float:

@@ -90,7 +90,7 @@ export function noteWordings(server) {
     line === tally ? [server.tally, kind] : inTwoLines(line),
   );
   return [
-    lines,
+    server.tally ? narrow : lines, // a narrow note fits beside a server, off its links
     narrow,
     [lines.length > 1 ? `${first} …` : first],
     ...starts.map((start) => [start]),

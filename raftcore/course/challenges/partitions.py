@@ -121,7 +121,7 @@ PARTITIONS = (
             "A candidate needs three of five votes.",
             "In a group of two servers, nobody gets three votes.",
             (
-                "Select two servers with Shift + click, then click Partition. "
+                "Click Partition, and split the servers into two and three. "
                 "Isolate one of the other three."
             ),
         ),

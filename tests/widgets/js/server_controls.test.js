@@ -86,7 +86,7 @@ test("a cluster with another Raft is offered no transfer and no change of member
   const names = (node) => {
     const servers = [running("S1", { role: "leader", node }), running("S2")];
     /** @type {any} */
-    const state = { servers, sides: [], membership: {}, can_add_server: true };
+    const state = { servers, links: [], sides: [], membership: {}, can_add_server: true };
     return controls
       .filter((one) => isOffered(one, [state.servers[1]], state))
       .map(({ name }) => name);

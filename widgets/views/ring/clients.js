@@ -46,7 +46,7 @@ function curveTo(ring, client, server) {
   const path = pathBetween(ring, client, server);
   const { from, unit, end } = path;
   const side = Math.sign(unit.x * (ring.height / 2 - from.y) - unit.y * (ring.width / 2 - from.x));
-  const bend = pointOn(path, 0.5, side * Math.min(0.7 * end, 2.6 * ring.edge));
+  const bend = pointOn(path, 0.3, side * Math.min(0.9 * end, 3 * ring.edge));
   const to = pointOn({ ...path, end: end + ring.edge }, 1);
   return `M${from.x} ${from.y}Q${bend.x} ${bend.y} ${to.x} ${to.y}`;
 }

@@ -9,7 +9,7 @@
  *   distances at which the way begins and ends.
  */
 
-const CLIENT_EDGE = 14;
+const CLIENT_EDGE = 18;
 export const ASIDE = 5;
 export const CROSS_MARK = "M-3.5 -3.5 3.5 3.5M3.5 -3.5-3.5 3.5";
 

@@ -60,7 +60,7 @@ export function ringLayout(ids, sides, width, height) {
  */
 
 /**
- * One side stands at the left: the one with which the servers move least.
+ * The smallest side stands at the left, beside C1, which usually writes to it first.
  * @param {string[]} ids @param {string[][]} sides @returns {Seats}
  */
 function seatsOf(ids, sides) {
@@ -73,13 +73,7 @@ function seatsOf(ids, sides) {
   const ordered = [...new Set(around.map(sideOf))].map((side) =>
     around.filter((id) => sideOf(id) === side),
   );
-  const choices = ordered.map((_, first) =>
-    seatsApart([...ordered.slice(first), ...ordered.slice(0, first)]),
-  );
-  const moves = choices.map(({ servers }) =>
-    servers.reduce((sum, [id, share]) => sum - Math.cos(2 * Math.PI * (share - usual(id))), 0),
-  );
-  return choices[moves.indexOf(Math.min(...moves))];
+  return seatsApart(ordered.sort((one, other) => one.length - other.length));
 }
 
 /** The first side stands at the left. @param {string[][]} sides @returns {Seats} */

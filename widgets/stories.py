@@ -80,8 +80,8 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             390,
-            "Each server keeps a log: a numbered list of changes to the data, called entries. A "
-            "new leader first adds a “no-op”, an entry that changes nothing.",
+            "Each server keeps a log: a numbered list of changes to the data, called entries, each "
+            "marked with its term. A new leader first adds a “no-op”, which changes nothing.",
             show=LOGS,
             entry=1,
         ),
@@ -315,8 +315,7 @@ def figure_8() -> Story:
         Step(
             655,
             "(d) S5 copies its own entry 2 to the others, overwriting “Paris”, which a majority "
-            "had. The write is lost. If S1 had committed it, the client would have been told that "
-            "it was safe.",
+            "had. Had S1 committed that write, its promise to the client would now be broken.",
             show=LOGS,
             servers=["S2", "S3"],
             entry=2,
@@ -332,9 +331,9 @@ def figure_8() -> Story:
         ),
         Step(
             900,
-            "Now these entries are safe, as in part (e) of the figure. S5 crashes and S1 runs for "
-            "leader again, but its log ends in term 4 and the others' logs end in term 5, so they "
-            "all refuse.",
+            "Now these entries are safe, as in part (e), and “Paris” is lost for good. S5 crashes "
+            "and S1 runs for leader, but its log ends in term 4 and the others' logs in term 5, so "
+            "they all refuse.",
             show=LOGS,
             servers=["S1"],
             entry=3,

@@ -20,7 +20,7 @@ import {
 /** @import { Label } from "./plot_geometry.js" */
 
 const FONT_PX = 13;
-const LABELS_PX = 77; // at the right of the lines
+const LABELS_PX = 68; // at the right of the lines, plus the width of an index
 const AXIS_PX = 17; // below them
 const LANE_PX = 15; // above them
 const LEGIBLE_PX = 9; // a lower lane has no labels
@@ -90,6 +90,11 @@ class CommitPlot {
     return this.model.get("drawing");
   }
 
+  /** The right edge, measured from where time begins. */
+  get right() {
+    return this.size.width - this.left;
+  }
+
   /** @param {CommitPlotState} state */
   update(state) {
     this.state = state;
@@ -116,7 +121,7 @@ class CommitPlot {
     const [low, high] = indexRange(lines.flatMap((line) => line.commits));
     const bottom = size.height - AXIS_PX;
     this.left = 6 + LETTER_PX * high.toLocaleString("en").length;
-    time.width = Math.max(1, size.width - this.left - LABELS_PX);
+    time.width = Math.max(1, size.width - 2 * this.left - LABELS_PX);
     setAttributes(this.plot, { transform: `scale(${this.scale}) translate(${this.left} 0)` });
     const top = this.drawBars(end, Math.max(0, LANES_SHARE * bottom));
     const unit = (bottom - top - 2 * MARGIN_PX) / (high - low);
@@ -143,9 +148,12 @@ class CommitPlot {
   drawBars(end, room) {
     const lanes = this.lanesBetween(this.time.begin, end);
     const height = Math.min(LANE_PX, room / (lanes.length || 1));
-    const right = this.time.width + LABELS_PX;
     const bars = lanes.flatMap((lane, row) =>
-      placeBars(lane, end, this.x.bind(this), right).map((bar, place) => ({ ...bar, row, place })),
+      placeBars(lane, end, this.x.bind(this), this.right).map((bar, place) => ({
+        ...bar,
+        row,
+        place,
+      })),
     );
     reconcile(
       this.bars,
@@ -196,7 +204,7 @@ class CommitPlot {
           ms.toLocaleString("en"),
         ),
       ]),
-      svg("text", { x: time.width + LABELS_PX - 4, y: bottom + 12, "text-anchor": "end" }, "ms"),
+      svg("text", { x: this.right - 4, y: bottom + 12, "text-anchor": "end" }, "ms"),
     );
   }
 
@@ -240,7 +248,7 @@ class CommitPlot {
     const x = this.x(at_ms);
     setAttributes(this.later, {
       x,
-      width: at_ms < end_ms ? Math.max(0, this.time.width + LABELS_PX - x) : 0,
+      width: at_ms < end_ms ? Math.max(0, this.right - x) : 0,
       height: Math.max(0, bottom - 3),
     });
     setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : 0 });

@@ -40,9 +40,9 @@ def raft_in_five_minutes() -> Story:
     cluster.run_to(1300)
     cluster.partition({"S1", "S2"})
     cluster.run_to(1310)
-    cluster.submit("C2", "SET city Berlin", through="S2")
+    cluster.submit("C1", "SET city Berlin", through="S2")
     cluster.run_to(1600)
-    cluster.submit("C1", "SET city Rome", through="S3")
+    cluster.submit("C2", "SET city Rome", through="S3")
     cluster.run_to(1750)
     cluster.heal()
     cluster.run_to(1900)
@@ -165,9 +165,8 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             1400,
-            "Next, the network splits, and S1 and S2 can't reach the others. S2 adds another "
-            "client's write, SET city Berlin, to its log but can't commit it, because two servers "
-            "are not a majority.",
+            "Next, the network splits, and S1 and S2 can't reach the others. S2 adds a new write, "
+            "SET city Berlin, to its log but can't commit it: two servers are not a majority.",
             show=STORES,
             servers=["S1", "S2"],
             entry=5,
@@ -183,7 +182,7 @@ def raft_in_five_minutes() -> Story:
         Step(
             1740,
             "Two leaders do no harm, because only the one with a majority can commit. S3 commits "
-            "“Rome” for C1, while S2 is still stuck with C2's “Berlin”.",
+            "“Rome” for another client, C2, while S2 is still stuck with “Berlin”.",
             show=STORES,
             servers=["S3", "S4", "S5"],
             entry=6,

@@ -171,17 +171,13 @@ def test_the_tasks_of_the_first_story_turn_out_as_it_teaches():
     assert not crashes.client("C1").set("x", "6").ok
 
     split.crash("S5")
-    split.submit("C1", "SET y 2", through="S2")
+    split.submit("C2", "SET y 2", through="S2")
     split.submit("C3", "SET z 3", through="S3")
     split.run_for(1000)
     assert {key for server in split.view.servers.values() for key in server.kv_store} == {
         "name",
         "city",
     }
-
-
-def test_the_first_client_is_free_at_each_task_of_the_first_story():
-    assert not any("C1" in run.view.pending for run in at_tasks(raft_in_five_minutes()))
 
 
 def test_figure_8_loses_a_write_that_a_majority_had_and_that_was_never_answered():

@@ -52,6 +52,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
     introduction: the lab slowly plays the first election and a write, explains them in captions,
         and then invites you to crash the leader. Any click or action ends this. It is left out if
         the cluster would not commit the write. Raises ConfigError unless the cluster is new.
+    show_match_index: the logs always show the leader's matchIndex and nextIndex, and not only
+        while the leader is selected.
     layout: as for any ipywidget.
 
     `playing`, `speed` and `shown_ms` are traits that you can set, observe and link. The traits
@@ -75,6 +77,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         *,
         playing: bool = True,
         introduction: bool = False,
+        show_match_index: bool = False,
         layout: LayoutLike = None,
     ) -> None:
         require_run(run)
@@ -97,6 +100,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
                 self._player = Player.of(run)
                 self._create_views(run)
                 place(self, layout)
+                if show_match_index:
+                    self.add_class("rl-show-match-index")
                 open_run(self._player, run, playing=playing)
                 if introduction:
                     self._player.introduce()

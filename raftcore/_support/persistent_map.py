@@ -6,7 +6,9 @@ the branches above it. docs/decisions/0001-dependencies.md says why we don't use
 
 import sys
 from collections.abc import ItemsView, Iterable, Iterator, Mapping, ValuesView
-from itertools import chain
+from collections.abc import Set as AbstractSet
+from itertools import chain, compress
+from operator import is_not
 from typing import Any, Self, TypeAlias, TypeVar
 
 K = TypeVar("K")
@@ -42,6 +44,13 @@ class Map(Mapping[K, V]):
     def delete(self, key: K) -> Self:
         """A copy without the key. Raises KeyError."""
         return self._copy(_without(self._root, key, 0), self._length - 1)
+
+    def differing_keys(self, other: "Map[K, V]") -> AbstractSet[K]:
+        """The keys that only one map has, or whose values differ. Values must be hashable.
+
+        What the maps share is skipped, so comparing a map with a changed copy is cheap.
+        """
+        return set(_differing(self._root, other._root))  # noqa: SLF001  of the same class
 
     def __getitem__(self, key: K) -> V:
         return self._leaf(key)[key]
@@ -113,3 +122,18 @@ def _without(node: _Node, key: object, shift: int) -> _Node:
 
 def _keys(node: _Node) -> Iterator[Any]:
     return iter(node) if isinstance(node, dict) else chain.from_iterable(map(_keys, node))
+
+
+def _items(node: _Node) -> Iterable[tuple[Any, Any]]:
+    return node.items() if isinstance(node, dict) else chain.from_iterable(map(_items, node))
+
+
+def _differing(node: _Node, other: _Node) -> Iterator[Any]:
+    if node is other:
+        return
+    if isinstance(node, list) and isinstance(other, list):
+        for place in compress(range(_WIDTH), map(is_not, node, other)):
+            yield from _differing(node[place], other[place])
+    else:
+        first, second = (it if isinstance(it, dict) else dict(_items(it)) for it in (node, other))
+        yield from (key for key, _ in first.items() ^ second.items())

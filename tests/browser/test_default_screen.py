@@ -12,8 +12,7 @@ from browser.notebook_page import OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_c
 LAPTOP = {"width": 1366, "height": 768}
 IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
 RUN = [
-    f".rl-lab [aria-label='{name}']"
-    for name in ("the cluster", "commit index", "logs", "key–value stores")
+    f".rl-lab [aria-label='{name}']" for name in ("the cluster", "commit index", "logs", "kvStore")
 ]
 CONTROLS = [
     ".rl-transport",

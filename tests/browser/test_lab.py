@@ -154,10 +154,13 @@ def test_two_leaders_at_once_are_reported(notebook: Page):
     expect(status).to_contain_text("Two servers believe they lead:", timeout=LIMIT_MS)
     expect(status).to_contain_text(f"{second} (term")
     expect(server(lab, first)).to_have_attribute("aria-label", re.compile("without a majority"))
-    expect(lab.locator(".rl-log .rl-heading")).to_contain_text(f"match, next: {second}'s")
+    expect(lab.locator(".rl-log")).not_to_contain_text("match")
+    server(lab, second).click()
+    expect(lab.locator(".rl-log thead")).to_contain_text(second)
+    expect(lab.locator(f"[data-log={first}]")).to_contain_text("match 0")
+    lab.keyboard.press("Escape")
     button(lab, "heal-all").click()
     expect(status).not_to_contain_text("Two servers", timeout=LIMIT_MS)
-    expect(lab.locator(".rl-log .rl-heading")).not_to_contain_text("match, next")
 
 
 def test_keys_act_or_say_why_not(lab: Page):

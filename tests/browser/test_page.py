@@ -293,7 +293,7 @@ def test_a_run_of_100_000_events_opens_and_can_be_navigated(open_page):
         cluster.run_for(1_000)
     page = open_page(cluster)
     page.keyboard.press("End")
-    expect(page.locator(".rl-log")).to_contain_text("SET x 1")
+    expect(page.locator(".rl-log").get_by_title("SET x 1").last).to_be_visible()
     applied = str(cluster.view.servers["S1"].last_applied)
     expect(page.locator(".rl-kv [data-store=S1]")).to_have_attribute(
         "title", f"S1 has applied its log up to entry {applied}."
@@ -330,3 +330,28 @@ def test_on_a_phone_servers_do_not_overlap_and_nothing_scrolls_sideways(open_pag
         dist((a["x"], a["y"]), (b["x"], b["y"])) >= a["width"] for a, b in combinations(discs, 2)
     )
     assert page.evaluate("document.documentElement.scrollWidth") == 390
+
+
+def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
+    cluster = Cluster(size=5, seed=7)
+    for key in (*(f"account:{number}" for number in range(12)), "total"):
+        cluster.client("C1").set(key, "first")
+    cluster.run_for(200)
+    cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
+    cluster.client("C1").set("total", "second")
+    cluster.run_for(200)
+    page = open_page(cluster)
+    page.set_viewport_size({"width": 660, "height": 900})
+    page.keyboard.press("End")
+    logs, stores = (page.get_by_role("region", name=name) for name in ("logs", "kvStore"))
+    newest = logs.get_by_title("SET total second").last
+    expect(newest.locator("span, b")).to_have_text(["total", "second"])
+    expect(stores.locator("[data-key=total]")).to_have_text(["first"] * 2 + ["second"] * 3)
+    for cell in (newest, stores.get_by_text("second").last):
+        expect(cell).to_be_in_viewport(ratio=0.99)
+        assert cell.evaluate("cell => cell.scrollWidth <= cell.clientWidth")
+    newest.click()
+    expect(page.locator(".rl-log .rl-detail")).to_contain_text("SET total second")
+    page.keyboard.press("Escape")
+    stores.get_by_role("button", name="more, all equal").click()
+    expect(stores.get_by_role("button", name="more, 1 different")).to_be_visible()

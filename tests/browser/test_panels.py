@@ -137,14 +137,12 @@ def test_arrows_go_from_tab_to_tab_and_a_command_without_a_key_gets_advice(lab: 
     expect(lab.get_by_role("tabpanel", name="Links")).to_be_visible()
 
 
-def test_the_buttons_above_the_logs_reach_entries_that_do_not_fit(notebook: Page):
+def test_a_fold_opens_with_a_click(notebook: Page):
     opened(notebook, LONG_LOG)
-    last = notebook.locator("[data-log=S1] [data-index='30']")
-    expect(last).not_to_be_in_viewport()
-    shown = notebook.locator(".rl-log .rl-index").first
-    while button(notebook, "later").is_enabled():
-        before = shown.inner_text()
-        button(notebook, "later").click()
-        # the buttons change with it, one frame after the click
-        expect(shown).not_to_have_text(before, timeout=LIMIT_MS)
-    expect(last).to_be_in_viewport()
+    newest = notebook.locator("[data-log=S1] [data-index='30']")
+    expect(newest).to_be_visible()
+    notebook.locator("[data-log=S1] .rl-fold").click()
+    expect(notebook.locator("[data-log=S1] [data-index='5']")).to_be_visible(timeout=LIMIT_MS)
+    expect(newest).to_be_hidden()
+    button(notebook, "follow").click()
+    expect(newest).to_be_visible(timeout=LIMIT_MS)

@@ -1,5 +1,7 @@
 """Six runs with real data, all of which must be readable on the screen."""
 
+from msgspec.structs import replace
+
 from raftcore import BASIC, Cluster, Config
 from raftcore.staging import RECIPE_SEED
 
@@ -31,8 +33,10 @@ def two_leaders() -> Cluster:
     """20 keys. SET city Berlin will be lost, and the stores differ in balance, color and mykey."""
     users = [f"user:{number} customer-{number + 40}@example.org" for number in range(15)]
     writes = [*users, "balance 900", "color red", "name alice", "city Paris"]
-    cluster = _after([f"SET {write}" for write in writes])
-    cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
+    patient = replace(BASIC, client_retry_ms=5_000)  # a retry would be a second entry
+    cluster = _after([f"SET {write}" for write in writes[:-1]], config=patient)
+    _write(cluster, [f"SET {writes[-1]}"], client="C2")
+    cluster.partition({"S1", "S2", "C1"}, {"S3", "S4", "S5", "C2"})
     cluster.submit("C1", "SET city Berlin", through="S1")
     cluster.run_for(600)
     for write in ("color blue", "balance 1000", "balance 1275", "color green", "mykey myvalue"):

@@ -6,7 +6,7 @@ from browser.lab_page import button, clock_ms, leader, open_tab, server
 from playwright.sync_api import Page, Route, expect
 
 START_MS, LIMIT_MS = 240_000, 60_000
-RUN = ("the cluster", "commit index", "logs", "key–value stores")
+RUN = ("the cluster", "commit index", "logs", "kvStore")
 
 
 def open_without_python(visit: Callable[..., Page]) -> tuple[Page, Route]:

@@ -3,9 +3,12 @@
 from collections.abc import Callable
 
 from raftcore import Cluster, Config, Set
-from tools.bench.measurement import Measurement, processor_s
+from tools.bench.measurement import Measurement, best_of, processor_s
+from widgets import Lab
+from widgets.play.player import Player
 
 ROUNDS, CALLS = 5, 20
+FRAMES, FRAME_GROWTH = 10, 1.2
 
 
 def idle_second(events: int) -> Callable[[], object]:
@@ -41,8 +44,44 @@ def growth(name: str, prepare: Callable[[int], Callable[[], object]], size: int)
     return Measurement(name, ours, theirs, large / small, is_cost=True)
 
 
+def frames_per_s(cluster: Cluster, keys: int) -> float:
+    """The frames of a whole lab per second of processor time, with a write before each."""
+    spent_s = 0.0
+    with Lab(cluster, playing=False):
+        player = Player.of(cluster)
+        for number in range(FRAMES):
+            with player._lock:  # noqa: SLF001  or the player's thread might send this frame
+                cluster.client("C1").set(f"order:{number % keys}", f"at-{cluster.now_ms:.0f}")
+                spent_s += processor_s(player.publish)
+    return FRAMES / spent_s
+
+
+def filled(entries: int, keys: int) -> Cluster:
+    """Five servers that have applied this many writes, and kept them all in their logs."""
+    cluster = Cluster(size=5, seed=5, config=Config(snapshot_every=0))
+    for number in range(entries):
+        cluster.client("C1").set(f"order:{number % keys}", f"parcel-{number}")
+    return cluster
+
+
+def frame() -> Measurement:
+    long = filled(10_000, 1_000)  # the short run is new in each round, so that it stays short
+    small, large = best_of(
+        ROUNDS, lambda: frames_per_s(filled(10, 10), 10), lambda: frames_per_s(long, 1_000)
+    )
+    return Measurement(
+        "a frame of the lab during writes, by entries and keys",
+        f"{1e6 / large:,.0f} µs at 10,000 and 1,000",
+        f"{1e6 / small:,.0f} µs at 10 and 10",
+        small / large,
+        f"≤ {FRAME_GROWTH}",
+        small / large <= FRAME_GROWTH,
+    )
+
+
 def measurements() -> list[Measurement]:
     return [
         growth("1 s without commands, by events so far", idle_second, 1_000_000),
         growth("a command, by entries in the log", command, 100_000),
+        frame(),
     ]

@@ -1,16 +1,17 @@
 """The key-value stores of all servers at one moment."""
 
-from itertools import chain, islice
+from collections.abc import Iterator
+from itertools import accumulate, pairwise
 
 import pandas as pd
 from msgspec import Struct
 
 from raftcore.trace.run import Run
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.commands import Append, Cas, Set
 from widgets.figures.canvas import ORANGE, Figure, Span, plain
 from widgets.figures.panels import (
+    CHARACTERS,
     SHADE,
     Box,
     Drawing,
@@ -21,18 +22,15 @@ from widgets.figures.panels import (
     server_rows,
     static_figure,
 )
+from widgets.models.stores import StoreKeys, most_advanced
 from widgets.play.frame import Frame
-from widgets.text.format import clip
-
-KEYS = 6
-RECENT_ENTRIES = 100
-CHARACTERS = 42
-"""This many fit in a row at half the width of a notebook."""
+from widgets.text.commands import value_text
+from widgets.text.format import fit, shorten
 
 
 def kv_store(run: Run, at_ms: float | None = None) -> Figure:
-    """Each server's values at `at_ms` (simulated milliseconds), or at the end: of the 6 keys that
-    were written last.
+    """Each server's values at `at_ms` (simulated milliseconds), or at the end: of the keys that
+    differ, and then of those written last, as many as fit.
 
     A value is orange if it differs from that of the server that has applied most. Raises
     ConfigError for an invalid time.
@@ -58,10 +56,14 @@ class Stores(Panel):
 
     def __init__(self, *, compact: bool = False) -> None:
         self._is_compact = compact
+        self._keys = StoreKeys()
+        self._shown: list[str] = []
 
     def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
         view = frame.view
-        rows, keys, ahead = list(view.servers), shown_keys(view), most_advanced(view)
+        self._keys.follow(view)
+        widths = self._keys.fit(CHARACTERS)
+        keys = self._shown = _keep_columns(self._shown, sorted(widths))
         if self._is_compact and not keys:
             hidden = {"visible": False}
             return Drawing(
@@ -72,74 +74,62 @@ class Stores(Panel):
                 xaxis=hidden,
                 yaxis=hidden,
             )
-        width, latest = max(len(keys), 1), ahead.kv_store
-        shown = []
-        for cell in store_cells(view):
-            row, column = rows.index(cell.server), keys.index(cell.key)
-            text = "–" if cell.value is None else plain(clip(cell.value, CHARACTERS // width))
-            value = "is absent" if cell.value is None else f"= {plain(clip(cell.value, 50))}"
-            hover = f"{cell.server}: {plain(clip(cell.key, 50))} {value}"
-            fill = SHADE if cell.value == latest.get(cell.key) else pale(ORANGE, 0.22)
-            shown.append(Box(row, column - 0.49, column + 0.49, text, hover, fill))
-        remarks = [f"{len(keys)} of {len(latest):,} keys"] * (len(latest) > len(keys))
-        if any(box.fill != SHADE for box in shown):
-            remarks.append(f"orange: differs from {ahead.id}")
-        shown += [
-            Box(
-                row,
-                -0.49,
-                width - 0.51,
-                "empty" if server.alive else "no store while crashed",
-                server.id,
-            )
-            for row, server in enumerate(view.servers.values())
-            if not (server.alive and keys)
-        ]
+        edges = list(accumulate((widths[key] for key in keys), initial=0))
+        spans = dict(zip(keys, pairwise(edges), strict=True))
+        remarks = [self._keys.rest_text(keys)]
+        if self._keys.differing:
+            remarks.insert(0, f"orange: differs from {most_advanced(view).id}")
+        end = max(edges[-1], 1)
         return Drawing(
-            title=f"<b>kvStore</b>   {'; '.join(remarks)}",
-            height_px=(15 if self._is_compact else 22) * len(rows),
-            traces=[boxes("values", shown, 0.9, constraintext="none")],
+            title=f"<b>kvStore</b>   {'; '.join(filter(None, remarks))}",
+            height_px=(15 if self._is_compact else 22) * len(view.servers),
+            traces=[boxes("values", list(_values(view, spans, end)), 0.9, constraintext="none")],
             xaxis={
                 "visible": True,
-                "range": [-0.5, width - 0.5],
-                "tickvals": list(range(width)),
-                "ticktext": [plain(clip(key, CHARACTERS // width)) for key in keys] or [" "],
+                "range": [0, end],
+                "tickvals": [sum(span) / 2 for span in spans.values()] or [0],
+                "ticktext": [plain(fit(self._keys.heading(key), widths[key])) for key in keys]
+                or [" "],
             },
-            yaxis={"visible": True, **server_rows(rows)},
+            yaxis={"visible": True, **server_rows(list(view.servers))},
         )
 
     def table(self, view: ClusterView) -> pd.DataFrame:
         types = dict.fromkeys(("server", "key", "value"), "string")
-        return cell_table(view, store_cells(view), types)
+        return cell_table(view, store_cells(view, self._shown), types)
 
 
-def most_advanced(view: ClusterView) -> ServerView:
-    """The server that has applied most."""
-    return max(view.servers.values(), key=lambda server: server.last_applied)
+def _keep_columns(before: list[str], wanted: list[str]) -> list[str]:
+    """The wanted keys. Those that were shown before keep their columns.
+
+    >>> _keep_columns(["b", "c"], ["a", "c", "d"])
+    ['a', 'c', 'd']
+    """
+    kept = before[: len(wanted)]
+    added = (key for key in wanted if key not in kept)
+    return [*(key if key in wanted else next(added) for key in kept), *added]
 
 
-def shown_keys(view: ClusterView) -> list[str]:
-    """The keys of the stores, sorted. Of more than KEYS, those that were written last."""
-    ahead = most_advanced(view)
-    stores = [server.kv_store for server in (ahead, *view.servers.values()) if server.alive]
-    applied = ahead.log.window(ahead.last_applied - RECENT_ENTRIES, ahead.last_applied)
-    written = (
-        entry.command.key
-        for entry in reversed(applied)
-        if isinstance(entry.command, Set | Append | Cas)
-    )
-    candidates = dict.fromkeys(chain(written, *(islice(store, KEYS) for store in stores)))
-    return sorted(
-        islice((key for key in candidates if any(key in store for store in stores)), KEYS)
-    )
+def _values(view: ClusterView, spans: dict[str, tuple[int, int]], end: int) -> Iterator[Box]:
+    latest = most_advanced(view).kv_store
+    for row, server in enumerate(view.servers.values()):
+        if not (server.alive and spans):
+            yield Box(row, 0, end, "empty" if server.alive else "no store while crashed", server.id)
+            continue
+        for key, (left, right) in spans.items():
+            value = server.kv_store.get(key)
+            text = fit(value_text(value), right - left - 1)
+            whole = "is absent" if value is None else f"= {shorten(value, 50)}"
+            hover = f"{server.id}: {shorten(key, 50)} {whole}"
+            fill = SHADE if value == latest.get(key) else pale(ORANGE, 0.22)
+            yield Box(row, left + end / 400, right - end / 400, plain(text), plain(hover), fill)
 
 
-def store_cells(view: ClusterView) -> list[StoreCell]:
+def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:
     """The keys that are shown, for each running server.
 
     A store is volatile, so a crashed server has none.
     """
-    keys = shown_keys(view)
     return [
         StoreCell(server.id, key, server.kv_store.get(key))
         for server in view.servers.values()

@@ -1,6 +1,7 @@
 """The logs of all servers at one moment."""
 
 from collections.abc import Iterator
+from math import inf
 
 import pandas as pd
 from msgspec import Struct
@@ -11,8 +12,9 @@ from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
-from widgets.figures.canvas import GREY, Figure, Props, Span, plain
+from widgets.figures.canvas import GREY, RED, Figure, Span, plain
 from widgets.figures.panels import (
+    CHARACTERS,
     SHADE,
     TEXT_PX,
     Box,
@@ -25,20 +27,15 @@ from widgets.figures.panels import (
     server_rows,
     static_figure,
 )
+from widgets.models.log_layout import Cell, Column, fit_columns, row_cells
+from widgets.models.logs import holds, lost_from
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text
-from widgets.text.format import LONGEST, clip
+from widgets.text.format import LONGEST
 
-FEWEST_COLUMNS, COLUMNS = 8, 10
 ROW_PX = 29
-HALF_WIDTH, HALF_HEIGHT = 0.47, 0.45  # of a cell, in columns and rows
-TERMS: Props = {
-    "type": "scatter",
-    "mode": "text",
-    "hoverinfo": "skip",
-    "textfont": {"size": TEXT_PX, "weight": 700},
-}
+HALF_HEIGHT = 0.45  # of a cell, in rows
 STATES = {
     True: "committed",
     False: "not known to be committed",
@@ -47,10 +44,10 @@ STATES = {
 
 
 def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = None) -> Figure:
-    """The logs at `at_ms` (simulated milliseconds), or at the end: 10 entries from `from_index` on,
-    or the last ones.
+    """The logs at `at_ms` (simulated milliseconds), or at the end: the newest entries and those
+    where logs differ, or the entries from `from_index` on. The others are folded.
 
-    A cell has the entry's term, and below it the command if that fits; point at it for all of it.
+    A cell has the key above the value, and the term in its corner; point at it for the command.
     Colour: term. Filled: the server knows that the entry is committed. Dashed: it does not. Pale
     without a border: the server is crashed. Raises ConfigError for an invalid time or index.
     """
@@ -75,8 +72,25 @@ class LogCell(Struct, frozen=True):
     committed: bool | None
 
 
+class Placed(Struct, frozen=True):
+    """A cell in the row of its server."""
+
+    row: int
+    server: ServerView
+    cell: Cell
+
+    @property
+    def committed(self) -> bool | None:
+        return self.cell.last <= self.server.commit_index if self.server.alive else None
+
+    @property
+    def ink(self) -> str:
+        is_filled = self.cell.is_entry and self.committed
+        return term_colours(self.server.log[self.cell.last].term)[1] if is_filled else GREY
+
+
 class Logs(Panel):
-    """A row of entries for each server, from the index `first` on, or up to the last one."""
+    """A row of entries for each server, from the index `first` on, or the most important ones."""
 
     name = "logs"
 
@@ -85,45 +99,35 @@ class Logs(Panel):
 
     def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
         view = frame.view
-        servers, columns = list(view.servers.values()), self._columns(view)
-        rows = list(view.servers)
-        cells = [(rows.index(cell.server), cell) for cell in _cells(view, columns)]
-        entries = [_entry(row, cell) for row, cell in cells]
-        terms = {
-            "x": [cell.index for _, cell in cells],
-            "y": [row - 0.2 for row, _ in cells],
-            "text": [str(cell.term or "?") for _, cell in cells],
-            "textfont.color": [box.ink for box in entries],
-        }
-        # Plotly keeps a margin around a text, so these invisible boxes are larger than the cells.
-        commands = [
-            Box(
-                row + 0.2,
-                cell.index - 0.56,
-                cell.index + 0.56,
-                plain(clip(cell.command, 16)),
-                ink=box.ink,
-            )
-            for (row, cell), box in zip(cells, entries, strict=True)
+        servers, lost = list(view.servers.values()), lost_from(view)
+        columns = fit_columns(view, CHARACTERS, self._first)
+        cells = [
+            Placed(row, server, cell)
+            for row, server in enumerate(servers)
+            for cell in row_cells(server, columns)
         ]
-        notes = [box for row, server in enumerate(servers) for box in _notes(row, server, columns)]
-        ticks = columns[:: 1 if columns.stop <= 1_000 else 3]
+        entries = [it for it in cells if it.cell.is_entry]
+        folds = [it for it in cells if not it.cell.is_entry]
+        doomed = [it for it in cells if it.cell.last >= lost.get(it.server.id, inf)]
+        unsure = [
+            it for it in cells if it.cell.stripes and it.committed is False and it not in doomed
+        ]
+        legend = "dashed: not known to be committed" + "; red: will be lost" * bool(lost)
         return Drawing(
-            title="<b>Applied entries</b>"
-            if view.is_opaque
-            else "<b>Logs</b>   dashed: not known to be committed",
-            height_px=ROW_PX * len(rows),
+            title="<b>Applied entries</b>" if view.is_opaque else f"<b>Logs</b>   {legend}",
+            height_px=ROW_PX * len(servers),
             traces=[
-                boxes("entries", entries, 2 * HALF_HEIGHT),
-                Trace("terms", TERMS, terms),
-                boxes("commands", commands, 1.5, hoverinfo="skip"),
-                boxes("log notes", notes, 2 * HALF_HEIGHT),
-                _dashes([(row, cell.index) for row, cell in cells if cell.committed is False]),
+                boxes("entries", [_entry(it) for it in entries], 2 * HALF_HEIGHT),
+                boxes("folds", [box for it in folds for box in _fold(it)], 1.6 * HALF_HEIGHT),
+                _texts("terms", [_term(it) for it in entries], TEXT_PX - 2),
+                _texts("commands", [_label(it) for it in cells], TEXT_PX),
+                _dashes(STATES[False], unsure, GREY, 1),
+                _dashes("will be lost", doomed, RED, 2),
             ],
             xaxis={
-                "range": [columns.start - 0.56, columns.stop - 0.44],
-                "tickvals": list(ticks),
-                "tickformat": ",d",
+                "range": [0, max(sum(it.width for it in columns), CHARACTERS * 0.8)],
+                "tickvals": [it.left + it.width / 2 for it in columns],
+                "ticktext": [it.heading for it in columns],
             },
             yaxis=server_rows([_heading(server) for server in servers]),
         )
@@ -136,15 +140,10 @@ class Logs(Panel):
             "command": "string",
             "committed": "boolean",
         }
-        return cell_table(view, _cells(view, self._columns(view)), types)
-
-    def _columns(self, view: ClusterView) -> range:
-        end = max(server.log.last_index for server in view.servers.values())
-        first = max(1, end - COLUMNS + 1 if self._first is None else min(self._first, end))
-        return range(first, first + min(max(end - first + 1, FEWEST_COLUMNS), COLUMNS))
+        return cell_table(view, _cells(view, fit_columns(view, CHARACTERS, self._first)), types)
 
 
-def _cells(view: ClusterView, columns: range) -> list[LogCell]:
+def _cells(view: ClusterView, columns: list[Column]) -> list[LogCell]:
     return [
         LogCell(
             server.id,
@@ -154,8 +153,8 @@ def _cells(view: ClusterView, columns: range) -> list[LogCell]:
             index <= server.commit_index if server.alive else None,
         )
         for server in view.servers.values()
-        for index in columns
-        if server.log.base_index < index <= server.log.last_index
+        for index in (column.first for column in columns if not column.is_fold)
+        if holds(server.log, index)
     ]
 
 
@@ -165,40 +164,59 @@ def _heading(server: ServerView) -> str:
     return f'{server.id}<br><span style="font-size:9px">{state}</span>' if state else server.id
 
 
-def _entry(row: int, cell: LogCell) -> Box:
-    fill, ink = term_colours(cell.term)
-    return Box(
-        row,
-        cell.index - HALF_WIDTH,
-        cell.index + HALF_WIDTH,
-        "",
-        f"{cell.server}, index {cell.index:,}, term {cell.term or 'unknown'}<br>"
-        f"{plain(cell.command)}<br>{STATES[cell.committed]}",
-        *((fill, ink) if cell.committed else (pale(fill, 0.16), GREY)),
+def _entry(placed: Placed) -> Box:
+    server, index = placed.server, placed.cell.last
+    [(left, right, term)] = placed.cell.stripes
+    fill, _ = term_colours(term)
+    hover = (
+        f"{server.id}, index {index:,}, term {term or 'unknown'}<br>"
+        f"{plain(command_text(server.log[index].command, LONGEST))}<br>{STATES[placed.committed]}"
     )
+    return Box(placed.row, left, right, "", hover, fill if placed.committed else pale(fill, 0.16))
 
 
-def _dashes(places: list[tuple[int, Index]]) -> Trace:
-    """The borders of the cells in these rows and columns. Those of bars can't be dashed."""
-    corners = [(-1, -1), (1, -1), (1, 1), (-1, 1), (-1, -1)]
+def _fold(placed: Placed) -> Iterator[Box]:
+    log, column = placed.server.log, placed.cell.column
+    hover = f"{placed.server.id}'s log ends at index {log.last_index:,}"
+    if log.base_index:
+        hover += f", and its snapshot at {log.base_index:,}"
+    if not placed.cell.stripes:
+        yield Box(placed.row, column.left, column.left + column.width, "", hover, SHADE)
+    for left, right, term in placed.cell.stripes:
+        yield Box(placed.row, left, right, "", hover, pale(term_colours(term)[0], 0.25))
+
+
+def _term(placed: Placed) -> Box:
+    [(left, _, term)] = placed.cell.stripes
+    text = str(term or "?")
+    return Box(placed.row - 0.28, left, left + len(text) + 0.5, text, ink=placed.ink)
+
+
+def _label(placed: Placed) -> Box:
+    column, text = placed.cell.column, "<br>".join(map(plain, filter(None, placed.cell.lines)))
+    return Box(placed.row, column.left, column.left + column.width, text, ink=placed.ink)
+
+
+def _texts(name: str, shown: list[Box], size: int) -> Trace:
+    """The texts of these boxes. In bars, plotly would hide those that come close to the edge."""
+    style = {"type": "scatter", "mode": "text", "hoverinfo": "skip", "textfont": {"size": size}}
+    data = {
+        "x": [(box.left + box.right) / 2 for box in shown],
+        "y": [box.y for box in shown],
+        "text": [box.text for box in shown],
+        "textfont.color": [box.ink for box in shown],
+    }
+    return Trace(name, style, data)
+
+
+def _dashes(name: str, cells: list[Placed], colour: str, width: int) -> Trace:
+    """The borders of these cells. Those of bars can't be dashed."""
     x, y = list[float | None](), list[float | None]()
-    for row, index in places:
-        x += [*(index + side * HALF_WIDTH for side, _ in corners), None]
-        y += [*(row + side * HALF_HEIGHT for _, side in corners), None]
-    line = {"color": GREY, "width": 1, "dash": "3px,2px"}
+    for placed in cells:
+        left, right = placed.cell.stripes[0][0], placed.cell.stripes[-1][1]
+        top, bottom = placed.row - HALF_HEIGHT, placed.row + HALF_HEIGHT
+        x += [left, right, right, left, left, None]
+        y += [top, top, bottom, bottom, top, None]
+    line = {"color": colour, "width": width, "dash": "3px,2px"}
     style = {"type": "scatter", "mode": "lines", "line": line, "hoverinfo": "skip"}
-    return Trace(STATES[False], style, {"x": x, "y": y})
-
-
-def _notes(row: int, server: ServerView, columns: range) -> Iterator[Box]:
-    """What a row shows in place of entries: a snapshot, or where a log ends that has no entry
-    in these columns.
-    """
-    log, left = server.log, columns.start - HALF_WIDTH
-    if log.base_index >= columns.start:
-        right = min(log.base_index, columns[-1]) + HALF_WIDTH
-        hover = f"{server.id}'s snapshot, up to index {log.base_index:,}"
-        yield Box(row, left, right, "snapshot" if right - left > 1 else "…", hover, SHADE)
-    elif columns.start > max(1, log.last_index):
-        text = f"← ends at index {log.last_index:,}" if log.last_index else "empty"
-        yield Box(row, left, left + len(columns) / 2, text, f"{server.id}: {text}", SHADE)
+    return Trace(name, style, {"x": x, "y": y})

@@ -23,6 +23,7 @@ from widgets.play.frame import Frame
 
 TITLE_PX, AXIS_PX, TEXT_PX = 22, 22, 10
 HEADING_PX = 48  # for a title that the user gives the whole figure
+CHARACTERS = 70  # in a row of the logs or stores, at half the width of a notebook
 SHADE = "rgba(119, 131, 143, 0.16)"
 OWN = "panel"
 """Marks the traces that updates change. The user may add others."""

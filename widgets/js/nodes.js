@@ -153,16 +153,6 @@ export function clockText(ms) {
   return `${Math.round(ms).toLocaleString("en")} ms`;
 }
 
-/**
- * Whether a text may be wider than this many digits. The attribute data-long lets its cell cut it
- * off; each cell that can is a layer for the browser, and hundreds of them would take more time to
- * paint than everything else.
- * @param {string} text @param {number} digits
- */
-export function isLong(text, digits) {
-  return text.length > digits || /[^a-ln-vx-z0-9 .,:=×–-]/.test(text);
-}
-
 // ---- focus and availability
 
 /**

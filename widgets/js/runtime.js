@@ -10,7 +10,7 @@ import { answerQuestions } from "./why.js";
 /**
  * Commands that the kernel's side of a view handles itself.
  * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number } | { type:
- *   "ScrollLog", from: number | null } | { type: "FilterKeys", text: string } | { type:
+ *   "ScrollLog", from: number | null } | { type: "FilterKeys", text: string, skip: number } | { type:
  *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null }} ViewCommand
  */
 /**

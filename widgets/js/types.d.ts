@@ -2,7 +2,7 @@
 
 type AnswerKind = "choice" | "several" | "number" | "order";
 type VerdictName = "holds" | "broken" | "idle" | "skipped" | "ahead" | "unknown" | "waits";
-type EntryState = [number, string, string, string];
+type EntryState = [number, string, string, string, string];
 type RoleName = "follower" | "candidate" | "leader" | "non-leader";
 type ServerPlace = "voter" | "learner" | "outsider";
 type VoteStatus = "held" | "flying" | "refused" | "none";
@@ -366,8 +366,9 @@ interface SnapshotState {
 
 /** One server's log, up to index `last`.
 
-cells: positions in the list of entries, from index `first` on.
-
+cells: for each ranked index, a position in the list of entries, or None.
+terms: the first index, last index and term of each colour in its folds.
+lost_from: the index from which its entries will be overwritten.
 commit: its commit index; of a crashed server, the one that it had.
 match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
 in a word and in sentences. */
@@ -378,13 +379,13 @@ interface LogRowState {
   paused: boolean;
   place: "voter" | "learner" | "outsider";
   role: "follower" | "candidate" | "leader" | "non-leader";
-  term: number;
   commit: number;
   synced: number;
   snapshot: SnapshotState | null;
-  first: number;
   last: number;
-  cells: number[];
+  cells: (number | null)[];
+  terms: [number, number, number][];
+  lost_from: number | null;
   match: number | null;
   next: number | null;
   sending: string;
@@ -402,22 +403,23 @@ interface CopiesState {
   contested: boolean;
 }
 
-/** A window of all logs, from index `first` to `last`.
+/** All logs at the indexes `ranked`, of which the first is the most important.
 
-begin, end: the first and last index of any. commit: the highest one.
-
-copies: for each index in the window that is not known to be committed.
+begin, end: the first and last index of any. is_scrolled: whether a fold is open.
+leader: the latest one, or "". loss: a sentence about entries that will be lost, or "".
+copies: for each ranked index that is not known to be committed.
 is_opaque: whether the rows show what opaque nodes have applied, instead of their logs. */
 interface LogState {
   begin: number;
-  first: number;
-  last: number;
   end: number;
-  commit: number;
+  ranked: number[];
+  is_scrolled: boolean;
+  leader: string;
+  loss: string;
   is_opaque: boolean;
   copies: CopiesState[];
   servers: LogRowState[];
-  entries: [number, string, string, string][];
+  entries: [number, string, string, string, string][];
   can_ask?: boolean;
   violated?: string[];
   evidence?: Record<string, Record<string, string[]>>;
@@ -777,25 +779,30 @@ interface StoreHeading {
 
 /** A key's column.
 
-cells: for each server a position in `values` ([short, full]), None where the key is absent. */
+values: each as a label and in full (None: absent). The first is that of the server `ahead`.
+cells: for each server, a position in `values`. */
 interface KeyState {
   key: string;
-  title: string;
-  cells: (number | null)[];
-  values: string[][];
-  differs: boolean[];
+  cells: number[];
+  values: ([string, string | null])[];
 }
 
-/** The key-value stores.
+/** The most important keys, after the first `skip`.
 
-more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run. */
+ranked: positions in `keys`, the most important first.
+total, differing: how many keys contain the filter, and how many of those differ.
+ahead: the server that has applied most. filter: absent in an exported page.
+discontinuity: counts the jumps in time and from run to run. */
 interface StoresState {
   servers: StoreHeading[];
   keys: KeyState[];
-  more: number;
-  filter: string;
-  discontinuity: number;
-  leader: string | null;
+  ranked: number[];
+  skip: number;
+  total: number;
+  differing: number;
+  ahead: string;
+  filter?: string;
+  discontinuity?: number;
 }
 
 /** The moment shown, the run's end, and the length of time to show.

@@ -33,8 +33,9 @@ from raftcore.vocabulary.messages import (
     Entry,
     RequestVoteReply,
 )
+from widgets.models.stores import StoreKeys
 from widgets.page.patches import Patch, patch, rounded
-from widgets.play.frame import Frame, changed_keys
+from widgets.play.frame import Frame
 from widgets.text.events import event_kind, event_participants, event_text
 from widgets.text.format import clip
 from widgets.text.messages import message_text
@@ -48,13 +49,14 @@ from widgets.views.event_feed.line_kinds import KINDS, LineKinds
 from widgets.views.log.log_grid import entry_state, log_state
 from widgets.views.ring.ring import MAX_FLIGHTS, flight, ring_state
 from widgets.views.status.status_line import status_state
-from widgets.views.stores.kv_table import StoresTable
+from widgets.views.stores.kv_table import stores_state
 
 ReplayData: TypeAlias = dict[str, Any]
 T = TypeVar("T")
 
 MAX_VIEW_STATES = 7_000
 MAX_MESSAGES = 60_000
+MAX_KEYS = 50
 MAX_LINES = 40_000
 LONGEST_LINE = 120
 
@@ -195,15 +197,14 @@ class ViewStateBuilder:
 
     def __init__(self, run: Run, entries: ValueIndex[Entry]) -> None:
         self._entries = entries
-        self._stores = StoresTable()
-        self._frames = 0
+        self._keys = StoreKeys()
         self._quiet: ViewState = {}
 
     def __call__(self, view: ClusterView, news: Sequence[Event]) -> ViewState:
         if not self._quiet or not all(isinstance(event, TIMED) for event in news):
             self._quiet = {
                 "log": log_state(view, None, self._entries.__getitem__),
-                "kv": self._kv(view, news),
+                "kv": stores_state(view, self._keys, count=MAX_KEYS),
             }
         return {
             "ring": ring_state(view),
@@ -211,12 +212,6 @@ class ViewStateBuilder:
             "status": {**status_state(Frame(view=view)), "unclear": False},
             **self._quiet,
         }
-
-    def _kv(self, view: ClusterView, news: Sequence[Event]) -> ViewState:
-        self._frames += 1
-        return self._stores.view_state(
-            Frame(view=view, number=self._frames, changed_keys=changed_keys(news))
-        )
 
 
 def changes_view_state(event: Event) -> bool:

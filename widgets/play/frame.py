@@ -1,7 +1,5 @@
 """The immutable data that views draw. A view reads nothing else, neither a cluster nor a server."""
 
-from collections.abc import Iterable
-
 from msgspec import Struct
 
 from raftcore.trace.diff import Difference
@@ -10,21 +8,12 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import (
     AnyEvent,
-    Applied,
-    Crashed,
-    Created,
-    Event,
-    Halted,
-    Restarted,
-    SnapshotInstalled,
 )
 from widgets.play.commands import AutopilotStrength
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.play.speed import DEFAULT_SPEED
 from widgets.play.telling import Telling
-
-REPLACES_STORE = (Crashed, Created, Halted, Restarted, SnapshotInstalled)
 
 
 class BranchInfo(Struct, frozen=True):
@@ -113,8 +102,7 @@ class Frame(Struct, frozen=True, kw_only=True):
         checks.
     events: those since the frame before; after a discontinuity the latest ones up to this moment.
         position: how many events there are up to this moment. discontinuity: counts the jumps in
-        time and from run to run. changed_keys: the keys whose values changed in any store since the
-        frame before, None if a whole store may have changed.
+        time and from run to run.
     paused_position: the position at which this run was last shown paused at an event.
     syncing: the servers whose disks are syncing, where a sync lasts until somebody ends it (model
         checker).
@@ -135,7 +123,6 @@ class Frame(Struct, frozen=True, kw_only=True):
     position: int = 0
     paused_position: int = 0
     discontinuity: int = 0
-    changed_keys: frozenset[str] | None = None
     syncing: tuple[ServerId, ...] = ()
 
     @property
@@ -149,17 +136,3 @@ class Frame(Struct, frozen=True, kw_only=True):
     def run_name(self) -> str:
         """What the lab calls this run."""
         return next((one.name for one in self.lab.branches if one.number == self.run), "")
-
-
-def changed_keys(events: Iterable[Event]) -> frozenset[str] | None:
-    """The keys whose values these events changed in any store; None if a server lost or replaced
-    its store.
-    """
-    keys = set()
-    for event in events:
-        if type(event) is Applied:
-            if event.changed_key is not None:
-                keys.add(event.changed_key)
-        elif type(event) in REPLACES_STORE:
-            return None
-    return frozenset(keys)

@@ -11,7 +11,7 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
 from widgets.play.branch import Branch
-from widgets.play.frame import Frame, LabState, changed_keys
+from widgets.play.frame import Frame, LabState
 
 MAX_EVENTS = 4_000
 """Events in one frame.
@@ -124,7 +124,7 @@ class Pane:
             if self._latest_branch is None
             else latest_events(self._latest_branch.run, frame.position)
         )
-        observer.show(replace(frame, events=events, changed_keys=None))
+        observer.show(replace(frame, events=events))
         self.observers.append(observer)
 
     def _next_frame(self, moment: RunMoment, lab: LabState, *, reopened: bool) -> Frame:
@@ -163,7 +163,6 @@ class Pane:
             position=position,
             paused_position=paused_position,
             discontinuity=before.discontinuity + jumped,
-            changed_keys=None if jumped else changed_keys(events),
         )
 
 

@@ -19,7 +19,7 @@ from widgets.play.commands import (
 )
 from widgets.play.frame import AnsweredQuestion
 from widgets.play.pane import Pane, RunMoment
-from widgets.text.commands import command_text
+from widgets.text.commands import command_text, entry_text
 from widgets.text.events import event_text
 from widgets.text.format import clip
 
@@ -33,8 +33,10 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
     """
     match question:
         case AskAboutEntry(server, index):
+            held = view.servers[server].log.window(index, index) if server in view.servers else ()
+            whole = "".join(f" {entry_text(entry)}" for entry in held)
             return (
-                f"Why is entry {index} of {server} not committed?",
+                f"Why is entry {index} of {server} not committed?{whole}",
                 lambda view: why_not_committed(view, index, server),
             )
         case AskAboutLeader():

@@ -12,7 +12,7 @@ from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.validation import as_list, check_time
 
-PARTS = ("ring", "logs", "stores", "plot")
+PARTS = ("ring", "logs", "stores", "plot", "match_index")
 SLOWEST_SPEED = 1 / 75
 """Of the way to a step: a message takes about half a second."""
 LONGEST_WAY_MS = 5_000.0
@@ -28,7 +28,8 @@ class Step:
 
     at_ms: the moment, in simulated milliseconds. caption: one or two sentences of plain text,
         which should be true at that moment.
-    show: the parts of the lab to show, of "ring", "logs", "stores" and "plot".
+    show: the parts of the lab to show, of "ring", "logs", "stores" and "plot". "match_index" adds
+        the leader's matchIndex and nextIndex to the logs.
     servers: those to highlight. entry: the index of a log entry to highlight, in the logs of
         `servers` or else in all logs.
     task: something for the reader to try in the whole lab.

@@ -18,7 +18,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     Entry,
 )
-from widgets.text.format import LONGEST, clip, shorten, span
+from widgets.text.format import LONGEST_DETAIL, clip, shorten, span
 from widgets.text.reasons import reason_suffix
 
 
@@ -57,7 +57,7 @@ def command_text(command: Command | Configuration | None, limit: int = 30) -> st
     """A command as a person types it, with at most `limit` characters of each key and value.
 
     >>> command_text(Set("city", "New York")), command_text(Cas("x", "1", "123456789"), 5)
-    ('SET city "New York"', 'CAS x 1 12…89')
+    ('SET city "New York"', 'CAS x 1 123…9')
     >>> command_text(None), command_text(Configuration(("S1", "S2"), learners=("S3",)))
     ('no-op', 'voters 1 2+3')
     """
@@ -112,7 +112,7 @@ def entry_text(entry: Entry) -> str:
     what = (
         f"configuration: {describe_configuration(command)}"
         if isinstance(command, Configuration)
-        else command_text(command, LONGEST)
+        else command_text(command, LONGEST_DETAIL)
     )
     if not entry.term:  # of an opaque node
         return "an entry without a command — its term is unknown"

@@ -1,6 +1,10 @@
 """Shortened text and ranges."""
 
+from unicodedata import east_asian_width
+
 LONGEST = 200
+LONGEST_DETAIL = 1_000
+"""Of a value that a person has clicked on."""
 
 
 def clip(text: str, limit: int = LONGEST) -> str:
@@ -16,11 +20,22 @@ def shorten(text: str, limit: int = LONGEST) -> str:
     """Like `clip`, but without the middle, since similar keys and values differ at their ends.
 
     >>> shorten("customer:49", 7)
-    'cus…:49'
+    'cust…49'
     """
     if len(text) <= limit:
         return text
-    return f"{text[: (limit - 1) // 2]}…{text[len(text) - limit // 2 :]}"
+    tail = limit // 3
+    return f"{text[: limit - tail - 1]}…{text[len(text) - tail :]}"
+
+
+def text_width(text: str) -> int:
+    """The width in characters. East Asian ones count twice."""
+    return sum(1 + (east_asian_width(character) in "WF") for character in text)
+
+
+def fit(text: str, width: int) -> str:
+    """The text, shortened to about this width."""
+    return text and shorten(text, max(1, width * len(text) // text_width(text)))
 
 
 def printable(text: str) -> str:

@@ -21,18 +21,19 @@ export const STORY = {
 
 export const LOG = {
   title: "Logs",
-  legend: "commit index · t1: term 1",
+  legend: "commit index · dashed: not known to be committed · colour and small number: term",
   /** @param {CopiesState} copies */
   copies: ({ index, term, count, voters }) =>
     `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
-  follow: "Follow the commit index",
-  boxShapes:
-    "Dashed: not known to be committed. Square corners: a configuration. Round: " +
-    "the beginning of a client's session. Hatched: compacted into the snapshot.",
-  earlier: "Earlier entries",
-  later: "Later entries",
-  atFirst: "the first entry is visible",
-  atLast: "the last entry is visible",
+  follow: "Back to the newest",
+  boxShapes: "Square corners: a configuration. Hatched: compacted into the snapshot.",
+  retry: "A client that is still waiting may send its command again, as a new entry.",
+  /** @param {string} leader */
+  progress: (leader) => (leader ? `known to ${leader}` : "no leader"),
+  /** @param {number} first @param {number} last @param {number} commit */
+  fold: (first, last, commit) =>
+    `Show entries ${first} to ${last}. This server's commit index: ${commit}.`,
+  notInPage: "This page has only the latest entries of each moment. Go back in time to see these.",
 };
 
 /** What logs and commit indexes are called for an opaque node, which does not show them. */
@@ -50,8 +51,21 @@ export const ENTRY = {
 };
 
 export const STORES = {
-  title: "Stores",
-  about: "Each server's key–value store. Dashed: differs from the leader's. Green: just changed.",
+  title: "kvStore",
+  about: "Each server's key–value store. A dash: the key is absent. Green: just changed.",
+  find: "Find a key",
+  next: "Show the next keys",
+  back: "Back",
+  /** @param {number} count @param {string} ahead */
+  differ: (count, ahead) =>
+    `${count.toLocaleString("en")} ${count === 1 ? "key differs" : "keys differ"} from ${ahead}, which has applied the most`,
+  /** @param {number} count @param {number} differing */
+  more: (count, differing) =>
+    `${count.toLocaleString("en")} more, ${differing ? `${differing.toLocaleString("en")} different` : "all equal"}`,
+  /** @param {string} key @param {string | null} value */
+  value: (key, value) => (value === null ? `${key} is absent` : `${key} = ${value}`),
+  /** @param {number} count */
+  notInPage: (count) => `This page has only ${count} keys of each moment. The lab shows them all.`,
   crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
   /** @param {StoreHeading} server */
   applied: ({ id, applied }) => `${id} has applied its log up to entry ${applied}.`,

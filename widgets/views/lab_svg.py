@@ -7,7 +7,7 @@ from widgets.views.stores.stores_svg import stores_svg
 from widgets.views.svg import picture
 
 SMALL_RING = 0.75
-SMALL_LOG_COLUMNS = 5
+SMALL_LOG_PX = 390
 
 
 def lab_svg(view: ClusterView, plot: str = "") -> str:
@@ -30,11 +30,9 @@ def lab_svg(view: ClusterView, plot: str = "") -> str:
 def moment_svg(view: ClusterView) -> str:
     """A small picture: the ring, and beside it the ends of the logs."""
     ring = f'<g transform="scale({SMALL_RING:g})">{ring_svg(view)}</g>'
-    logs = (
-        f'<g transform="translate({400 * SMALL_RING:g},10)">{log_svg(view, SMALL_LOG_COLUMNS)}</g>'
-    )
+    logs = f'<g transform="translate({400 * SMALL_RING:g},10)">{log_svg(view, SMALL_LOG_PX)}</g>'
     return picture(
-        400 * SMALL_RING + 80 + 62 * SMALL_LOG_COLUMNS,
+        400 * SMALL_RING + SMALL_LOG_PX,
         max(RING_HEIGHT * SMALL_RING, 16 + rows_height(view)),
         ring,
         logs,

@@ -5,6 +5,7 @@ from functools import cache
 import numpy as np
 import pytest
 from helpers.mentions import Mentions
+from helpers.screen_runs import two_leaders
 from plotly.graph_objects import Figure
 
 from raftcore import Cluster, Config
@@ -229,26 +230,21 @@ def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
     view = eventful().trace.view_at(at_ms)
     figure = log_grid(recorded(), at_ms)
     cells = trace(figure, "entries")
-    first = round(min(cells.base) + 0.47)
-    shown = {}
-    for base, y, colour in zip(cells.base, cells.y, cells.marker.color, strict=True):
-        shown[y, round(base + 0.47)] = colour
-    for row, server in enumerate(view.servers.values()):
-        sure = server.commit_index if server.alive else 0
-        for index in range(first, server.log.last_index + 1):
-            solid = shown[row, index] == term_colours(server.log[index].term)[0]
-            assert solid == (index <= sure)
-            assert solid or shown[row, index].startswith("rgba")
-    unsure = sum("not known to be committed" in text for text in cells.hovertext)
-    assert len(trace(figure, "not known to be committed").x) == 6 * unsure
-    for command, hover in zip(trace(figure, "commands").text, cells.hovertext, strict=True):
-        assert f"<br>{command.removesuffix('…')}" in hover
+    ticks = figure.layout.xaxis
+    headings = dict(zip(ticks.tickvals, ticks.ticktext, strict=True))
+    assert len(cells.y) > len(view.servers)
+    for left, width, row, colour in zip(
+        cells.base, cells.x, cells.y, cells.marker.color, strict=True
+    ):
+        server, index = list(view.servers.values())[row], int(headings[round(left + width / 2, 1)])
+        solid = colour == term_colours(server.log[index].term)[0]
+        assert solid == (index <= server.commit_index)
     assert "crashed" in " ".join(figure.layout.yaxis.ticktext)
 
 
 def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
     figure = log_grid(recorded(), from_index=3)
-    assert min(trace(figure, "entries").base) == pytest.approx(3 - 0.47)
+    assert figure.layout.xaxis.ticktext[:2] == ("1–2", "3")
     number = next(
         index
         for index, entry in enumerate(eventful().view.servers[eventful().leader].log, 1)
@@ -259,12 +255,18 @@ def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
     assert not any("<b>v</b>" in text for text in texts)
 
 
+def test_the_log_grid_marks_the_entries_that_will_be_lost():
+    figure = log_grid(two_leaders())
+    assert {round(y) for y in trace(figure, "will be lost").y if y is not None} == {0, 1}
+    assert {"city<br>Berlin", "mykey<br>myvalue"} <= set(trace(figure, "commands").text)
+
+
 def test_a_compacted_log_begins_with_its_snapshot():
     cluster = Cluster(size=3, seed=1, config=Config(snapshot_every=10))
     cluster.run_for(1_000)
     for number in range(25):
         cluster.client("C1").set("x", str(number))
-    blocks = trace(log_grid(cluster), "log notes")
+    blocks = trace(log_grid(cluster), "folds")
     bases = [server.log.base_index for server in cluster.view.servers.values()]
     assert [int(text.split()[-1]) for text in blocks.hovertext] == bases
 

@@ -1,20 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fitColumns, followCommit } from "../../../widgets/views/log/log_columns.js";
+import { fitColumns, rankFrom } from "../../../widgets/views/log/log_columns.js";
 
-const DOCKED_PX = 480;
-
-/** @param {number} end @param {number} commit @returns {any} */
-function logs(end, commit = 0) {
-  return { begin: 1, end, commit, servers: [{ snapshot: null }], entries: [] };
-}
-
-test("Figure 7's twelve columns fit into a docked lab, and fewer columns are wider", () => {
-  assert.equal(fitColumns(logs(12), DOCKED_PX).count, 12);
-  assert.ok(fitColumns(logs(4), DOCKED_PX).column > 2 * fitColumns(logs(12), DOCKED_PX).column);
+test("the most important indexes get columns, and folds cover all others", () => {
+  const columns = fitColumns([23, 18, 22, 21, 17], { begin: 1, end: 23 }, () => 100, 450);
+  assert.equal(
+    columns.map(({ first, last }) => [first, last]).join(" "),
+    "1,17 18,18 19,21 22,22 23,23",
+  );
 });
 
-test("the columns show the end of the logs, unless that hides the commit index", () => {
-  assert.equal(followCommit(logs(100, 98), 12), 89);
-  assert.equal(followCommit(logs(100, 50), 12), 48);
+test("an open fold shows its own entries first", () => {
+  assert.deepEqual(rankFrom([1, 2, 3, 4, 5], { index: 3, step: -1 }), [3, 2, 1, 4, 5]);
 });

@@ -12,8 +12,6 @@ from helpers.waiting import wait_until
 from raftcore import Cluster
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab, LivePlot, figures
-from widgets.figures.kv_store import KEYS
-from widgets.figures.log_grid import COLUMNS
 from widgets.jupyter import cell_outputs
 from widgets.live_plot import live_plot
 from widgets.models.samples import MAX_MOMENTS
@@ -109,16 +107,16 @@ def test_servers_have_room_for_their_shared_label_beside_a_short_name(cluster: C
     assert mixed.figure.layout.margin.r >= alone.figure.layout.margin.r
 
 
-def test_a_snapshot_and_a_log_that_ends_before_the_columns_are_named(cluster: Cluster):
+def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster: Cluster):
     cluster.isolate(follower(cluster))
-    for number in range(COLUMNS + 2):
+    for number in range(12):
         write(cluster, f"k{number:02}", "1")
     cluster.take_snapshot(cluster.view.leader)
     cluster.run_for(100)
     plot = LivePlot(cluster)
-    (notes,) = plot.figure.select_traces({"name": "log notes"})
-    assert sorted(notes.text) == ["snapshot", "← ends at index 3"]
-    assert plot.data["key"].nunique() == KEYS
+    (notes,) = plot.figure.select_traces({"name": "commands"})
+    assert {"snapshot", "x<br>1", "k11<br>1"} <= set(notes.text)
+    assert "5 more, 4 different" in plot.figure.layout.annotations[1].text
 
 
 def test_it_follows_the_scrubber_and_a_fork_of_a_lab(cluster: Cluster):

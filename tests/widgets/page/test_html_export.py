@@ -93,9 +93,9 @@ def test_each_state_equals_the_state_of_the_live_view_at_that_moment():
         assert [replay_data["entries"][number] for number in picture["log"]["entries"]] == log[
             "entries"
         ]
-        assert picture["log"]["servers"] == log["servers"]
+        assert picture["log"]["servers"] == rounded(log["servers"])
         assert picture["status"] == {**status_state(Frame(view=view)), "unclear": False}
-        assert {row["title"] for row in picture["kv"]["keys"]} == {
+        assert {row["key"] for row in picture["kv"]["keys"]} == {
             key for server in view.servers.values() for key in server.kv_store
         }
 
@@ -176,7 +176,7 @@ def test_the_replay_data_of_a_long_run_is_bounded_and_says_what_is_left_out(
     assert replay_data["left_out"]["messages"] == len(sent) - 600
     assert sum(map(is_significant, sent)) < 600
     told = {replay_data["texts"][number] for number in replay_data["messages"]["text"]}
-    assert sum("AppendEntries k" in text for text in told) >= 20  # no command has gone
+    assert sum("AppendEntries SET k" in text for text in told) >= 20  # no command has gone
     assert "are left out" in page_html(run)
 
 

@@ -195,7 +195,6 @@ def test_a_frame_has_the_new_events_and_after_a_discontinuity_the_latest_ones(cl
     positions = [trace.position_at(at_ms) for at_ms in (1_000, 1_020, 400, 500)]
     assert [frame.position for frame in frames] == positions
     assert [frame.discontinuity for frame in frames] == [1, 1, 2, 2]
-    assert [frame.changed_keys is None for frame in frames] == [True, False, True, False]
     begins = [0, positions[0], 0, positions[2]]
     assert [frame.events for frame in frames] == [
         tuple(trace[begin:end]) for begin, end in zip(begins, positions, strict=True)
@@ -212,7 +211,7 @@ def test_the_events_of_a_frame_are_bounded():
     for at_ms in (0, cluster.now_ms):
         pane.publish(pane.moment_at(at_ms), LabState(), lambda act: act())
     assert frames[1].events == tuple(cluster.trace[-MAX_EVENTS:])
-    assert (frames[1].discontinuity, frames[1].changed_keys, frames[1].past) == (2, None, False)
+    assert (frames[1].discontinuity, frames[1].past) == (2, False)
 
 
 def test_a_compared_run_that_a_rule_has_ended_does_not_stop_the_selected_one(cluster: Cluster):

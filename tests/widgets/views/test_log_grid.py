@@ -1,6 +1,6 @@
 """The logs: snapshots, configurations, sessions and the progress of followers."""
 
-from helpers.view_builders import cluster_view, long_view, server
+from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
 from raftcore import Cluster, Rules
@@ -18,7 +18,7 @@ from raftcore.vocabulary.messages import Entry
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport, RunChecker, ViolationReport
 from widgets.rule_editor import suggestion
-from widgets.views.log.log_grid import COLUMNS, LogGrid, evidence
+from widgets.views.log.log_grid import LogGrid, evidence
 from widgets.views.log.log_svg import log_svg
 
 
@@ -65,44 +65,13 @@ def test_logs_that_begin_at_different_indexes_line_up_by_index():
     held = {
         row["id"]: {
             index: picture["entries"][number][0]
-            for index, number in enumerate(row["cells"], row["first"])
+            for index, number in zip(picture["ranked"], row["cells"], strict=True)
+            if number is not None
         }
         for row in picture["servers"]
     }
-    assert (picture["begin"], picture["first"]) == (1, 1)
+    assert picture["begin"] == 1
     assert held == {"S1": {4: 4}, "S2": {1: 1, 2: 2, 3: 3, 4: 4}}
-
-
-def test_the_window_begins_at_the_first_entry_of_any_server():
-    view = long_view(400)
-    short_logs = cluster_view(
-        *(
-            compacted(one, index)
-            for one, index in zip(view.servers.values(), (390, 380), strict=True)
-        )
-    )
-    grid = LogGrid()
-    grid.show(Frame(view=short_logs))
-    grid._handle_custom_msg({"type": "ScrollLog", "from": 5}, [])
-
-    assert (grid.state["begin"], grid.state["first"], grid.state["last"]) == (381, 381, 401)
-    assert [row["first"] for row in grid.state["servers"]] == [391, 381]
-
-
-def test_the_next_index_is_visible_when_all_entries_are_compacted():
-    picture = drawn(
-        cluster_view(*(compacted(server(name, entries=terms(1, 1, 1)), 3) for name in ("S1", "S2")))
-    )
-    assert (picture["first"], picture["last"], picture["end"]) == (4, 4, 3)
-    assert [row["cells"] for row in picture["servers"]] == [[], []]
-
-
-def test_a_new_server_does_not_move_the_window():
-    picture = drawn(
-        cluster_view(compacted(server("S1", entries=terms(*[1] * 100)), 90), server("S2"))
-    )
-    assert (picture["begin"], picture["last"]) == (91, 101)
-    assert picture["servers"][1]["cells"] == []
 
 
 def test_configurations_and_sessions_are_marked_and_explained():
@@ -114,8 +83,10 @@ def test_configurations_and_sessions_are_marked_and_explained():
     )
     picture = drawn(cluster_view(server("S1", entries=entries)))
 
-    assert [entry[3] for entry in picture["entries"]] == ["", "configuration", "session", ""]
-    assert [("§6" in entry[2], "thesis 6.3" in entry[2]) for entry in picture["entries"]][1:3] == [
+    assert [entry[4] for entry in picture["entries"]] == ["", "", "configuration", ""]
+    assert [("§6" in entry[3], "thesis 6.3" in entry[3]) for entry in picture["entries"]][
+        2:0:-1
+    ] == [
         (True, False),
         (False, True),
     ]
@@ -172,11 +143,11 @@ def test_the_entry_that_a_leader_lacks_is_marked_and_not_the_last_one_committed_
     elect(cluster, "S3")
     checked = RunChecker(cluster).report_at(cluster.violations[0].evidence[-1] + 1, paused=True)
     assert "at index 1," in cluster.violations[0].sentence
-    marks = evidence(checked, 1, 9)["S1"]
+    marks = evidence(checked, [1, 2, 3])["S1"]
     assert [index for index in marks if "Leader Completeness" in marks[index]] == ["1"]
 
 
-def test_marks_of_violations_are_limited_to_the_window_and_unique():
+def test_marks_of_violations_are_limited_to_the_entries_shown_and_unique():
     long = EntriesAppended(1.0, "S1", 1, terms(*[1] * 500))
     events = (
         long,
@@ -192,7 +163,7 @@ def test_marks_of_violations_are_limited_to_the_window_and_unique():
         first_violations=(ViolationReport(violation, tuple(enumerate(events))),),
     )
 
-    assert evidence(checked, 100, 102) == {
+    assert evidence(checked, [100, 101, 102]) == {
         "S1": {str(index): ["Log Matching"] for index in (100, 101, 102)}
     }
 
@@ -205,15 +176,10 @@ def test_a_run_with_many_snapshots_is_drawn_at_every_moment():
         if number % 7 == 6:
             cluster.take_snapshot(f"S{number % 3 + 1}")
         picture = drawn(cluster.view)
-        assert (
-            picture["begin"]
-            <= picture["first"]
-            <= picture["last"]
-            <= picture["first"] + COLUMNS - 1
-        )
         for row in picture["servers"]:
             log = cluster.view.servers[row["id"]].log
-            assert len(row["cells"]) == log.last_index - row["first"] + 1
+            held = [bool(log.window(index, index)) for index in picture["ranked"]]
+            assert [cell is not None for cell in row["cells"]] == held
 
 
 FIGURE_8 = {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1 3"}

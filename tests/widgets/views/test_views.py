@@ -36,13 +36,14 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
+from widgets.models.logs import MAX_ENTRIES
 from widgets.play.frame import Frame, LabState
 from widgets.text.events import EVENT_TEXTS, event_text
 from widgets.views.base import View
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.event_feed.event_feed import FRAMES_PER_UPDATE, MAX_LINES_PER_KIND, EventFeed
-from widgets.views.log.log_grid import COLUMNS, LogGrid
+from widgets.views.log.log_grid import LogGrid
 from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.ring import MAX_FLIGHTS, Ring
 from widgets.views.ring.ring_svg import ring_svg
@@ -244,43 +245,31 @@ def test_a_drop_has_its_flight_and_is_sent_for_a_limited_time():
 # ---- the logs
 
 
-def test_the_window_follows_the_commit_index_until_the_person_scrolls():
+def test_the_newest_entries_are_shown_until_the_person_opens_a_fold():
     grid = LogGrid()
-    view = long_view(400)
-    grid.show(Frame(view=view))
-    assert (grid.state["first"], grid.state["last"]) == (401 - COLUMNS + 1, 401)
-
-    behind = {name: replace(one, commit_index=200) for name, one in view.servers.items()}
-    grid.show(Frame(view=replace(view, servers=behind), discontinuity=1))
-    assert (grid.state["first"], grid.state["commit"], grid.state["end"]) == (
-        200 - COLUMNS * 2 // 3,
-        200,
-        400,
-    )
-
+    grid.show(Frame(view=long_view(400)))
     grid._handle_custom_msg({"type": "ScrollLog", "from": 100}, [])
-    assert (grid.state["first"], grid.state["last"]) == (100, 100 + COLUMNS - 1)
-
+    assert set(range(90, 110)) <= set(grid.state["ranked"])
     grid._handle_custom_msg({"type": "ScrollLog", "from": None}, [])
-    assert grid.state["first"] == 200 - COLUMNS * 2 // 3
+    assert grid.state["ranked"][:3] == [400, 399, 398]
 
 
 @pytest.mark.parametrize("start", [-5, 0, 10**9, "7", 2.5])
-def test_the_window_stays_within_the_log(start):
+def test_the_entries_shown_are_within_the_log(start):
     grid = LogGrid()
     grid.show(Frame(view=long_view(400)))
     grid._handle_custom_msg({"type": "ScrollLog", "from": start}, [])
 
-    assert (grid.state["first"], grid.state["last"]) == (401 - COLUMNS + 1, 401)
+    assert grid.state["ranked"] == list(range(400, 400 - MAX_ENTRIES, -1))
 
 
 def test_the_state_does_not_grow_with_the_log():
     short, long = (
-        LogGrid().view_state(Frame(view=long_view(entries))) for entries in (COLUMNS, 20_000)
+        LogGrid().view_state(Frame(view=long_view(entries))) for entries in (MAX_ENTRIES, 20_000)
     )
 
     assert len(str(long)) < len(str(short)) * 1.1
-    assert all(len(row["cells"]) <= COLUMNS for row in long["servers"])
+    assert all(len(row["cells"]) <= MAX_ENTRIES for row in long["servers"])
 
 
 def test_equal_entries_are_sent_once():
@@ -291,13 +280,9 @@ def test_equal_entries_are_sent_once():
     )
     drawn = LogGrid().view_state(Frame(view=view))
 
-    assert [row["cells"] for row in drawn["servers"]] == [[0, 1, 2], [0, 1, 3]]
-    assert [entry[:2] for entry in drawn["entries"]] == [
-        (1, "no-op"),
-        (1, "SET x 1"),
-        (2, "no-op"),
-        (1, "CAS x 1 2"),
-    ]
+    assert [row["cells"] for row in drawn["servers"]] == [[0, 1, 2], [3, 1, 2]]
+    labels = [(2, "no-op", ""), (1, "x", "1"), (1, "no-op", ""), (1, "x", "1→2")]
+    assert [entry[:3] for entry in drawn["entries"]] == labels
 
 
 def test_progress_is_that_of_the_latest_leader():
@@ -485,7 +470,7 @@ def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
     assert LogGrid().view_state(Frame(view=view))["servers"][1]["synced"] == 2
     # an entry on its disk need not be committed
     assert log_svg(view).count("stroke-dasharray") == 2
-    assert "stroke-dasharray" not in stores_svg(view)
+    assert "≠" not in stores_svg(view)
 
 
 def test_the_static_ring_shows_learners_and_both_majorities_of_a_joint_configuration():

@@ -1,41 +1,48 @@
-// Which columns of the logs fit into a width, in pixels.
+// Which columns of the logs fit into a width. The kernel ranks the indexes (models/logs.py).
 
-const NAME_PX = 40;
-const NOTES_PX = 50; // with matchIndex and nextIndex of one digit
-const DIGIT_PX = 6;
-const SNAPSHOT_PX = 50;
-const NOTES_FROM_PX = 300;
-const COLUMN_PX = [68, 56, 48, 42, 38, 34, 31];
-const CONFIGURATION_PX = 56; // its label lists servers
-const COMMITTED_SHARE = 0.25; // of the columns, at least
-const MOST_COLUMNS = 24; // the window of log_grid.py has room for them
+/** @typedef {{ first: number, last: number, width: number, isFold: boolean }} Column */
 
-/**
- * The widest columns that show all entries, or else the narrowest; how many there are; and the
- * widths of the other columns, or 0.
- * @param {LogState} state @param {number} width
- */
-export function fitColumns({ begin, end, servers, entries }, width) {
-  const notes = width < NOTES_FROM_PX ? 0 : NOTES_PX + DIGIT_PX * (String(end + 1).length - 1);
-  const snapshot = servers.some((server) => server.snapshot) ? SNAPSHOT_PX : 0;
-  const room = width - NAME_PX - notes - snapshot;
-  const narrowest = entries.some(([, , , kind]) => kind === "configuration") ? CONFIGURATION_PX : 0;
-  const widths = COLUMN_PX.filter((one) => one >= narrowest);
-  const column =
-    widths.find((one) => one * Math.max(end - begin + 1, 5) <= room) ?? widths[widths.length - 1];
-  return {
-    column,
-    count: Math.max(1, Math.min(Math.floor(room / column), MOST_COLUMNS)),
-    notes,
-    snapshot,
-  };
+/** Room for "15 more" and for the heading. @param {number} first @param {number} last */
+export function foldWidth(first, last) {
+  return Math.max(54, 7 * `${first}–${last}`.length, 7 * `${last - first + 1} more`.length);
 }
 
 /**
- * The first of this many columns that show the end of the logs, unless the commit index would be out
- * of sight.
- * @param {LogState} state @param {number} count
+ * As many of the ranked indexes as fit, in the order of the log, with folds between them.
+ * @param {number[]} ranked
+ * @param {{ begin: number, end: number }} extent
+ * @param {(index: number) => number} widthOf
+ * @param {number} room
+ * @returns {Column[]}
  */
-export function followCommit({ end, commit }, count) {
-  return Math.min(end - count + 1, commit + 1 - Math.ceil(count * COMMITTED_SHARE));
+export function fitColumns(ranked, { begin, end }, widthOf, room) {
+  const entries = ranked.map((first) => ({
+    first,
+    last: first,
+    width: widthOf(first),
+    isFold: false,
+  }));
+  const fold = (/** @type {number} */ first, /** @type {number} */ last) =>
+    first <= last ? [{ first, last, width: foldWidth(first, last), isFold: true }] : [];
+  for (;;) {
+    const sorted = [...entries].sort((one, other) => one.first - other.first);
+    const before = (/** @type {number} */ place) => (sorted[place]?.first ?? end + 1) - 1;
+    const columns = [
+      ...fold(begin, before(0)),
+      ...sorted.flatMap((entry, place) => [entry, ...fold(entry.last + 1, before(place + 1))]),
+    ];
+    if (entries.length <= 1 || columns.reduce((sum, { width }) => sum + width, 0) <= room)
+      return columns;
+    entries.pop();
+  }
+}
+
+/**
+ * The order for an open fold: from `index` on in the direction `step`, then the other way.
+ * @param {number[]} indexes @param {{ index: number, step: number }} opened
+ */
+export function rankFrom(indexes, { index, step }) {
+  const sorted = [...indexes].sort((one, other) => Math.abs(one - index) - Math.abs(other - index));
+  const isAhead = (/** @type {number} */ one) => (one - index) * step >= 0;
+  return [...sorted.filter(isAhead), ...sorted.filter((one) => !isAhead(one))];
 }

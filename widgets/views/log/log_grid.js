@@ -1,245 +1,181 @@
-// The logs: one row for each server, one column for each index. The kernel sends a window of
-// indexes, of which those that fit are drawn.
+// The logs: one row for each server. The most important indexes have a column each, and those
+// between them are folded.
 
-import {
-  button,
-  html,
-  icon,
-  reconcile,
-  setAttributes,
-  setAvailability,
-  termClass,
-} from "../../js/nodes.js";
+import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
-import { shareTabStop } from "../../js/tab_stop.js";
+import { NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
 import { APPLIED, LOG } from "../../text/views.js";
-import { fitColumns, followCommit } from "./log_columns.js";
-import { makeLogRow, updateLogRow } from "./log_row.js";
+import { fitColumns, foldWidth, rankFrom } from "./log_columns.js";
+import { columnKey, entryWidth, sharedKey, updateLogRow } from "./log_row.js";
 
 /** @import { Send } from "../../js/runtime.js" */
+/** @import { Column } from "./log_columns.js" */
+/** @import { Grid } from "./log_row.js" */
 
-const ROOMY_PX = 48; // a narrower column has smaller text
-const WHEEL_PX = 30; // for each column
+const COMPACT_FROM = 7; // servers; then a row has one line, and keys are in the headings
+const WIDEST_PX = 190;
+const READABLE_PX = 92;
+const STORY = '.rl-caption[data-mode="story"]';
 
 class LogGrid {
   /** @type {LogState} */
   state;
+  /** @type {{ index: number, step: number } | null} The fold that the person has opened. */
+  opened = null;
+  /** @type {{ servers: string[], index: number } | undefined} */
+  highlighted;
+  /** @type {string[]} */
+  selected = [];
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.root = root;
     this.send = send;
-    this.width = 0;
-    /** @type {number | null} */
-    this.from = null; // the first index that the person wants to see; null follows the commit index
-    /** @type {number[]} */
-    this.indexes = []; // those that are drawn
-    this.wheeled = 0;
-    this.heads = html("tr");
-    const ask = (/** @type {Event} */ event) => this.ask(event);
-    this.body = html("tbody", {
-      onclick: ask,
-      onkeydown: (/** @type {KeyboardEvent} */ event) => event.key === "Enter" && ask(event),
+    this.rows = new ServerRows(
+      root,
+      "logs",
+      () => this.draw(),
+      (box) => this.activate(box),
+    );
+    this.legend = html("small");
+    this.follow = button(LOG.follow, {
+      "data-do": "follow",
+      hidden: true,
+      onclick: () => this.open(null),
     });
-    this.refreshTabStop = shareTabStop(this.body, ".rl-entry[role=button]");
-    this.table = html("table", { class: "rl-rows" }, html("thead", {}, this.heads), this.body);
-    const onwheel = (/** @type {WheelEvent} */ event) => this.turnWheel(event);
-    const region = html("div", { role: "region", "aria-label": "logs", onwheel }, this.table);
-    root.append(this.makeTitle(), region);
-    this.observer = new ResizeObserver(([{ contentRect }]) => {
-      this.width = contentRect.width;
-      this.draw();
-    });
-    this.observer.observe(region);
-    /** @type {{ servers: string[], index: number } | null | undefined} */
-    this.highlighted = null;
+    this.rows.foot.append(this.legend, this.follow);
     root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
       this.highlighted = detail?.entry;
-      this.markTold();
+      this.draw();
+    });
+    root.addEventListener("rl-select-servers", (/** @type {any} */ { detail }) => {
+      this.selected = detail;
+      this.draw();
     });
   }
 
-  makeTitle() {
-    const turn = (/** @type {number} */ direction) => () =>
-      this.move(direction * Math.ceil(this.indexes.length / 2));
-    const earlier = button(
-      "",
-      { "data-do": "earlier", "aria-label": "earlier entries", onclick: turn(-1) },
-      icon("back"),
-    );
-    const later = button(
-      "",
-      { "data-do": "later", "aria-label": "later entries", onclick: turn(1) },
-      icon("on"),
-    );
-    const follow = button(
-      "",
-      {
-        "data-do": "follow",
-        "aria-label": LOG.follow,
-        title: LOG.follow,
-        onclick: () => this.show(null),
-      },
-      icon("end"),
-    );
-    const node = html("span", { class: "rl-look" }, earlier, later, follow);
-    const [title, explanation] = [html("b"), html("span")];
-    const refresh = shareTabStop(node, "button");
-    this.controls = { node, earlier, later, follow, title, explanation, refresh };
-    const mark = html("i", { class: "rl-commit-mark" });
-    const legend = html("small", { title: LOG.boxShapes }, mark, explanation);
-    return html("div", { class: "rl-heading" }, title, legend, node);
+  /** Opens a fold, asks why an entry is not committed, or shows it. @param {HTMLElement} box */
+  activate(box) {
+    const { index, first, last } = box.parentElement?.dataset ?? {};
+    const { can_ask, ranked } = this.state;
+    if (first) {
+      const isLeading = !box.parentElement?.matches("[data-index] ~ *");
+      const opened = { index: Number(isLeading ? last : first), step: isLeading ? -1 : 1 };
+      if (can_ask || ranked.includes(opened.index)) this.open(opened);
+      else this.rows.showDetail(box, LOG.notInPage);
+    } else if (can_ask && box.matches(".rl-open")) {
+      const server = box.closest("tr")?.dataset.log ?? "";
+      this.send({ type: "AskAboutEntry", server, index: Number(index) });
+    } else this.rows.showDetail(box);
   }
 
-  /** @param {number} columns */
-  move(columns) {
-    const { begin, end } = this.state;
-    this.show(Math.max(begin, Math.min(this.indexes[0] + columns, end - this.indexes.length + 1)));
-  }
-
-  /** @param {WheelEvent} event */
-  turnWheel(event) {
-    if (Math.abs(event.deltaX) <= Math.abs(event.deltaY) || this.controls?.node.hidden) return;
-    event.preventDefault();
-    this.wheeled += event.deltaX;
-    if (Math.abs(this.wheeled) >= WHEEL_PX) this.move(Math.trunc(this.wheeled / WHEEL_PX));
-    this.wheeled %= WHEEL_PX;
-  }
-
-  /**
-   * Shows the entries from this index on; null follows the commit index.
-   * @param {number | null} from
-   */
-  show(from) {
-    this.from = from;
-    this.send({ type: "ScrollLog", from });
+  /** @param {LogGrid["opened"]} opened */
+  open(opened) {
+    this.opened = opened;
+    this.send({ type: "ScrollLog", from: opened?.index ?? null });
     this.draw();
-  }
-
-  /** Marks the entry that the narration or a story is about. Without servers, in all logs. */
-  markTold() {
-    const { servers = [], index = 0 } = this.highlighted ?? {};
-    for (const cell of this.body.querySelectorAll(`.rl-highlighted, [data-index="${index}"]`)) {
-      const server = cell.parentElement?.dataset.log ?? "";
-      const isTold = cell.matches(`[data-index="${index}"]:not(:has(.rl-none))`);
-      cell.classList.toggle("rl-highlighted", isTold && (!servers[0] || servers.includes(server)));
-    }
-  }
-
-  /** Asks why an entry is not committed. @param {Event} event */
-  ask(event) {
-    const cell = /** @type {Element} */ (event.target).closest(
-      ".rl-entry[role=button]",
-    )?.parentElement;
-    const row = /** @type {HTMLElement | null | undefined} */ (cell?.closest("[data-log]"));
-    if (cell && row)
-      this.send({
-        type: "AskAboutEntry",
-        server: row.dataset.log ?? "",
-        index: Number(cell.dataset.index),
-      });
+    if (opened) this.follow.focus({ preventScroll: true }); // the fold may be gone
   }
 
   /** @param {LogState} state */
   update(state) {
     this.state = state;
-    setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
+    const count = state.servers.length;
+    setAttributes(this.root, {
+      style: `--servers: ${count}`,
+      "data-compact": count >= COMPACT_FROM,
+    });
     this.draw();
   }
 
-  draw() {
-    const { state } = this;
-    if (!state || !this.width) return;
-    const fit = fitColumns(state, this.width);
-    const latest = Math.max(state.first, Math.min(state.last, state.end) - fit.count + 1);
-    const first = Math.max(
-      state.first,
-      Math.min(this.from ?? followCommit(state, fit.count), latest),
-    );
-    this.indexes = Array.from({ length: fit.count }, (_, offset) => first + offset);
-    const columns = [
-      "name",
-      ...(fit.notes ? ["notes"] : []),
-      ...(fit.snapshot ? ["snapshot"] : []),
-      ...this.indexes,
-      "rest",
-    ];
-    setAttributes(this.table, {
-      style: `--column: ${fit.column}px; --notes: ${fit.notes}px; --snapshot: ${fit.snapshot}px`,
-      "data-compact": fit.column < ROOMY_PX,
-    });
-    reconcile(this.heads, columns, String, makeColumnHead, (head, index) => {
-      if (typeof index === "number") updateColumnHead(head, index, state);
-    });
-    reconcile(
-      this.body,
-      state.servers,
-      (server) => server.id,
-      (server) => makeLogRow(server),
-      (node, server) => updateLogRow(node, server, state, columns),
-    );
-    this.drawControls(first, first + fit.count - 1);
-    this.markTold();
-    this.refreshTabStop();
+  /** @returns {Grid} */
+  arrange() {
+    const { state, rows, highlighted } = this;
+    const lab = this.root.closest(".rl-lab");
+    const story = lab?.querySelector(STORY);
+    const isAsked =
+      lab?.matches(".rl-show-match-index") || story?.matches("[data-show~=match_index]");
+    const isCompact = state.servers.length >= COMPACT_FROM;
+    const digits = 7 * String(state.end + 1).length;
+    /** @type {Record<string, number>} */
+    const fixed = { name: NAME_PX };
+    if (!state.is_opaque && (isAsked || this.selected.includes(state.leader)))
+      fixed.notes = (40 + digits) * (isCompact ? 2 : 1);
+    if (state.servers.some((server) => server.snapshot)) fixed.snapshot = Math.max(56, 24 + digits);
+    const room = rows.room - (fixed.notes ?? 0) - (fixed.snapshot ?? 0);
+    // the newest entry and both sides of a difference must fit
+    const third = Math.floor((room - foldWidth(state.begin, state.end) * 2) / 3);
+    const widest = Math.min(WIDEST_PX, Math.max(READABLE_PX, third));
+    const told = state.ranked.filter((index) => story && index === highlighted?.index);
+    const ranked = this.opened
+      ? rankFrom(state.ranked, this.opened)
+      : [...new Set([...told, ...state.ranked])];
+    // in a prediction, this could give away the answer
+    const showsLoss = state.loss !== "" && !this.root.closest(".rl-lab-situation");
+    const grid = { state, rows, isCompact, showsLoss, highlighted, fixed, columns: [] };
+    const widthOf = (/** @type {number} */ index) => Math.min(entryWidth(index, grid), widest);
+    return {
+      ...grid,
+      columns: [...Object.keys(fixed), ...fitColumns(ranked, state, widthOf, room), "rest"],
+    };
   }
 
-  /**
-   * The controls of the window, if it does not show everything. An exported page has only the
-   * window.
-   * @param {number} first @param {number} last
-   */
-  drawControls(first, last) {
-    const { state, controls } = this;
-    if (!controls) return;
-    const [begin, end] = state.can_ask
-      ? [state.begin, state.end]
-      : [state.first, Math.min(state.last, state.end)];
-    setAttributes(controls.title, { text: state.is_opaque ? APPLIED.title : LOG.title });
-    setAttributes(controls.explanation, {
-      text: state.is_opaque ? APPLIED.legend : LOG.legend + whoseProgress(state.servers),
+  draw() {
+    const { state, rows } = this;
+    if (!state || !rows.room) return;
+    const grid = this.arrange();
+    reconcile(rows.head, grid.columns, columnKey, makeHead, (head, column) =>
+      updateHead(head, column, grid),
+    );
+    reconcile(
+      rows.body,
+      state.servers,
+      (server) => server.id,
+      (server) => html("tr", { "data-log": server.id }),
+      (row, server) => updateLogRow(row, server, grid),
+    );
+    const legend = state.is_opaque ? APPLIED.legend : LOG.legend;
+    setAttributes(this.legend, {
+      text: grid.showsLoss ? state.loss : legend,
+      title: grid.showsLoss ? `${state.loss} ${LOG.retry}` : LOG.boxShapes,
+      class: grid.showsLoss ? "rl-loss" : "rl-key",
     });
-    setAttributes(controls.node, { hidden: first <= begin && last >= end && this.from === null });
-    setAttributes(controls.follow, { "aria-pressed": String(this.from === null) });
-    setAvailability(controls.earlier, first <= begin ? LOG.atFirst : "", LOG.earlier);
-    setAvailability(controls.later, last >= end ? LOG.atLast : "", LOG.later);
-    controls.refresh();
+    setHidden(this.follow, !this.opened && !state.is_scrolled);
+    rows.refreshTabStop();
   }
 
   stop() {
-    this.observer.disconnect();
+    this.rows.observer.disconnect();
   }
 }
 
-/**
- * With several leaders, says whose matchIndex and nextIndex the rows show.
- * @param {LogRowState[]} servers
- */
-function whoseProgress(servers) {
-  const leaders = servers
-    .filter((server) => server.alive && server.role === "leader")
-    .sort((a, b) => b.term - a.term);
-  return leaders.length > 1 ? ` · match, next: ${leaders[0].id}'s` : "";
-}
-
-/** @param {string | number} column */
-function makeColumnHead(column) {
-  if (column === "snapshot") return html("th", { scope: "col", class: "rl-snapshot" }, column);
-  if (typeof column === "string") return html("td", { class: `rl-${column}` });
-  return html(
-    "th",
-    { scope: "col", class: "rl-index" },
-    html("span", { class: "rl-copies" }),
-    html("span", {}, String(column)),
-  );
+/** @param {Column | string} column */
+function makeHead(column) {
+  if (column === "rest") return html("td");
+  if (typeof column === "string") return html("th", { scope: "col", class: `rl-${column}` });
+  return html("th", { scope: "col", class: "rl-index" }, html("span"), html("span"), html("div"));
 }
 
 /**
- * Above an uncommitted index, shows how many servers have its entry.
- * @param {Element} head @param {number} index @param {LogState} state
+ * With an uncommitted index, shows how many servers have its entry.
+ * @param {Element} head @param {Column | string} column @param {Grid} grid
  */
-function updateColumnHead(head, index, state) {
-  const copies = state.copies.find((one) => one.index === index);
-  setAttributes(head.children[0], {
+function updateHead(head, column, grid) {
+  const { state, fixed, rows } = grid;
+  if (column === "rest") return;
+  if (typeof column === "string") {
+    const name = state.is_opaque ? APPLIED.title : LOG.title;
+    const text = { name, notes: LOG.progress(state.leader) }[column] ?? column;
+    setAttributes(head, { text, style: widthStyle(fixed[column]) });
+    return;
+  }
+  const { first, last, width, isFold } = column;
+  const copies = state.copies.find((one) => !isFold && one.index === first);
+  const [count, index, key] = head.children;
+  setAttributes(head, { style: widthStyle(width) });
+  setAttributes(index, { text: first === last ? `${first}` : `${first}–${last}` });
+  setAttributes(key, { text: isFold ? "" : rows.fit(sharedKey(first, grid), width) });
+  setAttributes(count, {
     text: copies ? `${copies.count} of ${copies.voters}` : "",
     class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",
     title: copies ? LOG.copies(copies) : null,

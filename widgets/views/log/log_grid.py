@@ -1,11 +1,8 @@
-"""The logs of all servers: a window of columns that follows the commit index, unless the person
-scrolls.
-
-Only the window is read and sent, so the cost does not grow with the log.
-"""
+"""The logs of all servers: the most important entries, or those of a fold that a person opened."""
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from functools import lru_cache
 from typing import Any
 
 from raftcore.checks.format import counted
@@ -24,28 +21,36 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
+from widgets.models.logs import (
+    MAX_ENTRIES,
+    extent,
+    holds,
+    loss_text,
+    lost_from,
+    ranked_indexes,
+    term_spans,
+)
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
-from widgets.text.commands import command_text, entry_text
+from widgets.text.commands import command_lines, entry_text
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
 from widgets.views.log.log_svg import log_svg
 from widgets.views.log.state import CopiesState, EntryState, LogRowState, LogState, SnapshotState
 from widgets.views.ring.servers import place, role_name
 
-COLUMNS = 40
 FRAMES_PER_UPDATE = 2
 
 
 class LogGrid(View):
     """Sends AskAboutEntry (play/commands.py).
 
-    Handles {"type": "ScrollLog", "from": index}; "from": None follows the commit index again.
+    Handles {"type": "ScrollLog", "from": index}; "from": None shows the newest entries again.
     """
 
     _esm = read_assets("js/dist/log_grid.js")
-    _css = read_assets("views/log/log_grid.css")
+    _css = read_assets("js/server_rows.css", "views/log/log_grid.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._from: Index | None = None
@@ -59,7 +64,7 @@ class LogGrid(View):
         return True
 
     def show(self, frame: Frame) -> None:
-        """Show every second frame while the run plays, but another window at once."""
+        """Show every second frame while the run plays, but an opened fold at once."""
         if self.is_due(frame, FRAMES_PER_UPDATE) or self._inputs is None:
             super().show(frame)
 
@@ -67,12 +72,16 @@ class LogGrid(View):
         return frame.run, frame.discontinuity, frame.position, frame.check_report.visible_violations
 
     def view_state(self, frame: Frame) -> LogState:
-        picture = log_state(frame.view, self._from)
+        violations = [it.violation for it in frame.check_report.visible_violations]
+        picture = log_state(
+            frame.view, self._from, pinned=[it.index for it in violations if it.index]
+        )
         return {
             **picture,
+            "loss": "" if violations else picture["loss"],  # only a correct Raft is predictable
             "can_ask": True,
             "violated": sorted(frame.check_report.servers),
-            "evidence": evidence(frame.check_report, picture["first"], picture["last"]),
+            "evidence": evidence(frame.check_report, picture["ranked"]),
         }
 
     def static_svg(self, view: ClusterView) -> str:
@@ -83,35 +92,29 @@ def log_state(
     view: ClusterView,
     start: Index | None,
     draw_entry: Callable[[Entry], Any] | None = None,
+    pinned: Iterable[Index] = (),
 ) -> LogState:
-    """The window from `start`; None: the window around the highest commit index.
-
-    draw_entry: replaces `entry_state`.
-    """
+    """The logs at `ranked_indexes(view, start, pinned)`. draw_entry: replaces `entry_state`."""
     draw_entry = draw_entry or entry_state
-    logs = [server.log for server in view.servers.values()]
-    end = max(log.last_index for log in logs)
-    begin = min((log.base_index for log in logs if len(log)), default=end) + 1
-    room = end + 1  # a leader's nextIndex may be one past the end
-    latest_first = max(begin, room - COLUMNS + 1)
-    commit = max(server.known_committed for server in view.servers.values())
-    first = max(begin, min(commit - COLUMNS * 2 // 3 if start is None else start, latest_first))
-    last = min(first + COLUMNS - 1, room)
+    ranked, indexes, lost = ranked_indexes(view, start, pinned), extent(view), lost_from(view)
+    servers, leader = view.servers.values(), view.latest_leader
+    commit = max(server.known_committed for server in servers)
     numbers: dict[Entry, int] = {}
     return {
-        "begin": begin,
-        "first": first,
-        "last": last,
-        "end": end,
-        "commit": commit,
+        "begin": indexes.start,
+        "end": indexes.stop - 1,
+        "ranked": ranked,
+        "is_scrolled": start is not None,
+        "leader": leader.id if leader else "",
+        "loss": loss_text(view, lost),
         "is_opaque": view.is_opaque,
-        "copies": copies(view, max(first, commit + 1), last),
-        "servers": [row(view, server, first, last, numbers) for server in view.servers.values()],
+        "copies": copies(view, sorted(index for index in ranked if index > commit)),
+        "servers": [row(view, server, ranked, lost.get(server.id), numbers) for server in servers],
         "entries": [draw_entry(entry) for entry in numbers],
     }
 
 
-def copies(view: ClusterView, first: Index, last: Index) -> list[CopiesState]:
+def copies(view: ClusterView, indexes: list[Index]) -> list[CopiesState]:
     """For each index, how many voters have its entry.
 
     Where entries conflict: the latest leader's, or else the most frequent one.
@@ -119,14 +122,14 @@ def copies(view: ClusterView, first: Index, last: Index) -> list[CopiesState]:
     voters = [view.servers[name] for name in view.configuration.all_voters if name in view.servers]
     leader = view.latest_leader
     found: list[CopiesState] = []
-    for index in range(first, last + 1):
+    for index in indexes:
         terms = Counter(
             server.log[index].term
             for server in voters
             if server.log.base_index < index <= kept_until(server)
         )
         if terms:
-            is_leaders = leader and leader.log.base_index < index <= leader.log.last_index
+            is_leaders = leader and holds(leader.log, index)
             term = leader.log[index].term if leader and is_leaders else terms.most_common(1)[0][0]
             found.append(
                 {
@@ -147,10 +150,8 @@ def kept_until(server: ServerView) -> Index:
     )
 
 
-def evidence(
-    checked: CheckReport, first: Index, last: Index
-) -> dict[ServerId, dict[str, list[str]]]:
-    """For each server, the entries in the window that show a violation, with the violated
+def evidence(checked: CheckReport, shown: list[Index]) -> dict[ServerId, dict[str, list[str]]]:
+    """For each server, the entries among `shown` that show a violation, with the violated
     properties.
     """
     found: dict[ServerId, dict[str, list[str]]] = {}
@@ -159,7 +160,7 @@ def evidence(
             indexes = entries_named(event)
             if indexes and (named := broken.violation.index):
                 indexes = range(named, named + 1)
-            for index in range(max(first, indexes.start), min(last + 1, indexes.stop)):
+            for index in (index for index in shown if index in indexes):
                 # an event that names entries has a server
                 properties = found.setdefault(event.server, {}).setdefault(str(index), [])  # type: ignore[attr-defined]
                 if broken.violation.property not in properties:
@@ -178,22 +179,23 @@ def entries_named(event: Event) -> range:
             return range(0)
 
 
+@lru_cache(maxsize=4 * MAX_ENTRIES)
 def entry_state(entry: Entry) -> EntryState:
     """An entry for the browser."""
+    text, kind = entry_text(entry), ""
     if isinstance(entry.command, Configuration):
-        return (
-            entry.term,
-            command_text(entry.command),
-            f"{entry_text(entry)}. {CONFIGURATION}",
-            "configuration",
-        )
-    if isinstance(entry.command, OpenSession):
-        return (entry.term, entry.client_id, f"{entry_text(entry)}. {SESSION}", "session")
-    return (entry.term, command_text(entry.command), entry_text(entry), "")
+        text, kind = f"{text}. {CONFIGURATION}", "configuration"
+    elif isinstance(entry.command, OpenSession):
+        text = f"{text}. {SESSION}"
+    return (entry.term, *command_lines(entry.command), text, kind)
 
 
 def row(
-    view: ClusterView, server: ServerView, first: Index, last: Index, numbers: dict[Entry, int]
+    view: ClusterView,
+    server: ServerView,
+    ranked: list[Index],
+    lost: Index | None,
+    numbers: dict[Entry, int],
 ) -> LogRowState:
     """One server's row.
 
@@ -214,15 +216,18 @@ def row(
         "paused": server.paused,
         "place": place(server.id, view.configuration),
         "role": role_name(server),
-        "term": server.current_term,
         "commit": server.known_committed,
         "synced": server.synced_index,
         "snapshot": snapshot_state(server),
-        "first": max(first, server.log.base_index + 1),
         "last": server.log.last_index,
         "cells": [
-            numbers.setdefault(entry, len(numbers)) for entry in server.log.window(first, last)
+            numbers.setdefault(server.log[index], len(numbers))
+            if holds(server.log, index)
+            else None
+            for index in ranked
         ],
+        "terms": term_spans(server.log, is_opaque=server.is_opaque),
+        "lost_from": lost,
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,
         "sending": sending,

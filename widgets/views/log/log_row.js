@@ -1,107 +1,205 @@
-// One server's row of the logs: its name and state, its snapshot, and a cell for each index that is
-// drawn.
+// One server's row of the logs: its name and state, its snapshot, its entries and its folds.
 
-import { html, isLong, reconcile, setAttributes, termClass } from "../../js/nodes.js";
+import { html, reconcile, setAttributes, termClass } from "../../js/nodes.js";
+import { buttonRole } from "../../js/server_rows.js";
 import { PLACES } from "../../text/ring.js";
-import { ENTRY } from "../../text/views.js";
+import { ENTRY, LOG } from "../../text/views.js";
 
-const LABEL_DIGITS = 4; // of an entry, in the narrowest column
+/** @import { ServerRows } from "../../js/server_rows.js" */
+/** @import { Column } from "./log_columns.js" */
+/**
+ * @typedef {{
+ *   state: LogState, rows: ServerRows, isCompact: boolean, showsLoss: boolean,
+ *   highlighted?: { servers: string[], index: number },
+ *   fixed: Record<string, number>, columns: (Column | string)[],
+ * }} Grid What is drawn. fixed: the widths of the columns before the entries.
+ */
 
-/** @param {LogRowState} server */
-export function makeLogRow(server) {
-  return html("tr", { "data-log": server.id });
+const NARROWEST_PX = 42;
+const COMPACT_HEAD_PX = 66; // the index and its copies
+const PADDING_PX = 10;
+const TERM_PX = 10;
+
+/** @param {Column | string} column */
+export function columnKey(column) {
+  if (typeof column === "string") return column;
+  return column.isFold ? `fold ${column.first}` : column.first;
 }
 
 /**
- * @param {Element} row
- * @param {LogRowState} server
- * @param {LogState} state
- * @param {(string | number)[]} columns Names and indexes.
+ * @param {number} index @param {LogRowState} server @param {LogState} state
+ * @returns {EntryState | undefined}
  */
-export function updateLogRow(row, server, state, columns) {
-  const violated = state.violated?.includes(server.id);
-  const classes = [
-    `rl-s${state.servers.indexOf(server)}`,
-    !server.alive && "rl-crashed",
-    violated && "rl-violated",
+function entryAt(index, server, state) {
+  return state.entries[server.cells[state.ranked.indexOf(index)] ?? -1];
+}
+
+/** @param {number} index @param {LogState} state */
+function entriesAt(index, state) {
+  const entries = new Set(state.servers.map((server) => entryAt(index, server, state)));
+  return [...entries].filter((entry) => entry !== undefined);
+}
+
+/** The key in the heading of a compact column, or "". @param {number} index @param {Grid} grid */
+export function sharedKey(index, { state, isCompact }) {
+  const entries = isCompact ? entriesAt(index, state) : [];
+  return entries.length === 1 && entries[0][2] ? entries[0][1] : "";
+}
+
+/**
+ * The texts of a cell, each with its font weight and the room that it needs around it.
+ * @param {EntryState} entry @param {number} index @param {Grid} grid
+ */
+function linesOf([term, key, value], index, grid) {
+  const beside = PADDING_PX + TERM_PX * String(term).length;
+  const line = sharedKey(index, grid) ? value : `${key} ${value}`;
+  const [above, below] = grid.isCompact ? [line, ""] : [key, value];
+  return [
+    { text: above, weight: 400, margin: grid.isCompact || value ? beside : PADDING_PX },
+    { text: below, weight: 600, margin: PADDING_PX },
   ];
-  setAttributes(row, { class: classes.filter(Boolean).join(" ") });
-  const first = Number(columns.find((column) => typeof column === "number"));
+}
+
+/** The width in which all entries of an index can be read. @param {number} index @param {Grid} grid */
+export function entryWidth(index, grid) {
+  const lines = entriesAt(index, grid.state).flatMap((entry) => linesOf(entry, index, grid));
+  return Math.max(
+    grid.isCompact ? COMPACT_HEAD_PX : NARROWEST_PX,
+    grid.rows.measure(sharedKey(index, grid)) + PADDING_PX,
+    ...lines.map(({ text, weight, margin }) => grid.rows.measure(text, weight) + margin),
+  );
+}
+
+/** @param {(string | boolean | undefined)[]} names */
+function classes(...names) {
+  return names.filter(Boolean).join(" ");
+}
+
+/** @param {Element} row @param {LogRowState} server @param {Grid} grid */
+export function updateLogRow(row, server, grid) {
+  const violated = grid.state.violated?.includes(server.id);
+  setAttributes(row, { class: classes(!server.alive && "rl-crashed", violated && "rl-violated") });
+  reconcile(row, grid.columns, columnKey, makeCell, (cell, column) => {
+    if (typeof column !== "string")
+      (column.isFold ? updateFold : updateEntry)(cell, column, server, grid);
+    else if (column === "name") updateName(cell, server);
+    else if (column === "notes") updateNotes(cell, server);
+    else if (column === "snapshot") updateSnapshot(cell.children[0], server);
+  });
+}
+
+/** @param {Column | string} column */
+function makeCell(column) {
+  if (column === "name") return html("th", { scope: "row" }, html("b"), " ", html("small"));
+  if (column === "notes")
+    return html("td", { class: "rl-notes" }, html("small"), " ", html("small"));
+  if (column === "rest") return html("td");
+  if (typeof column === "string") return html("td", {}, html("div"));
+  if (column.isFold)
+    return html("td", {}, html("div", {}, html("div"), html("span"), html("small")));
+  const box = html("div", {}, html("i"), html("span"), html("b"));
+  return html("td", { "data-index": column.first }, box);
+}
+
+/** @param {Element} cell @param {LogRowState} server */
+function updateName(cell, { id, alive, halted, paused, place, role, sent }) {
+  const [name, note] = cell.children;
+  const [up, down] = [paused ? "paused" : PLACES[place], halted ? "halted" : "crashed"];
+  setAttributes(cell, { title: halted || sent || null });
+  setAttributes(name, { text: id, class: alive && role === "leader" ? "rl-lead" : null });
+  setAttributes(note, { text: alive ? up : down });
+}
+
+/** The leader's matchIndex and nextIndex. @param {Element} cell @param {LogRowState} server */
+function updateNotes(cell, { sending, sent, match, next }) {
+  const lines =
+    sending === "snapshot"
+      ? ["gets a", "snapshot"]
+      : [`match ${match ?? "?"}`, `next ${next ?? "?"}`];
+  setAttributes(cell, { title: sent || null });
+  for (const [place, line] of lines.entries())
+    setAttributes(cell.children[place], { text: sending && line });
+}
+
+/** @param {Element} box @param {LogRowState} server */
+function updateSnapshot(box, { snapshot }) {
+  setAttributes(box, { hidden: !snapshot });
+  if (!snapshot) return;
+  setAttributes(box, {
+    ...buttonRole(box, true),
+    class: `rl-entry rl-block ${termClass(snapshot.term)}`,
+    text: `to ${snapshot.index}`,
+    title: snapshot.text,
+    "data-snapshot": snapshot.index,
+  });
+}
+
+/** @param {Element} cell @param {Column} column @param {LogRowState} server @param {Grid} grid */
+function updateFold(cell, column, server, grid) {
+  const [box] = cell.children;
+  const first = Math.max(column.first, (server.snapshot?.index ?? 0) + 1);
+  const last = Math.min(column.last, server.last);
+  const isHeld = first <= last;
+  setAttributes(cell, {
+    "data-first": first,
+    "data-last": last,
+    "data-commit": server.alive && isHeld && last === server.commit,
+  });
+  setAttributes(box, {
+    ...buttonRole(box, isHeld),
+    class: isHeld ? `rl-fold ${stateClass(last, server, grid)}` : emptyClass(column.first, server),
+    title: isHeld && LOG.fold(first, last, server.commit),
+  });
+  setAttributes(box.children[1], { text: isHeld ? `${last - first + 1} more` : "" });
+  const hidesCommit = !grid.isCompact && first <= server.commit && server.commit < last;
+  setAttributes(box.children[2], { text: hidesCommit ? `commit ${server.commit}` : "" });
   reconcile(
-    row,
-    columns,
-    String,
-    (column) => makeCell(column, server),
-    (cell, column) => {
-      if (typeof column === "number") updateEntry(cell, column, server, state, first);
-      else if (column === "name") updateName(cell, server);
-      else if (column === "notes") updateNotes(cell, server);
-      else if (column === "snapshot") updateBlock(cell.children[0], server, first);
+    box.children[0],
+    server.terms.filter(([from, to]) => isHeld && from <= last && to >= first),
+    ([from]) => from,
+    () => html("span"),
+    (stripe, [from, to, term]) => {
+      const count = Math.min(to, last) - Math.max(from, first) + 1;
+      setAttributes(stripe, { class: termClass(term), style: `flex: ${count}` });
     },
   );
 }
 
-/** @param {string | number} column @param {LogRowState} server */
-function makeCell(column, server) {
-  if (column === "name") return html("th", { scope: "row" }, html("b", {}, server.id));
-  if (column === "notes") return html("td", { class: "rl-notes" }, html("span"), " ", html("span"));
-  if (column === "rest") return html("td");
-  const box = html("div", { class: "rl-entry" }, html("b"), html("span"));
-  return html(
-    "td",
-    column === "snapshot" ? { class: "rl-snapshot" } : { "data-index": column },
-    box,
-  );
-}
-
-/** @param {Element} cell @param {LogRowState} server */
-function updateName(cell, server) {
-  setAttributes(cell, { title: server.halted || server.sent || notesOf(server).join(" ") });
-  setAttributes(cell.children[0], {
-    class: server.alive && server.role === "leader" ? "rl-lead" : null,
+/** @param {Element} cell @param {Column} column @param {LogRowState} server @param {Grid} grid */
+function updateEntry(cell, { first: index, width }, server, grid) {
+  const [box] = cell.children;
+  const entry = entryAt(index, server, grid.state);
+  const { servers = [], index: told = 0 } = grid.highlighted ?? {};
+  const isTold = entry && index === told && (!servers[0] || servers.includes(server.id));
+  setAttributes(cell, {
+    class: isTold ? "rl-highlighted" : null,
+    "data-commit": server.alive && index === server.commit,
   });
+  const empty = { class: emptyClass(index, server), title: null, "aria-label": null };
+  setAttributes(box, buttonRole(box, entry !== undefined));
+  setAttributes(box, entry ? entryAttributes(entry, index, server, grid) : empty);
+  const lines = entry ? linesOf(entry, index, grid) : [];
+  const texts = [
+    entry && `${entry[0] || "?"}`,
+    ...lines.map(({ text, weight, margin }) => grid.rows.fit(text, width - margin, weight)),
+  ];
+  for (const [place, node] of [...box.children].entries())
+    setAttributes(node, { text: texts[place] ?? "" });
 }
 
-/** @param {Element} cell @param {LogRowState} server */
-function updateNotes(cell, server) {
-  const [above, below = ""] = notesOf(server);
-  setAttributes(cell, { title: server.halted || server.sent || null });
-  setAttributes(cell.children[0], { text: above });
-  setAttributes(cell.children[1], { text: below });
-}
-
-/**
- * One or two short lines: the leader's matchIndex and nextIndex for a follower, or else what the
- * server is.
- * @param {LogRowState} server
- */
-function notesOf({ alive, halted, paused, place, role, sending, match, next }) {
-  if (!alive) return [halted ? "halted" : "crashed"];
-  if (paused) return ["paused"];
-  if (sending === "snapshot") return ["gets a", "snapshot"];
-  if (sending && role !== "leader") return [`match ${match ?? "?"}`, `next ${next ?? "?"}`];
-  if (role === "non-leader") return ["does not", "lead"];
-  return (PLACES[place] || role).split(/ (?=\S+$)/);
-}
-
-/**
- * The block is the snapshot. Its edge is open if entries lie between it and the first column.
- * @param {Element} block @param {LogRowState} server @param {number} first
- */
-function updateBlock(block, { snapshot }, first) {
-  setAttributes(block, { hidden: !snapshot });
-  if (!snapshot) return;
-  setAttributes(block, {
-    class:
-      "rl-entry rl-block " +
-      `${termClass(snapshot.term)}${snapshot.index < first - 1 ? " rl-apart" : ""}`,
-    title: snapshot.text,
-    "data-term": snapshot.term,
-    "data-snapshot": snapshot.index,
-  });
-  const [term, range] = block.children;
-  setAttributes(term, { text: `t${snapshot.term || "?"}` });
-  setAttributes(range, { text: `to ${snapshot.index}`, "data-long": true });
+/** @param {EntryState} entry @param {number} index @param {LogRowState} server @param {Grid} grid */
+function entryAttributes([term, , value, text, kind], index, server, grid) {
+  const broken = grid.state.evidence?.[server.id]?.[index];
+  const evidence = broken ? `, part of a violation: ${broken.join(", ")}` : "";
+  const asks = grid.state.can_ask && index > server.commit;
+  const marks = [kind && `rl-is-${kind}`, value && "rl-pair", evidence && "rl-shows"];
+  return {
+    class: classes("rl-entry", termClass(term), stateClass(index, server, grid), ...marks),
+    title: `${index}: ${text} (${entryNote(index, server)})${evidence}${asks ? " — click: why?" : ""}`,
+    "aria-label": asks
+      ? `entry ${index} of ${server.id} is ${ENTRY.uncommitted}: why?${evidence}`
+      : null,
+  };
 }
 
 /**
@@ -114,80 +212,13 @@ function entryNote(index, server) {
   return server.alive ? ENTRY.unsynced : ENTRY.mayBeLost;
 }
 
-/**
- * @param {number} index
- * @param {LogRowState} server
- * @param {LogState} state
- * @returns {EntryState | undefined}
- */
-function entryAt(index, server, state) {
-  return state.entries[server.cells[index - server.first]];
-}
-
-/**
- * @param {Element} cell
- * @param {number} index
- * @param {LogRowState} server
- * @param {LogState} state
- * @param {number} first The index of the first column.
- */
-function updateEntry(cell, index, server, state, first) {
-  const [box] = cell.children;
-  const entry = entryAt(index, server, state);
-  // the properties whose violation this entry shows
-  const broken = state.evidence?.[server.id]?.[index];
-  const asks =
-    state.can_ask && entry !== undefined && !isCompacted(index, server) && index > server.commit;
-  const evidence = entry && broken ? `, part of a violation: ${broken.join(", ")}` : "";
-  setAttributes(box, {
-    class: `${boxClass(index, server, entry)}${evidence && " rl-shows"}`,
-    title: `${boxTitle(index, server, entry)}${evidence}${asks ? " — click: why?" : ""}`,
-    role: asks ? "button" : null,
-    tabindex: asks ? (box.getAttribute("tabindex") ?? "-1") : null, // one of them is the Tab stop
-    "data-lm-suppress-shortcuts": asks ? "true" : null,
-    "aria-label": asks
-      ? `entry ${index} of ${server.id} is ${ENTRY.uncommitted}: why?${evidence}`
-      : null,
-  });
-  const [term, label] = box.children;
-  const beginsTerm =
-    entry && (index === first || entryAt(index - 1, server, state)?.[0] !== entry[0]);
-  setAttributes(box, { "data-term": beginsTerm ? entry[0] : null });
-  setAttributes(term, { text: beginsTerm ? `t${entry[0] || "?"}` : "" });
-  // what others have and it lacks
-  const isNext = !entry && index === server.next && index <= state.end;
-  const text = entry ? entry[1] : isNext ? "next" : "";
-  setAttributes(label, { text, "data-long": isLong(text, LABEL_DIGITS) });
-  setAttributes(cell, { "data-commit": server.alive && commitSide(index, server.commit, first) });
-}
-
-/**
- * At which side of this column the commit index is marked, if at all.
- * @param {number} index @param {number} commit @param {number} first
- */
-function commitSide(index, commit, first) {
-  if (index === commit) return "after";
-  return index === first && commit === first - 1 ? "before" : null;
+/** @param {number} index @param {LogRowState} server @param {Grid} grid */
+function stateClass(index, { commit, lost_from }, { showsLoss }) {
+  const isLost = showsLoss && lost_from !== null && index >= lost_from;
+  return classes(index > commit && "rl-open", isLost && "rl-lost");
 }
 
 /** @param {number} index @param {LogRowState} server */
-function isCompacted(index, server) {
-  return server.snapshot !== null && index <= server.snapshot.index;
-}
-
-/** @param {number} index @param {LogRowState} server @param {EntryState | undefined} entry */
-function boxClass(index, server, entry) {
-  if (isCompacted(index, server))
-    return `rl-entry rl-compacted${index === server.snapshot?.index ? " rl-ends" : ""}`;
-  if (!entry) return "rl-entry rl-none";
-  const [term, , , kind] = entry;
-  return ["rl-entry", termClass(term), kind && `rl-is-${kind}`, index > server.commit && "rl-open"]
-    .filter(Boolean)
-    .join(" ");
-}
-
-/** @param {number} index @param {LogRowState} server @param {EntryState | undefined} entry */
-function boxTitle(index, server, entry) {
-  if (isCompacted(index, server)) return `${index}: compacted. ${server.snapshot?.text}`;
-  return entry ? `${index}: ${entry[2]} (${entryNote(index, server)})` : "";
+function emptyClass(index, { snapshot }) {
+  return `rl-entry ${snapshot && index <= snapshot.index ? "rl-compacted" : "rl-none"}`;
 }

@@ -1,30 +1,33 @@
 """The static picture of the logs."""
 
+from collections.abc import Iterator
+
 from raftcore.trace.view import ClusterView, ServerView
+from widgets.models.log_layout import Cell, fit_columns, row_cells
+from widgets.models.logs import lost_from
 from widgets.palette import term_colours
-from widgets.text.commands import command_text
 from widgets.views.ring.servers import role_name
-from widgets.views.svg import INK, SOFT, box, faded, picture, text
+from widgets.views.svg import BAD, INK, LINE, SOFT, box, faded, picture, text
 
-COLUMNS = 10
-HEAD_PX, ROW_PX = 20, 40
+HEAD_PX, ROW_PX, NAME_PX, CHARACTER_PX = 20, 40, 76, 7
 
 
-def log_svg(view: ClusterView, columns: int = COLUMNS) -> str:
-    """The last columns of every log."""
-    end = max(server.log.last_index for server in view.servers.values())
-    first = max(1, end - columns + 1)
-    heads = [
-        text(105 + 62 * place, 14, str(first + place), size=11, fill=SOFT)
-        for place in range(min(columns, end))
+def log_svg(view: ClusterView, width: int = 700) -> str:
+    """The most important entries of every log, in `width` pixels."""
+    columns = fit_columns(view, (width - NAME_PX - 4) // CHARACTER_PX)
+    lost = lost_from(view)
+    drawn = [text(4, 14, "Applied" if view.is_opaque else "Logs", bold=True, anchor="start")]
+    drawn += [
+        text(_x(it.left + it.width / 2), 14, it.heading, size=11, fill=SOFT) for it in columns
     ]
-    if view.is_opaque:
-        heads.append(text(4, 14, "applied", size=11, fill=SOFT, anchor="start"))
-    rows = [
-        log_row(server, first, columns, HEAD_PX + ROW_PX * place)
-        for place, server in enumerate(view.servers.values())
-    ]
-    return picture(80 + 62 * columns, rows_height(view), *heads, *rows)
+    for row, server in enumerate(view.servers.values()):
+        y = HEAD_PX + ROW_PX * row
+        shapes = list(_name(server, y))
+        for cell in row_cells(server, columns):
+            is_lost = server.id in lost and cell.last >= lost[server.id]
+            shapes += _cell(cell, server, y, BAD if is_lost else SOFT)
+        drawn.append(faded(server, *shapes))
+    return picture(width, rows_height(view), *drawn)
 
 
 def rows_height(view: ClusterView) -> int:
@@ -32,38 +35,35 @@ def rows_height(view: ClusterView) -> int:
     return HEAD_PX + ROW_PX * len(view.servers) + 4
 
 
-def log_row(server: ServerView, first: int, columns: int, y: float) -> str:
+def _x(characters: float) -> float:
+    return NAME_PX + CHARACTER_PX * characters
+
+
+def _name(server: ServerView, y: float) -> Iterator[str]:
     letter = "–" if role_name(server) == "non-leader" else server.role.value[0].upper()
     role = letter if server.alive else "crashed"
-    drawn = [text(4, y + 16, server.id, bold=True, anchor="start")]
-    drawn += [
-        text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")
-    ]
-    held_from = max(first, server.log.base_index + 1)  # earlier entries are compacted
-    for index, entry in enumerate(server.log.window(held_from, first + columns - 1), held_from):
-        x, solid = 76 + 62 * (index - first), index <= server.known_committed
-        fill, ink = term_colours(entry.term)
-        edge: dict[str, object] = (
-            {"stroke": INK}
-            if solid
-            else {"stroke": SOFT, "stroke_dasharray": "4 3", "fill_opacity": 0.45}
+    yield text(4, y + 16, server.id, bold=True, anchor="start")
+    yield text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")
+
+
+def _cell(cell: Cell, server: ServerView, y: float, edge: str) -> Iterator[str]:
+    x, width = _x(cell.column.left), CHARACTER_PX * cell.column.width
+    is_committed = cell.last <= server.known_committed
+    is_solid, ink = is_committed and cell.is_entry, INK
+    for left, right, term in cell.stripes:
+        fill, ink = term_colours(term) if is_solid else (term_colours(term)[0], INK)
+        opacity = 1 if is_solid else 0.35
+        yield box(_x(left), y + 1, _x(right) - _x(left), 33, rx=4, fill=fill, fill_opacity=opacity)
+        if cell.is_entry:
+            yield text(x + 4, y + 11, str(term or "?"), size=9, fill=ink, anchor="start")
+    if not cell.stripes:
+        yield box(x + 1, y + 1, width - 2, 33, rx=4, fill=LINE)
+    elif not is_committed:
+        yield box(
+            x + 2, y + 1, width - 4, 33, rx=4, fill="none", stroke=edge, stroke_dasharray="4 3"
         )
-        drawn.append(box(x + 1, y + 1, 56, 33, rx=6, fill=fill, stroke_width=2, **edge))
-        drawn += [
-            text(
-                x + 29,
-                y + 15,
-                str(entry.term or "?"),
-                size=11,
-                bold=True,
-                fill=ink if solid else INK,
-            )
-        ]
-        drawn += [
-            text(
-                x + 29, y + 28, command_text(entry.command, 8), size=11, fill=ink if solid else INK
-            )
-        ]
-    if server.alive and first - 1 <= server.commit_index < first + columns:
-        drawn.append(box(72 + 62 * (server.commit_index - first + 1), y - 1, 4, 37, fill=INK))
-    return faded(server, *drawn)
+    key, value = cell.lines
+    yield text(x + width / 2, y + (15 if value else 22), key, size=11, fill=ink)
+    yield text(x + width / 2, y + 28, value, size=11, fill=ink)
+    if server.alive and cell.last == server.commit_index:
+        yield box(x + width - 3, y - 1, 4, 37, fill=INK)

@@ -8,10 +8,8 @@ from typing import NotRequired, TypeAlias, TypedDict
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from widgets.views.ring.state import RoleName, ServerPlace
 
-EntryState: TypeAlias = tuple[Term, str, str, str]
-"""An entry: its term, a label that fits its box, the full text, and "configuration", "session" or
-"".
-"""
+EntryState: TypeAlias = tuple[Term, str, str, str, str]
+"""An entry: its term, the two lines of its cell, the full text, and "configuration" or nothing."""
 
 
 class SnapshotState(TypedDict):
@@ -25,8 +23,9 @@ class SnapshotState(TypedDict):
 class LogRowState(TypedDict):
     """One server's log, up to index `last`.
 
-    cells: positions in the list of entries, from index `first` on.
-
+    cells: for each ranked index, a position in the list of entries, or None.
+    terms: the first index, last index and term of each colour in its folds.
+    lost_from: the index from which its entries will be overwritten.
     commit: its commit index; of a crashed server, the one that it had.
     match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
     in a word and in sentences.
@@ -38,13 +37,13 @@ class LogRowState(TypedDict):
     paused: bool
     place: ServerPlace
     role: RoleName
-    term: Term
     commit: Index
     synced: Index
     snapshot: SnapshotState | None
-    first: Index
     last: Index
-    cells: list[int]
+    cells: list[int | None]
+    terms: list[tuple[Index, Index, Term]]
+    lost_from: Index | None
     match: Index | None
     next: Index | None
     sending: str
@@ -65,19 +64,20 @@ class CopiesState(TypedDict):
 
 
 class LogState(TypedDict):
-    """A window of all logs, from index `first` to `last`.
+    """All logs at the indexes `ranked`, of which the first is the most important.
 
-    begin, end: the first and last index of any. commit: the highest one.
-
-    copies: for each index in the window that is not known to be committed.
+    begin, end: the first and last index of any. is_scrolled: whether a fold is open.
+    leader: the latest one, or "". loss: a sentence about entries that will be lost, or "".
+    copies: for each ranked index that is not known to be committed.
     is_opaque: whether the rows show what opaque nodes have applied, instead of their logs.
     """
 
     begin: Index
-    first: Index
-    last: Index
     end: Index
-    commit: Index
+    ranked: list[Index]
+    is_scrolled: bool
+    leader: ServerId
+    loss: str
     is_opaque: bool
     copies: list[CopiesState]
     servers: list[LogRowState]

@@ -131,6 +131,7 @@ class Ring {
     this.tip.hide();
     this.refresh();
     if (isOther) shareInLab(this.root, "rl-select-message", message);
+    shareInLab(this.root, "rl-select-servers", [...this.selection.servers]);
   }
 
   /** @param {RingState} state */

@@ -1,73 +1,119 @@
-// The key–value stores: one row for each server, one column for each key. A value that just changed
-// is highlighted for a moment.
+// The key–value stores: one row for each server, and a column for as many keys as fit. The kernel
+// ranks them (models/stores.py). A value that just changed is highlighted for a moment.
 
-import { html, isLong, reconcile, setAttributes } from "../../js/nodes.js";
+import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
+import { buttonRole, NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
 import { STORES } from "../../text/views.js";
+import { keepColumns } from "./key_columns.js";
 
 /** @import { Send } from "../../js/runtime.js" */
+/** @typedef {KeyState & { width: number }} Column */
 
 const HIGHLIGHT_MS = 1400;
-const DIGITS = 8; // in the widest column
-const FILTER_FROM = 4; // keys
+const NARROWEST_PX = 64;
+const WIDEST_PX = 184;
+const PADDING_PX = 10;
 
 /** @type {WeakMap<Element, number>} */
 const highlightTimers = new WeakMap();
 
 class KvTable {
-  /** @type {StoresState | undefined} */
+  /** @type {StoresState} */
   state;
+  /** @type {string[]} */
+  shown = [];
+  skip = 0; // the keys that the person has paged past
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.root = root;
+    this.send = send;
+    /** @type {ServerRows} */
+    this.rows = new ServerRows(
+      root,
+      STORES.title,
+      () => this.draw(),
+      (box) => this.rows.showDetail(box),
+    );
     this.filter = html("input", {
       type: "text",
-      placeholder: "filter",
-      "aria-label": "filter keys",
+      placeholder: STORES.find,
+      "aria-label": STORES.find,
       "data-do": "filter",
-      oninput: () => send({ type: "FilterKeys", text: this.filter.value }),
+      oninput: () => this.turnTo(0),
     });
-    this.head = html("tr");
-    this.body = html("tbody");
-    const table = html("table", { class: "rl-rows" }, html("thead", {}, this.head), this.body);
-    const scroll = html(
-      "div",
-      { class: "rl-scroll", tabindex: "0", role: "region", "aria-label": "key–value stores" },
-      table,
-    );
-    root.append(
-      html(
-        "div",
-        { class: "rl-heading" },
-        html("b", { title: STORES.about }, STORES.title),
-        this.filter,
-      ),
-      scroll,
-    );
+    this.legend = html("small");
+    this.back = button(STORES.back, { hidden: true, onclick: () => this.turnTo(0) });
+    this.more = button("", { hidden: true, title: STORES.next, onclick: () => this.showNext() });
+    this.rows.foot.append(this.legend, this.back, this.more, this.filter);
+  }
+
+  showNext() {
+    const { total, keys, filter } = this.state;
+    const skip = this.skip + this.shown.length;
+    if (skip >= total) this.turnTo(0);
+    else if (filter !== undefined || skip < keys.length) this.turnTo(skip);
+    else this.rows.showDetail(this.more, STORES.notInPage(keys.length));
+  }
+
+  /** @param {number} skip */
+  turnTo(skip) {
+    if (this.state.filter === undefined) {
+      this.skip = skip;
+      this.draw();
+    } else this.send({ type: "FilterKeys", text: this.filter.value, skip });
   }
 
   /** @param {StoresState} state */
   update(state) {
-    const { servers, keys, more, filter } = state;
-    const continues =
-      this.state?.discontinuity === state.discontinuity && this.state.filter === filter;
+    const before = this.state;
+    const isSameList = before?.filter === state.filter && before?.skip === state.skip;
     this.state = state;
-    setAttributes(this.root, { style: `--servers: ${servers.length}` });
-    setAttributes(this.filter, {
-      hidden: keys.length + more < FILTER_FROM && !filter && this.filter !== document.activeElement,
+    if (!isSameList) [this.shown, this.skip] = [[], state.skip];
+    if (this.filter !== document.activeElement) this.filter.value = state.filter ?? "";
+    setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
+    this.draw(isSameList && before.discontinuity === state.discontinuity);
+  }
+
+  /** The most important keys that fit. @returns {Column[]} */
+  arrange() {
+    const { state, rows } = this;
+    const fitting = new Map();
+    let room = rows.room;
+    for (const place of state.ranked.slice(this.skip - state.skip)) {
+      const { key, values } = state.keys[place];
+      const needed = Math.max(
+        rows.measure(`≠ ${key}`, 600),
+        ...values.map(([text]) => rows.measure(text)),
+      );
+      const width = Math.min(
+        Math.max(NARROWEST_PX, needed + PADDING_PX),
+        WIDEST_PX,
+        Math.floor(rows.room / 2),
+      );
+      room -= width;
+      if (room < 0) break;
+      fitting.set(key, { ...state.keys[place], width });
+    }
+    this.shown = keepColumns(this.shown, [...fitting.keys()]);
+    return this.shown.map((key) => fitting.get(key));
+  }
+
+  draw(mayHighlight = false) {
+    const { state, rows } = this;
+    if (!state || !rows.room) return;
+    const keys = this.arrange();
+    const columns = ["name", ...keys, "rest"];
+    reconcile(rows.head, columns, columnKey, makeHead, (head, column) => {
+      if (typeof column === "string") return;
+      const { key, width } = column;
+      const text = rows.fit(differs(column) ? `≠ ${key}` : key, width - PADDING_PX, 600);
+      setAttributes(head, { text, style: widthStyle(width) });
     });
-    const columns = /** @type {(KeyState | "server" | "rest")[]} */ (["server", ...keys, "rest"]);
     reconcile(
-      this.head,
-      columns,
-      columnName,
-      makeHead,
-      (node, column) => column === "rest" && setAttributes(node, { text: moreText(state) }),
-    );
-    reconcile(
-      this.body,
-      servers,
+      rows.body,
+      state.servers,
       (server) => server.id,
       (server) => html("tr", { "data-store": server.id }),
       (row, server) => {
@@ -76,62 +122,81 @@ class KvTable {
         reconcile(
           row,
           columns,
-          columnName,
+          columnKey,
           (column) => makeCell(column, server),
-          (cell, column) =>
-            typeof column !== "string" &&
-            updateValue(cell, column, servers.indexOf(server), server, continues),
+          (cell, column) => {
+            if (typeof column !== "string") this.updateValue(cell, column, server, mayHighlight);
+            else if (column === "name")
+              setAttributes(cell.children[1], { text: server.alive ? "" : "crashed" });
+          },
         );
       },
     );
+    this.drawFoot(keys);
+    rows.refreshTabStop();
+  }
+
+  /** @param {Column[]} keys */
+  drawFoot(keys) {
+    const { total, differing, filter, ahead } = this.state;
+    const more = total - keys.length;
+    const none = filter ? STORES.noMatch : STORES.empty;
+    const text = differing ? STORES.differ(differing, ahead) : "";
+    setAttributes(this.legend, { text: total ? text : none, class: differing ? "rl-key" : null });
+    setAttributes(this.more, { text: STORES.more(more, differing - keys.filter(differs).length) });
+    setHidden(this.more, more === 0);
+    setHidden(this.back, this.skip === 0);
+    setHidden(this.filter, filter === undefined || (!total && !filter));
+  }
+
+  /**
+   * @param {HTMLElement} cell @param {Column} column @param {StoreHeading} server
+   * @param {boolean} mayHighlight
+   */
+  updateValue(cell, { key, cells, values, width }, server, mayHighlight) {
+    const [box] = cell.children;
+    const number = cells[this.state.servers.indexOf(server)];
+    const [text, whole] = values[number];
+    const title = server.alive ? STORES.value(key, whole === "" ? text : whole) : null;
+    const before = box.getAttribute("title");
+    // a key that only comes into view has not changed
+    const isNew = before ? before !== title : values.length > 1 && number === 0;
+    if (mayHighlight && title && isNew) highlight(cell);
+    setAttributes(cell, { class: number ? "rl-differs" : null });
+    setAttributes(box, {
+      ...buttonRole(box, server.alive),
+      title,
+      text: server.alive ? this.rows.fit(text, width - PADDING_PX) : "",
+    });
+  }
+
+  stop() {
+    this.rows.observer.disconnect();
   }
 }
 
-/** @param {KeyState | string} column */
-function columnName(column) {
-  return typeof column === "string" ? column : `key ${column.title}`;
+/** @param {Column} column */
+function differs(column) {
+  return column.values.length > 1;
 }
 
-/** @param {KeyState | string} column */
+/** @param {Column | string} column */
+function columnKey(column) {
+  return typeof column === "string" ? column : `key ${column.key}`;
+}
+
+/** @param {Column | string} column */
 function makeHead(column) {
-  if (typeof column === "string") return html("td", { class: `rl-${column}` });
-  return html(
-    "th",
-    { scope: "col", title: column.title },
-    html("div", { "data-long": isLong(column.key, DIGITS) }, column.key),
-  );
+  if (typeof column !== "string") return html("th", { scope: "col", title: column.key });
+  const name = { scope: "col", class: "rl-name", title: STORES.about, style: widthStyle(NAME_PX) };
+  return column === "name" ? html("th", name, STORES.title) : html("td");
 }
 
-/** @param {KeyState | string} column @param {StoreHeading} server */
+/** @param {Column | string} column @param {StoreHeading} server */
 function makeCell(column, server) {
-  if (column === "server")
-    return html("th", { scope: "row", class: "rl-server" }, html("span", {}, server.id));
-  return typeof column === "string"
-    ? html("td")
-    : html("td", { "data-key": column.title }, html("div"));
-}
-
-/** @param {StoresState} state */
-function moreText({ more, keys, filter }) {
-  if (more > 0) return `+ ${more.toLocaleString("en")} more ${more === 1 ? "key" : "keys"}`;
-  if (keys.length) return "";
-  return filter ? STORES.noMatch : STORES.empty;
-}
-
-/**
- * @param {HTMLElement} cell
- * @param {KeyState} key
- * @param {number} place
- * @param {StoreHeading} server
- * @param {boolean} mayHighlight
- */
-function updateValue(cell, key, place, { alive }, mayHighlight) {
-  const number = key.cells[place];
-  const [text, title] = !alive ? ["", null] : number === null ? ["–", null] : key.values[number];
-  const changed = mayHighlight && alive && cell.getAttribute("title") !== title;
-  setAttributes(cell, { title, class: alive && key.differs[place] ? "rl-differs" : null });
-  setAttributes(cell.children[0], { text, "data-long": isLong(text, DIGITS) });
-  if (changed) highlight(cell);
+  if (typeof column !== "string") return html("td", { "data-key": column.key }, html("div"));
+  if (column === "rest") return html("td");
+  return html("th", { scope: "row" }, html("b", {}, server.id), " ", html("small"));
 }
 
 /** @param {HTMLElement} cell */

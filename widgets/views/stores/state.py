@@ -1,6 +1,6 @@
 """What the browser gets to draw the stores."""
 
-from typing import TypedDict
+from typing import NotRequired, TypedDict
 
 from raftcore.vocabulary.basic_types import Index, ServerId
 
@@ -16,25 +16,30 @@ class StoreHeading(TypedDict):
 class KeyState(TypedDict):
     """A key's column.
 
-    cells: for each server a position in `values` ([short, full]), None where the key is absent.
+    values: each as a label and in full (None: absent). The first is that of the server `ahead`.
+    cells: for each server, a position in `values`.
     """
 
     key: str
-    title: str
-    cells: list[int | None]
-    values: list[list[str]]
-    differs: list[bool]
+    cells: list[int]
+    values: list[tuple[str, str | None]]
 
 
 class StoresState(TypedDict):
-    """The key-value stores.
+    """The most important keys, after the first `skip`.
 
-    more: how many keys are not shown. discontinuity: counts the jumps in time and from run to run.
+    ranked: positions in `keys`, the most important first.
+    total, differing: how many keys contain the filter, and how many of those differ.
+    ahead: the server that has applied most. filter: absent in an exported page.
+    discontinuity: counts the jumps in time and from run to run.
     """
 
     servers: list[StoreHeading]
     keys: list[KeyState]
-    more: int
-    filter: str
-    discontinuity: int
-    leader: ServerId | None
+    ranked: list[int]
+    skip: int
+    total: int
+    differing: int
+    ahead: ServerId
+    filter: NotRequired[str]
+    discontinuity: NotRequired[int]

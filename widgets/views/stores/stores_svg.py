@@ -1,59 +1,41 @@
 """The static picture of the key-value stores. Its rows have the heights of those of the logs."""
 
-from heapq import nsmallest
-from itertools import islice
-
-from raftcore.trace.view import ClusterView, ServerView
-from widgets.text.format import clip
-from widgets.views.log.log_svg import HEAD_PX, ROW_PX, rows_height
+from raftcore.trace.view import ClusterView
+from widgets.models.stores import StoreKeys, most_advanced
+from widgets.text.commands import value_text
+from widgets.text.format import fit
+from widgets.views.log.log_svg import CHARACTER_PX, HEAD_PX, ROW_PX, rows_height
 from widgets.views.svg import SOFT, box, faded, picture, text
 
-MAX_KEYS, MAX_KEYS_READ = 4, 1_000
-NAME_PX, COLUMN_PX, WIDTH = 30, 72, 410
+NAME_PX, WIDTH = 60, 410
+EQUAL, DIFFERENT = "#f1f3f5", "#e69f0044"
 
 
 def stores_svg(view: ClusterView) -> str:
-    """Each server's values of the first keys."""
-    servers = list(view.servers.values())
-    # a large store must not be read whole
-    some = {key for server in servers for key in islice(server.kv_store, MAX_KEYS_READ)}
-    more = max(len(some), *(len(server.kv_store) for server in servers)) - MAX_KEYS
-    keys = {
-        key: NAME_PX + COLUMN_PX * column for column, key in enumerate(nsmallest(MAX_KEYS, some))
-    }
+    """Each server's values of the most important keys."""
+    keys, latest = StoreKeys(), most_advanced(view).kv_store
+    keys.follow(view)
+    widths = keys.fit((WIDTH - NAME_PX) // CHARACTER_PX)
+    rows = {HEAD_PX + ROW_PX * row: server for row, server in enumerate(view.servers.values())}
+    rest = keys.rest_text(list(widths)) if widths else "no keys yet"
     drawn = [
-        text(x + COLUMN_PX / 2, HEAD_PX - 6, clip(key, 9), bold=True) for key, x in keys.items()
+        text(4, 14, "kvStore", bold=True, anchor="start"),
+        text(NAME_PX, rows_height(view) - 3, rest, size=11, fill=SOFT, anchor="start"),
     ]
-    if more > 0 or not keys:
-        words = f"+ {more:,} more" if keys else "no keys yet"
+    for y, server in rows.items():
+        name = server.id if server.alive else f"{server.id} crashed"
+        drawn.append(faded(server, text(4, y + 20, name, bold=True, anchor="start")))
+    x = NAME_PX
+    for key, characters in widths.items():
+        width = CHARACTER_PX * characters
         drawn.append(
-            text(
-                NAME_PX + COLUMN_PX * len(keys),
-                HEAD_PX - 6,
-                words,
-                size=11,
-                fill=SOFT,
-                anchor="start",
-            )
+            text(x + width / 2, 14, fit(keys.heading(key), characters), size=11, bold=True)
         )
-    for row, server in enumerate(servers):
-        y = HEAD_PX + ROW_PX * row
-        drawn.append(faded(server, text(4, y + 23, server.id, bold=True, anchor="start")))
-        drawn += [
-            value(server.kv_store.get(key), view.latest_leader, key, x, y)
-            for key, x in keys.items()
-            if server.alive
-        ]
+        for y, value in ((y, it.kv_store.get(key)) for y, it in rows.items() if it.alive):
+            fill = EQUAL if value == latest.get(key) else DIFFERENT
+            drawn.append(box(x + 1, y + 1, width - 2, 29, rx=4, fill=fill))
+            drawn.append(
+                text(x + width / 2, y + 20, fit(value_text(value), characters - 1), size=11)
+            )
+        x += width
     return picture(WIDTH, rows_height(view), *drawn)
-
-
-def value(held: str | None, leader: ServerView | None, key: str, x: float, y: float) -> str:
-    """A cell, dashed if it differs from the leader's."""
-    differs = leader is not None and held != leader.kv_store.get(key)
-    paint: dict[str, object] = (
-        {"fill": "none", "stroke": SOFT, "stroke_dasharray": "3 3"}
-        if differs
-        else {"fill": "#f1f3f5"}
-    )
-    cell = box(x + 2, y + 1, COLUMN_PX - 4, 33, rx=6, **paint)
-    return cell + text(x + COLUMN_PX / 2, y + 23, clip("–" if held is None else held, 9))

@@ -1,0 +1,95 @@
+// What the logs and the stores share: a table with a row for each server, whose columns are as wide
+// as their texts. Widths are in pixels at the lab's smallest size; --rl-px scales them.
+
+import { html, setAttributes } from "./nodes.js";
+import { placeBeside } from "./popover.js";
+import { shareTabStop } from "./tab_stop.js";
+
+export const NAME_PX = 66;
+const MAX_MEASURED = 2000;
+
+export class ServerRows {
+  /**
+   * @param {HTMLElement} root
+   * @param {string} label
+   * @param {() => void} draw Called when the width has changed.
+   * @param {(box: HTMLElement) => void} activate Called when a cell is clicked.
+   */
+  constructor(root, label, draw, activate) {
+    this.room = 0; // beside the names
+    this.font = "";
+    /** @type {Map<string, number>} */
+    this.widths = new Map();
+    this.context = /** @type {CanvasRenderingContext2D} */ (html("canvas").getContext("2d"));
+    const onclick = (/** @type {any} */ event) => {
+      const box = event.target.closest("[role=button]");
+      if (!box) return;
+      event.preventDefault();
+      activate(box);
+    };
+    const onkeydown = (/** @type {KeyboardEvent} */ event) =>
+      ["Enter", " "].includes(event.key) && onclick(event);
+    this.head = html("tr");
+    this.body = html("tbody", { onclick, onkeydown });
+    this.foot = html("div", { class: "rl-foot" });
+    this.detail = html("div", { class: "rl-popover rl-detail", popover: "auto", role: "status" });
+    this.refreshTabStop = shareTabStop(this.body, "[role=button]");
+    const table = html("table", { class: "rl-rows" }, html("thead", {}, this.head), this.body);
+    this.region = html("div", { role: "region", "aria-label": label }, table, this.foot);
+    root.append(this.region, this.detail);
+    this.observer = new ResizeObserver(([{ contentRect }]) => {
+      if (!contentRect.width) return;
+      const { fontSize, fontFamily } = getComputedStyle(root);
+      this.room = (contentRect.width * 13) / Number.parseFloat(fontSize) - NAME_PX;
+      this.font = fontFamily;
+      draw();
+    });
+    this.observer.observe(this.foot); // its size does not depend on what is drawn
+  }
+
+  /** @param {string} text */
+  measure(text, weight = 400) {
+    let width = this.widths.get(weight + text);
+    if (width === undefined) {
+      if (this.widths.size > MAX_MEASURED) this.widths.clear();
+      this.context.font = `${weight} 12px ${this.font}`;
+      width = Math.ceil(this.context.measureText(text).width);
+      this.widths.set(weight + text, width);
+    }
+    return width;
+  }
+
+  /** The text, without its middle if it is too wide. @param {string} text @param {number} width */
+  fit(text, width, weight = 400) {
+    const needed = this.measure(text, weight);
+    if (needed <= width) return text;
+    const letters = [...text];
+    for (let kept = Math.floor((letters.length * width) / needed); kept > 1; kept -= 1) {
+      const tail = Math.round(kept / 3);
+      const short = [...letters.slice(0, kept - tail), "…", ...letters.slice(-tail)].join("");
+      if (this.measure(short, weight) <= width) return short;
+    }
+    return "…";
+  }
+
+  /** @param {HTMLElement} box */
+  showDetail(box, text = box.title) {
+    setAttributes(this.detail, { text });
+    this.detail.showPopover();
+    placeBeside(this.detail, box);
+  }
+}
+
+/** @param {number} width */
+export function widthStyle(width) {
+  return `width: calc(${width} * var(--rl-px))`;
+}
+
+/** The attributes of a cell that may be clickable. @param {Element} box @param {boolean} isButton */
+export function buttonRole(box, isButton) {
+  return {
+    role: isButton && "button",
+    tabindex: isButton && (box.getAttribute("tabindex") ?? "-1"), // one of them is the Tab stop
+    "data-lm-suppress-shortcuts": isButton && "true",
+  };
+}

@@ -1,0 +1,108 @@
+"""The cells of the logs in a figure or a static picture, which can't measure text.
+
+Positions and widths are in characters. In the lab, log_columns.js measures them.
+"""
+
+from collections.abc import Iterator
+
+from msgspec import Struct
+
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import Index, Term
+from widgets.models.logs import extent, holds, ranked_indexes, term_spans
+from widgets.text.commands import command_lines
+from widgets.text.format import fit, text_width
+
+FOLD, NARROWEST, WIDEST = 10, 6, 25
+
+
+class Column(Struct, frozen=True):
+    """One index, or a fold from `first` to `last`."""
+
+    first: Index
+    last: Index
+    left: int
+    width: int
+    is_fold: bool
+
+    @property
+    def heading(self) -> str:
+        return str(self.first) if self.first == self.last else f"{self.first}–{self.last}"
+
+
+class Cell(Struct, frozen=True):
+    """What a server has in a column, up to index `last`.
+
+    stripes: the left edge, right edge and term of each coloured part; none for a snapshot.
+    """
+
+    column: Column
+    last: Index
+    lines: tuple[str, str]
+    stripes: list[tuple[float, float, Term]]
+
+    @property
+    def is_entry(self) -> bool:
+        return bool(self.stripes) and not self.column.is_fold
+
+
+def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> list[Column]:
+    """The most important indexes that fit, and the folds between them."""
+    widest = min(WIDEST, max(room // 4, (room - 2 * FOLD) // 3))
+    widths = {index: min(_width(view, index), widest) for index in ranked_indexes(view, start)}
+    while True:
+        columns = list(_with_folds(widths, extent(view).stop))
+        if len(widths) <= 1 or sum(column.width for column in columns) <= room:
+            return columns
+        widths.popitem()
+
+
+def _width(view: ClusterView, index: Index) -> int:
+    logs = [server.log for server in view.servers.values() if holds(server.log, index)]
+    lines = [command_lines(log[index].command) for log in logs]
+    # the term is beside a key that has a value below it
+    needed = (max(text_width(key) + 3 * bool(value), text_width(value)) for key, value in lines)
+    return max(NARROWEST, max(needed) + 1)
+
+
+def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[Column]:
+    first, left = 1, 0
+    for index in [*sorted(widths), stop]:
+        if first < index:
+            yield Column(first, index - 1, left, FOLD, is_fold=True)
+            left += FOLD
+        if index < stop:
+            yield Column(index, index, left, widths[index], is_fold=False)
+            first, left = index + 1, left + widths[index]
+
+
+def row_cells(server: ServerView, columns: list[Column]) -> Iterator[Cell]:
+    """The cells of a server, up to the end of its log."""
+    log = server.log
+    spans = term_spans(log, is_opaque=server.is_opaque)
+    for column in columns:
+        first, last = max(column.first, log.base_index + 1), min(column.last, log.last_index)
+        left, width = column.left + 0.2, column.width - 0.4
+        if last < column.first:
+            return
+        if last < first:
+            yield Cell(column, last, ("snapshot" if column.width >= FOLD else "…", ""), [])
+        elif column.is_fold:
+            step, more = width / (last - first + 1), f"{last - first + 1} more"
+            stripes = [
+                (
+                    left + step * max(low - first, 0),
+                    left + step * (min(high, last) - first + 1),
+                    term,
+                )
+                for low, high, term in spans
+                if low <= last and high >= first
+            ]
+            lines = ("snapshot", more) if first > column.first else (more, "")
+            if first <= server.known_committed < last:
+                lines = more, f"commit {server.known_committed}"
+            yield Cell(column, last, lines, stripes)
+        else:
+            key, value = command_lines(log[last].command)
+            lines = fit(key, column.width - 1 - 3 * bool(value)), fit(value, column.width - 1)
+            yield Cell(column, last, lines, [(left, left + width, log[last].term)])

@@ -1,0 +1,134 @@
+"""Which log entries are shown, in the lab and in every picture.
+
+Indexes are ranked by importance. A drawing shows as many as fit, and folds those between them, as a
+diff does. Logs are searched by bisection, and never read whole.
+"""
+
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator
+from itertools import chain, islice
+
+from raftcore.trace.log_view import LogView
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.commands import OpenSession
+from widgets.text.commands import command_text
+
+MAX_ENTRIES = 16
+MAX_TERMS = 8
+
+
+def holds(log: LogView, index: Index) -> bool:
+    return log.base_index < index <= log.last_index
+
+
+def extent(view: ClusterView) -> range:
+    """From the first entry that any log holds to the end of the longest log."""
+    logs = [server.log for server in view.servers.values()]
+    end = max(log.last_index for log in logs)
+    return range(min((log.base_index for log in logs if len(log)), default=end) + 1, end + 1)
+
+
+def ranked_indexes(
+    view: ClusterView, start: Index | None = None, pinned: Iterable[Index] = ()
+) -> list[Index]:
+    """The indexes to show, the most important one first.
+
+    Args:
+        view: The cluster.
+        start: Show the entries from this one on, and then those before it.
+        pinned: Indexes that come right after the newest entry, such as those of violations.
+    """
+    logs = [server.log for server in view.servers.values()]
+    newest = max((log.last_index for log in logs if len(log)), default=0)
+    if start is None:
+        landmarks = [*pinned, *_landmarks(view)]
+        context = [newest - 1, newest - 2, *(index - 1 for index in landmarks)]
+        earlier = range(newest, newest - MAX_ENTRIES, -1)
+        wanted, most = chain([newest], landmarks, context, earlier), MAX_ENTRIES
+    else:
+        reaching = [log for log in logs if len(log) and log.last_index >= start]
+        start = min((max(start, log.base_index + 1) for log in reaching), default=newest)
+        later, earlier = range(start, start + MAX_ENTRIES), range(start, start - MAX_ENTRIES, -1)
+        wanted, most = chain(later, earlier), 2 * MAX_ENTRIES
+    held = (index for index in dict.fromkeys(wanted) if any(holds(log, index) for log in logs))
+    return list(islice(held, most))
+
+
+def _landmarks(view: ClusterView) -> Iterator[Index]:
+    """Where logs conflict, and the ends and commit indexes of servers that have fallen behind.
+
+    The usual lag of replication does not count, or the columns would move with every message.
+    """
+    servers = view.servers.values()
+    longest = max((server.log for server in servers), key=lambda log: log.last_index)
+    overdue_ms = max(view.at_ms - view.config.election_timeout_ms[1], 0.0)
+
+    def is_stuck_at(index: Index) -> bool:
+        if holds(longest, index + 1):
+            return longest[index + 1].at_ms <= overdue_ms
+        return index < longest.last_index
+
+    conflicts = {server.id: first_conflict(server.log, longest) for server in servers}
+    yield from sorted(filter(None, conflicts.values()))
+    for server in servers:
+        end = server.log.last_index
+        if conflicts[server.id]:
+            yield end
+        elif not server.alive or is_stuck_at(end):
+            yield from (end, end + 1)
+    yield from (it.known_committed for it in servers if is_stuck_at(it.known_committed))
+
+
+def first_conflict(log: LogView, other: LogView) -> Index | None:
+    """The first index at which both logs hold an entry, but not the same one.
+
+    This relies on Log Matching (§5.3): logs that agree at an index agree before it.
+    """
+
+    def differs(index: Index) -> bool:
+        return (log[index].term, log[index].command) != (other[index].term, other[index].command)
+
+    both = range(
+        max(log.base_index, other.base_index) + 1, min(log.last_index, other.last_index) + 1
+    )
+    return both[bisect_left(both, True, key=differs)] if both and differs(both[-1]) else None
+
+
+def lost_from(view: ClusterView) -> dict[ServerId, Index]:
+    """The index from which a server's entries will be overwritten, as another is committed."""
+    ahead = max(view.servers.values(), key=lambda server: server.known_committed)
+    return {
+        server.id: index
+        for server in view.servers.values()
+        if (index := first_conflict(server.log, ahead.log))
+        and server.known_committed < index <= ahead.known_committed
+        and server.log.end < ahead.log.end
+    }
+
+
+def loss_text(view: ClusterView, lost: dict[ServerId, Index]) -> str:
+    """A sentence about the entries of the first log in `lost`; "" if there is none."""
+    if not lost:
+        return ""
+    name, first = next(iter(lost.items()))
+    log = view.servers[name].log
+    owners = " ".join(other for other in lost if view.servers[other].log.end == log.end)
+    last = log.last_index
+    which = f"entry {first:,}" if first == last else f"entries {first:,}–{last:,}"
+    commands = dict.fromkeys(entry.command for entry in log.window(first, first + MAX_ENTRIES))
+    named = next((it for it in commands if it not in (None, OpenSession())), log[first].command)
+    what = command_text(named, 16) + ", …" * (len(commands) > 1)
+    return f"Will be lost: {which} of {owners} ({what}). Another entry {first:,} is committed."
+
+
+def term_spans(log: LogView, *, is_opaque: bool) -> list[tuple[Index, Index, Term]]:
+    """The first and last index of the latest terms, which colour folds. The rest has term 0."""
+    spans: list[tuple[Index, Index, Term]] = []
+    rest = range(log.base_index + 1, log.last_index + 1)
+    while rest:
+        term = 0 if is_opaque or len(spans) == MAX_TERMS else log.term_at(rest[-1])
+        count = 0 if log.term_at(rest[0]) >= term else bisect_left(rest, term, key=log.term_at)
+        spans.insert(0, (rest[count], rest[-1], term))
+        rest = rest[:count]
+    return spans

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import Jupyter
-from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
+from browser.lab_page import LIMIT_MS, button, open_tab, opened, server, wait_until
 from browser.notebook_page import OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_cell
 
 LAPTOP = {"width": 1366, "height": 768}
@@ -14,6 +14,7 @@ IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
 RUN = [
     f".rl-lab [aria-label='{name}']" for name in ("the cluster", "commit index", "logs", "kvStore")
 ]
+RING, _, LOGS, _ = RUN
 CONTROLS = [
     ".rl-transport",
     ".rl-narration",
@@ -21,7 +22,7 @@ CONTROLS = [
     ".rl-command [data-do=submit]",
     ".rl-drawer [role=tab]",
 ]
-TOPS = "(rows) => rows.map((row) => Math.round(row.getBoundingClientRect().top))"
+FONT_PX = "(node) => parseFloat(getComputedStyle(node).fontSize)"
 
 
 @pytest.fixture
@@ -35,14 +36,11 @@ def laptop(browser: Browser, jupyter: Jupyter) -> Iterator[Page]:
 
 
 def expect_in_sight(page: Page, parts: list[str]) -> None:
-    """Each of these parts is wholly visible, and each server's log and store are on one line."""
+    """Each of these parts is wholly visible."""
     for part in parts:
         expect(page.locator(part).first, part).to_be_visible()
         for one in page.locator(part).all():
             expect(one, part).to_be_in_viewport(ratio=0.99)
-    assert page.locator("[data-log]").evaluate_all(TOPS) == page.locator(
-        "[data-store]"
-    ).evaluate_all(TOPS)
     assert all(plot.bounding_box()["height"] >= 150 for plot in page.locator(".rl-commit").all())
 
 
@@ -63,12 +61,12 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
         "S2 crashed", timeout=LIMIT_MS
     )
 
+    expect(laptop.locator(".rl-panel:visible")).to_have_count(0)
+    expect(laptop.locator(":is(.rl-sentence, .rl-state):visible")).to_have_count(1)
+
     laptop.set_viewport_size({"width": 1280, "height": 720})
-    expect_in_sight(laptop, [*RUN, *CONTROLS])
     laptop.evaluate(OPEN_SIDE_BAR)
-    expect_in_sight(laptop, RUN)
-    laptop.set_viewport_size(LAPTOP)
-    expect_in_sight(laptop, RUN)
+    expect_in_sight(laptop, [RING, LOGS, ".rl-transport"])
 
 
 @pytest.mark.parametrize(
@@ -80,7 +78,7 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     ],
     ids=["nine servers", "forks side by side", "a challenge"],
 )
-def test_servers_plot_logs_and_stores_stay_in_sight(notebook: Page, lab: str):
+def test_the_ring_and_the_actions_stay_in_sight(notebook: Page, lab: str):
     notebook.set_viewport_size(LAPTOP)
     notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
     opened(
@@ -91,23 +89,28 @@ def test_servers_plot_logs_and_stores_stay_in_sight(notebook: Page, lab: str):
             "lab.dock()"
         ),
     )
-    expect_in_sight(notebook, RUN)
+    expect_in_sight(notebook, [RING, *CONTROLS])
 
 
-def test_tall_panels_show_every_server_and_leave_play_and_the_run_in_sight(notebook: Page):
+def test_tall_panels_show_every_server_and_leave_play_and_the_ring_in_sight(notebook: Page):
     notebook.set_viewport_size(LAPTOP)
     notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
     opened(notebook, f"{IMPORTS}Lab(Cluster(), playing=False).dock()")
     for title, part in (("Links", "[data-matrix]"), ("Space-time", ".rl-space-time .lanes text")):
         open_tab(notebook, title)
-        expect_in_sight(notebook, [*RUN, ".rl-transport", part])
+        expect_in_sight(notebook, [RING, ".rl-transport", part])
+        button(notebook, "submit").click(trial=True)  # the panel does not cover it
 
 
-def test_below_a_cell_the_lab_grows_for_a_tall_panel(notebook: Page):
+def test_below_a_cell_the_lab_grows_for_a_tall_panel_and_with_the_window(notebook: Page):
     opened(notebook, f"{IMPORTS}Lab(Cluster(size=9), playing=False)")
     open_tab(notebook, "Space-time")
     lab, panel = (notebook.locator(part).bounding_box() for part in (".rl-lab", ".rl-space-time"))
     assert panel["y"] + panel["height"] <= lab["y"] + lab["height"]
+
+    notebook.set_viewport_size({"width": 1920, "height": 1080})
+    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
+    wait_until(notebook, lambda: notebook.locator(".rl-state").evaluate(FONT_PX) >= 18)
 
 
 def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):

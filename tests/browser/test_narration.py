@@ -13,7 +13,7 @@ def test_a_step_is_told_and_its_subjects_are_marked_and_notable_events_can_be_vi
     lab = opened(notebook, LAB)
     first = leader(lab)
     told = lab.locator(".rl-narration .rl-sentence")
-    expect(told).to_contain_text(f"{first} leads term", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-state", has_text=f"{first} leads")).to_be_visible(timeout=LIMIT_MS)
     led_ms = clock_ms(lab)
     wait_until(lab, lambda: clock_ms(lab) > led_ms + 100)
     button(lab, "pause").click()

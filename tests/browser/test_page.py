@@ -215,7 +215,7 @@ def test_the_arrows_go_from_event_to_event_and_space_plays(open_page, failover):
     at = clock_ms(page)
     assert at > before
     expect(newest).to_have_text(re.compile(f"^{at:,}"))
-    told = newest.inner_text().replace("\n", "")
+    told = newest.text_content()
 
     page.keyboard.press("ArrowLeft")
     expect(newest).not_to_have_text(told)

@@ -78,7 +78,7 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     ],
     ids=["nine servers", "forks side by side", "a challenge"],
 )
-def test_the_ring_and_the_actions_stay_in_sight(notebook: Page, lab: str):
+def test_the_ring_the_logs_and_the_actions_stay_in_sight(notebook: Page, lab: str):
     notebook.set_viewport_size(LAPTOP)
     notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
     opened(
@@ -89,7 +89,7 @@ def test_the_ring_and_the_actions_stay_in_sight(notebook: Page, lab: str):
             "lab.dock()"
         ),
     )
-    expect_in_sight(notebook, [RING, *CONTROLS])
+    expect_in_sight(notebook, [RING, LOGS, *CONTROLS])
 
 
 def test_tall_panels_show_every_server_and_leave_play_and_the_ring_in_sight(notebook: Page):

@@ -29,9 +29,7 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     lab.keyboard.press("Escape")
     expect(button(lab, "submit")).to_be_disabled()
     button(lab, "partition-menu").click()
-    choices = lab.locator(".rl-dropdown button:visible:enabled")
-    expect(choices).to_have_count(1)
-    choices.get_by_text("Isolate the leader").click()
+    lab.locator(".rl-command").get_by_text("Leader in the majority").click()
     expect(panel).to_contain_text("1 of 4 actions", timeout=LIMIT_MS)
     button(lab, "start-again").click()
     expect(panel).to_contain_text("0 of 4 actions", timeout=LIMIT_MS)
@@ -44,3 +42,10 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     expect(status).to_contain_text("Solved. S4 leads term 1, and", timeout=LIMIT_MS)
     expect(panel).to_contain_text("10 of 10 points")
     expect(panel.get_by_role("listitem")).to_have_count(0)
+
+
+def test_the_menus_offer_only_what_the_challenge_allows(notebook: Page):
+    lab = opened(notebook, CELL.replace("Two leaders", "Figure 8 (e)"))
+    button(lab, "partition-menu").click()  # it allows Isolate, but not Partition
+    for name in ("in the minority", "Choose the sides"):
+        expect(lab.locator(".rl-command").get_by_role("button", name=name)).to_be_disabled()

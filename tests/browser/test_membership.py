@@ -57,7 +57,7 @@ def test_controls_and_read_modes_are_explained(lab: Page):
     button(lab, "disk-slow").click()
     expect(lab.locator(f".rl-ring [data-notes={first}]")).to_have_text("", timeout=LIMIT_MS)
 
-    lab.locator(".rl-command").get_by_label("Examples").click()
+    lab.locator("[data-field=text]").press("ArrowDown")
     lab.locator(".rl-dropdown button", has_text="(thesis 6.4.1)").click()
     button(lab, "submit").click()
     expect(lab.locator(".rl-requests")).to_contain_text("C1 GET mykey LEASE →", timeout=LIMIT_MS)

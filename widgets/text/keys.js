@@ -29,6 +29,7 @@ export const SHORTCUTS = [
 export const CONTROL_KEYS = [
   { label: "Tab", about: "to the next control; Enter or Space uses it" },
   { label: "← → ↑ ↓", about: "from server to server, or from button to button" },
+  { label: "↓", about: "in the command field: examples of all commands" },
   { label: "Home End", about: "on the scrubber: to the beginning or the end" },
   { label: "Page ↑ ↓", about: "on the scrubber: to the next or previous notable event" },
   { label: "+ − 0", about: "on the scrubber and on the timeline: zoom in, zoom out, show all" },

@@ -46,7 +46,11 @@ class CommandBar {
       autocomplete: "off",
       autocapitalize: "off",
     });
-    this.examples = new Dropdown("", { "aria-label": COMMANDS.examples, title: COMMANDS.examples });
+    this.examples = new Dropdown("", {
+      "aria-label": COMMANDS.examples,
+      title: `${COMMANDS.examples} (↓ in the field)`,
+      tabindex: "-1",
+    });
     this.through = html("select", { "aria-label": "through", title: COMMANDS.through });
     this.submitButton = button("Submit", {
       class: "rl-main",
@@ -79,9 +83,10 @@ class CommandBar {
     });
     this.field.addEventListener("input", () => this.explain(""));
     this.field.addEventListener("keydown", (event) => {
-      if (event.key !== "Enter" || event.isComposing) return;
+      const control = { Enter: this.submitButton, ArrowDown: this.examples.opener }[event.key];
+      if (!control || event.isComposing) return;
       event.preventDefault();
-      this.submitButton.click();
+      control.click();
     });
   }
 

@@ -2,6 +2,7 @@
 
 import { button, html, setAttributes, setAvailability } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
+import { shareTabStop } from "../../js/tab_stop.js";
 import { CONTROL_TEXTS } from "../../text/controls.js";
 import { COMMANDS, FAULTS } from "../../text/views.js";
 import { isAvailable } from "../ring/server_controls.js";
@@ -40,6 +41,7 @@ export class Faults {
       this.sides,
       this.heal,
     );
+    this.refreshTabStop = shareTabStop(this.node, "[data-do]");
   }
 
   /** @param {CommandBarState} state */
@@ -55,6 +57,7 @@ export class Faults {
     );
     const whyNot = refusal(state, "Heal") || (state.can_heal ? "" : FAULTS.healthy);
     setAvailability(this.heal, whyNot, `${CONTROL_TEXTS.heal.about} (h)`);
+    this.refreshTabStop();
   }
 
   /** @param {string} label @param {string} note @param {Command} command @returns {Choice} */

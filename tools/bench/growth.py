@@ -45,20 +45,22 @@ def growth(name: str, prepare: Callable[[int], Callable[[], object]], size: int)
 
 
 def frames_per_s(cluster: Cluster, keys: int) -> float:
-    """The frames of a whole lab per second of processor time, with a write before each."""
+    """The frames of a playing lab per second of processor time, with a write before each.
+
+    A paused lab also checks linearizability after a write, which does grow with the history.
+    """
     spent_s = 0.0
-    with Lab(cluster, playing=False):
-        player = Player.of(cluster)
+    with Lab(cluster), Player.of(cluster)._lock:  # noqa: SLF001  its own thread must send no frame
         for number in range(FRAMES):
-            with player._lock:  # noqa: SLF001  or the player's thread might send this frame
-                cluster.client("C1").set(f"order:{number % keys}", f"at-{cluster.now_ms:.0f}")
-                spent_s += processor_s(player.publish)
+            cluster.client("C1").set(f"order:{number % keys}", f"at-{cluster.now_ms:.0f}")
+            spent_s += processor_s(Player.of(cluster).publish)
     return FRAMES / spent_s
 
 
 def filled(entries: int, keys: int) -> Cluster:
     """Five servers that have applied this many writes, and kept them all in their logs."""
     cluster = Cluster(size=5, seed=5, config=Config(snapshot_every=0))
+    cluster.run_for(20_000)  # in a run's first seconds, the liveness check has nothing to do
     for number in range(entries):
         cluster.client("C1").set(f"order:{number % keys}", f"parcel-{number}")
     return cluster
@@ -70,7 +72,7 @@ def frame() -> Measurement:
         ROUNDS, lambda: frames_per_s(filled(10, 10), 10), lambda: frames_per_s(long, 1_000)
     )
     return Measurement(
-        "a frame of the lab during writes, by entries and keys",
+        "a frame of a playing lab during writes, by entries and keys",
         f"{1e6 / large:,.0f} µs at 10,000 and 1,000",
         f"{1e6 / small:,.0f} µs at 10 and 10",
         small / large,

@@ -63,7 +63,8 @@ class Stores(Panel):
         view = frame.view
         self._keys.follow(view)
         widths = self._keys.fit(CHARACTERS)
-        keys = self._shown = _keep_columns(self._shown, sorted(widths))
+        wanted = sorted(widths, key=lambda key: (not self._keys.differs(key), key))
+        keys = self._shown = _keep_columns(self._shown, wanted)
         if self._is_compact and not keys:
             hidden = {"visible": False}
             return Drawing(

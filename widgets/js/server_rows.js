@@ -85,9 +85,14 @@ export function widthStyle(width) {
   return `width: calc(${width} * var(--rl-px))`;
 }
 
-/** The attributes of a cell that may be clickable. @param {Element} box @param {boolean} isButton */
-export function buttonRole(box, isButton) {
+/**
+ * The attributes of a cell that may be clickable.
+ * @param {Element} box @param {string | false} label False if it is not.
+ */
+export function buttonRole(box, label) {
+  const isButton = label !== false;
   return {
+    "aria-label": label,
     role: isButton && "button",
     tabindex: isButton && (box.getAttribute("tabindex") ?? "-1"), // one of them is the Tab stop
     "data-lm-suppress-shortcuts": isButton && "true",

@@ -48,7 +48,7 @@ class Cell(Struct, frozen=True):
 
 def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> list[Column]:
     """The most important indexes that fit, and the folds between them."""
-    widest = min(WIDEST, max(room // 4, (room - 2 * FOLD) // 3))
+    widest = min(WIDEST, max(FOLD, room // 2 - FOLD))
     widths = {index: min(_width(view, index), widest) for index in ranked_indexes(view, start)}
     while True:
         columns = list(_with_folds(widths, extent(view).stop))

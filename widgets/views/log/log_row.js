@@ -18,6 +18,7 @@ import { ENTRY, LOG } from "../../text/views.js";
 const NARROWEST_PX = 42;
 const COMPACT_HEAD_PX = 66; // the index and its copies
 const PADDING_PX = 10;
+const COMMIT_MARK_PX = 6;
 const TERM_PX = 10;
 
 /** @param {Column | string} column */
@@ -56,7 +57,7 @@ function linesOf([term, key, value], index, grid) {
   const [above, below] = grid.isCompact ? [line, ""] : [key, value];
   return [
     { text: above, weight: 400, margin: grid.isCompact || value ? beside : PADDING_PX },
-    { text: below, weight: 600, margin: PADDING_PX },
+    { text: below, weight: 600, margin: PADDING_PX + COMMIT_MARK_PX },
   ];
 }
 
@@ -122,11 +123,11 @@ function updateNotes(cell, { sending, sent, match, next }) {
 }
 
 /** @param {Element} box @param {LogRowState} server */
-function updateSnapshot(box, { snapshot }) {
+function updateSnapshot(box, { id, snapshot }) {
   setAttributes(box, { hidden: !snapshot });
   if (!snapshot) return;
   setAttributes(box, {
-    ...buttonRole(box, true),
+    ...buttonRole(box, `${id}: snapshot to ${snapshot.index}`),
     class: `rl-entry rl-block ${termClass(snapshot.term)}`,
     text: `to ${snapshot.index}`,
     title: snapshot.text,
@@ -146,7 +147,7 @@ function updateFold(cell, column, server, grid) {
     "data-commit": server.alive && isHeld && last === server.commit,
   });
   setAttributes(box, {
-    ...buttonRole(box, isHeld),
+    ...buttonRole(box, isHeld && `entries ${first} to ${last} of ${server.id}`),
     class: isHeld ? `rl-fold ${stateClass(last, server, grid)}` : emptyClass(column.first, server),
     title: isHeld && LOG.fold(first, last, server.commit),
   });
@@ -175,9 +176,10 @@ function updateEntry(cell, { first: index, width }, server, grid) {
     class: isTold ? "rl-highlighted" : null,
     "data-commit": server.alive && index === server.commit,
   });
-  const empty = { class: emptyClass(index, server), title: null, "aria-label": null };
-  setAttributes(box, buttonRole(box, entry !== undefined));
-  setAttributes(box, entry ? entryAttributes(entry, index, server, grid) : empty);
+  const { label, ...attributes } = entry
+    ? entryAttributes(entry, index, server, grid)
+    : { class: emptyClass(index, server), title: null, label: "" };
+  setAttributes(box, { ...attributes, ...buttonRole(box, label || false) });
   const lines = entry ? linesOf(entry, index, grid) : [];
   const texts = [
     entry && `${entry[0] || "?"}`,
@@ -192,13 +194,12 @@ function entryAttributes([term, , value, text, kind], index, server, grid) {
   const broken = grid.state.evidence?.[server.id]?.[index];
   const evidence = broken ? `, part of a violation: ${broken.join(", ")}` : "";
   const asks = grid.state.can_ask && index > server.commit;
+  const note = entryNote(index, server);
   const marks = [kind && `rl-is-${kind}`, value && "rl-pair", evidence && "rl-shows"];
   return {
     class: classes("rl-entry", termClass(term), stateClass(index, server, grid), ...marks),
-    title: `${index}: ${text} (${entryNote(index, server)})${evidence}${asks ? " — click: why?" : ""}`,
-    "aria-label": asks
-      ? `entry ${index} of ${server.id} is ${ENTRY.uncommitted}: why?${evidence}`
-      : null,
+    title: `${index}: ${text} (${note})${evidence}${asks ? " — click: why?" : ""}`,
+    label: `entry ${index} of ${server.id} is ${note}: ${text}${evidence}`,
   };
 }
 

@@ -164,7 +164,7 @@ class KvTable {
     if (mayHighlight && title && isNew) highlight(cell);
     setAttributes(cell, { class: number ? "rl-differs" : null });
     setAttributes(box, {
-      ...buttonRole(box, server.alive),
+      ...buttonRole(box, server.alive && `${server.id}: ${title}`),
       title,
       text: server.alive ? this.rows.fit(text, width - PADDING_PX) : "",
     });

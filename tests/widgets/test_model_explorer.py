@@ -95,7 +95,7 @@ def disks(ring: Ring) -> list[list[str]]:
 
 def test_a_crash_loses_what_the_disk_has_not_synced() -> None:
     explorer = ModelExplorer(ModelPath(Bounds(commands=0, crashes=1, slow_disks=True)))
-    ring, logs, _ = explorer._views
+    ring, _, _ = explorer._views
     ring._on_message(None, {"type": "TimeOut", "server": "S1"}, None)
     assert explorer._choices.state["choices"][0] == "S1's disk syncs"
     assert disks(ring) == [["has not synced"], [], []]
@@ -107,7 +107,7 @@ def test_a_crash_loses_what_the_disk_has_not_synced() -> None:
     ring._on_message(None, {"type": "Crash", "server": "S1"}, None)
     assert disks(ring) == [[], [], []]
     ring._on_message(None, {"type": "Restart", "server": "S1"}, None)
-    assert logs.state["servers"][0]["term"] == 1
+    assert ring.state["servers"][0]["term"] == 1
 
 
 @pytest.mark.parametrize(

@@ -12,6 +12,7 @@ from helpers.notebooks import code_cells
 
 from raftcore import Cluster
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RaftLabError
 from widgets import Lab
 from widgets.jupyter.dock_pane import dock_pane
@@ -46,11 +47,11 @@ def a_leader_appears(cluster: Cluster, _: Names) -> None:
 
 def three_servers_store_the_command_before_the_answer(cluster: Cluster, _: Names) -> None:
     assert cluster.leader
-    assert stores(cluster.view) == [{"x": "1"}] * 5
-    cluster.submit("C1", "SET x 2")
-    cluster.run_until(lambda view: {"x": "2"} in stores(view), limit_ms=100)
+    assert stores(cluster.view) == [{"city": "Paris"}] * 5
+    cluster.submit("C1", "SET city Rome")
+    cluster.run_until(lambda view: {"city": "Rome"} in stores(view), limit_ms=100)
     assert [
-        name for name, server in cluster.view.servers.items() if server.kv_store["x"] == "2"
+        name for name, server in cluster.view.servers.items() if server.kv_store["city"] == "Rome"
     ] == [cluster.leader]
     leader = cluster.view.servers[cluster.leader]
     assert (
@@ -70,23 +71,24 @@ def the_shortest_timer_wins_and_nothing_is_lost(cluster: Cluster, _: Names) -> N
     assert timers[min(timers)] == "S1"
     cluster.run_for(400)
     assert (cluster.leader, cluster.view.servers["S1"].current_term) == ("S1", 2)
-    assert stores(cluster.view) == [{"x": "1"}] * 4
+    assert stores(cluster.view) == [{"city": "Paris"}] * 4
 
 
 def only_the_majority_commits(cluster: Cluster, _: Names) -> None:
     assert {server.id for server in cluster.view.leaders} == {"S2", "S5"}
     cluster.run_for(200)
-    assert stores(cluster.view)[1] == {"x": "1", "y": "1"}
-    assert stores(cluster.view)[4] == {"x": "1", "y": "2"}
-    unhealed = cluster.fork(cluster.now_ms)
-    unhealed.run_for(300)  # of about six seconds at the usual speed
-    assert stores(unhealed.view)[4] == {"x": "2", "y": "2"}
+    old, new = ({"city": "Paris", "color": color} for color in ("red", "green"))
     uncommitted = cluster.view.servers["S2"].log.last_index
-    cluster.heal()
-    cluster.run_until(lambda view: stores(view)[1]["y"] == "2", limit_ms=1_000)
-    assert cluster.view.servers["S2"].log.term_at(uncommitted) == 2
-    cluster.run_until(lambda view: stores(view) == [{"x": "2", "y": "2"}] * 5, limit_ms=1_000)
-    assert not cluster.violations
+    assert cluster.view.servers["S1"].log[uncommitted].command == Set("city", "Berlin")
+    for wait_ms, city in ((0, "Berlin"), (3_000, "Berlin"), (10_000, "Paris")):
+        run = cluster.fork()
+        run.run_for(wait_ms)
+        assert stores(run.view) == [old] * 2 + [new] * 3
+        run.heal()
+        run.run_for(1_000)
+        assert run.view.servers["S2"].log.term_at(uncommitted) == 2
+        assert stores(run.view) == [new | {"city": city}] * 5
+        assert not run.violations
 
 
 def another_server_wins_in_the_fork(cluster: Cluster, names: Names) -> None:
@@ -106,7 +108,7 @@ def two_servers_lead_one_term(cluster: Cluster, _: Names) -> None:
 
 
 def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Names) -> None:
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("mykey", "myvalue")
     assert names["behind"](cluster.view)["S4"] >= 1
     cluster.restart("S4")
     cluster.run_until(lambda view: not any(names["behind"](view).values()), limit_ms=500)
@@ -115,7 +117,7 @@ def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Name
 def the_next_leader_has_both_values(cluster: Cluster, names: Names) -> None:
     assert names["printed"].splitlines() == [
         "S2 leads, and crashes",
-        f"{cluster.leader} leads, and has {{'x': '1', 'y': '2'}}",
+        f"{cluster.leader} leads, and has {{'city': 'Paris', 'color': 'green'}}",
     ]
 
 

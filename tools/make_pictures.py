@@ -34,12 +34,21 @@ from helpers.article_raft import COMMITS_EARLIER_TERMS, changed_article  # noqa:
 from helpers.example_class import download  # noqa: E402
 
 STORY = [
-    *["cluster.run_for(3)"] * 33,
-    'cluster.submit("C1", "SET x 1")',
-    *["cluster.run_for(5)"] * 45,
-    "cluster.crash(cluster.leader)",
+    *["cluster.run_for(4)"] * 20,
+    'cluster.submit("C1", "SET city Paris", through="S2")',
+    'cluster.submit("C2", "SET color red", through="S2")',
+    *["cluster.run_for(7)"] * 35,
+    'cluster.crash("S2")',
+    *["cluster.run_for(10)"] * 32,
+    'cluster.restart("S2")',
     *["cluster.run_for(10)"] * 12,
-    *["cluster.run_for(4)"] * 40,
+    'old = cluster.leader; cluster.partition({old, "S2", "C1"})',
+    *["cluster.run_for(12)"] * 36,
+    'cluster.submit("C1", "SET city Berlin", through=old)',
+    'cluster.submit("C2", "SET color green", through=cluster.leader)',
+    *["cluster.run_for(4)"] * 45,
+    "cluster.heal()",
+    *["cluster.run_for(10)"] * 35,
 ]
 """What happens between one frame of the animation and the next."""
 FRAME_MS = 90
@@ -83,7 +92,7 @@ def photograph_first_minute(page: Page) -> None:
 
 
 def animate(page: Page) -> None:
-    """An election, a command and a failover."""
+    """An election, two writes, a failover, and a partition with a write on each side."""
     execute(
         page,
         (
@@ -112,7 +121,7 @@ def photograph_partition(page: Page) -> None:
     """The lab of the tour's third step, in both themes."""
     run_cell(page, "cluster.partition")
     page.get_by_text("Two servers believe").wait_for()
-    execute(page, "cluster.run_for(75)")
+    execute(page, "cluster.run_for(150)")
     page.locator(".rl-lab").screenshot(path=PICTURES / "lab_light.png")
     use_theme(page, DARK)
     page.locator(".rl-lab").screenshot(path=PICTURES / "lab_dark.png")

@@ -74,6 +74,18 @@ def test_a_command_is_carried_out_twice_only_without_sessions(sessions: str, val
     assert bool(cluster.violations) == (value == "abb"), "the lab stops, as the text says"
 
 
+def test_the_second_copy_does_not_change_the_sessions_latest_command():
+    cluster = run_cell(code_cells(LAB)[3].replace("sessions=False", "sessions=True"))
+    cluster.run_until(lambda view: view.leader)
+    leader = cluster.leader
+    assert leader
+    assert cluster.view.pending
+    [before] = cluster.view.servers[leader].sessions.values()
+    cluster.run_until(lambda view: not view.pending)
+    [after] = cluster.view.servers[leader].sessions.values()
+    assert before.sequence_num == after.sequence_num == 2
+
+
 def test_a_restarted_server_has_its_log_and_an_empty_store():
     cluster = cluster_of(LAB, 5)
     cluster.restart("S5")

@@ -3,6 +3,7 @@
 from helpers.notebooks import cluster_of
 
 from raftcore import Cluster
+from raftcore.course.lab_files import LABS
 from raftcore.vocabulary.events import Applied, Completed, EntriesAppended
 
 LAB = "02_replication.ipynb"
@@ -33,6 +34,14 @@ def test_the_client_is_answered_after_the_leader_applies_and_before_its_follower
         "S2",
         "S2",
     ]
+
+
+def test_the_client_is_redirected_with_the_target_that_the_text_names():
+    cluster = cluster_of(LAB, 1)
+    guesses = "**client's guess**" in (LABS / LAB).read_text(encoding="utf-8")
+    cluster.submit("C1", "SET x 1", through=None if guesses else cluster.leader)
+    cluster.run_for(300)
+    assert list(cluster.recording.messages.query("source == 'C1'")["target"]) == ["S1", "S2"]
 
 
 def test_only_the_third_fault_makes_the_client_wait(capsys):

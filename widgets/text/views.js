@@ -78,7 +78,7 @@ export const SESSIONS = {
     "Every server remembers each client's latest command and its result, " +
     "so a command that arrives twice is applied once (thesis 6.3).",
   columns: ["client", "session", "latest command", "forgotten in", "servers that differ"],
-  none: "No client has a session yet. Its first write opens one.",
+  none: "The leader's sessions appear here. A client's first write opens one.",
   readsAbout:
     "A leader answers a read without a log entry if it is sure that it still leads (thesis 6.4).",
   noReads: "No read has bypassed the log yet.",

@@ -174,7 +174,7 @@ CLIENTS = (
         hints=(
             "A client that gets no answer sends its command again.",
             (
-                "Set 1 s here = to 10 ms. Let C1 send a command, click Play, "
+                "Set the speed to 10 ms/s. Let C1 send a command, click Play, "
                 "and pause when the answer is on its way."
             ),
             "Click the answer, then Drop. Wait until C1 tries again.",
@@ -221,7 +221,7 @@ CLIENTS = (
         hints=(
             "The command must reach {leader}, but no answer may reach C1.",
             (
-                "Set 1 s here = to 10 ms. Let C1 send a command, click Play, "
+                "Set the speed to 10 ms/s. Let C1 send a command, click Play, "
                 "and pause when the answer is on its way."
             ),
             "Click the answer, then Drop. Let a second pass.",

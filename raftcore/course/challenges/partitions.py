@@ -120,10 +120,7 @@ PARTITIONS = (
         hints=(
             "A candidate needs three of five votes.",
             "In a group of two servers, nobody gets three votes.",
-            (
-                "Click Partition, and split the servers into two and three. "
-                "Isolate one of the other three."
-            ),
+            ("Click Partition, then Leader in the minority. Isolate one of the other three."),
         ),
         solution=solve_no_majority,
         section="§5.2",

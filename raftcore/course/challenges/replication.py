@@ -112,7 +112,7 @@ REPLICATION = (
                 "that lacks it refuses."
             ),
             (
-                "Set 1 s here = to 10 ms. Let C1 send a command, click Play, "
+                "Set the speed to 10 ms/s. Let C1 send a command, click Play, "
                 "and pause when {leader} sends it to the followers."
             ),
             (

@@ -230,9 +230,8 @@ def figure_8() -> Story:
         max_entries_per_message=1,
     )
     cluster = Cluster(5, seed=1, config=config, term=1)
-    elect(
-        cluster, "S1"
-    )  # its no-op is entry 1, so that the write has the index and term of the paper
+    # S1's no-op is entry 1, so that the write has the index and term of the paper.
+    elect(cluster, "S1")
     cluster.run_to(120)
     cluster.submit("C1", "SET city Paris", through="S1")  # (a)
     _run_losing_entries(cluster, 180, S3=[2], S4=[2], S5=[2])

@@ -14,7 +14,7 @@ IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
 RUN = [
     f".rl-lab [aria-label='{name}']" for name in ("the cluster", "commit index", "logs", "kvStore")
 ]
-RING, _, LOGS, _ = RUN
+RING, PLOT, LOGS, _ = RUN
 CONTROLS = [
     ".rl-transport",
     ".rl-narration",
@@ -70,15 +70,17 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
 
 
 @pytest.mark.parametrize(
-    "lab",
+    "lab, parts",
     [
-        "Lab(Cluster(size=9))",
-        "Lab(cluster := Cluster(), playing=False); lab.compare(cluster.fork(0))",
-        "Challenge('Two leaders')",
+        ("Lab(Cluster(size=9))", RUN),
+        ("Lab(cluster := Cluster(), playing=False); lab.compare(cluster.fork(0))", [RING, LOGS]),
+        ("Challenge('Two leaders')", [RING, PLOT, LOGS]),
     ],
     ids=["nine servers", "forks side by side", "a challenge"],
 )
-def test_the_ring_the_logs_and_the_actions_stay_in_sight(notebook: Page, lab: str):
+def test_the_ring_the_logs_and_the_actions_stay_in_sight(
+    notebook: Page, lab: str, parts: list[str]
+):
     notebook.set_viewport_size(LAPTOP)
     notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
     opened(
@@ -89,7 +91,7 @@ def test_the_ring_the_logs_and_the_actions_stay_in_sight(notebook: Page, lab: st
             "lab.dock()"
         ),
     )
-    expect_in_sight(notebook, [RING, LOGS, *CONTROLS])
+    expect_in_sight(notebook, [*parts, *CONTROLS])
 
 
 def test_tall_panels_show_every_server_and_leave_play_and_the_ring_in_sight(notebook: Page):

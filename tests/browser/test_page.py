@@ -332,6 +332,18 @@ def test_on_a_phone_servers_do_not_overlap_and_nothing_scrolls_sideways(open_pag
     assert page.evaluate("document.documentElement.scrollWidth") == 390
 
 
+def test_a_commit_index_at_the_end_of_a_snapshot_is_marked(open_page):
+    cluster = Cluster(size=3, seed=7)
+    cluster.client("C1").set("city", "Paris")
+    cluster.run_for(200)
+    for name in cluster.server_ids:
+        cluster.take_snapshot(name)
+    cluster.run_for(200)
+    page = open_page(cluster)
+    page.keyboard.press("End")
+    expect(page.locator(".rl-log [data-commit] [data-snapshot]")).to_have_count(3)
+
+
 def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     cluster = Cluster(size=5, seed=7)
     for key in (*(f"account:{number}" for number in range(12)), "total"):

@@ -198,6 +198,7 @@ class ViewStateBuilder:
     def __init__(self, run: Run, entries: ValueIndex[Entry]) -> None:
         self._entries = entries
         self._keys = StoreKeys()
+        self._has_custom_rules = bool(run.scenario.rules)
         self._quiet: ViewState = {}
 
     def __call__(self, view: ClusterView, news: Sequence[Event]) -> ViewState:
@@ -206,6 +207,8 @@ class ViewStateBuilder:
                 "log": log_state(view, None, self._entries.__getitem__),
                 "kv": stores_state(view, self._keys, count=MAX_KEYS),
             }
+            if self._has_custom_rules:  # only a correct Raft is predictable
+                self._quiet["log"]["loss"] = ""
         return {
             "ring": ring_state(view),
             # a page has no kernel that could explain it

@@ -27,7 +27,8 @@ export const LOG = {
     `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
   follow: "Back to the newest",
   boxShapes: "Square corners: a configuration. Hatched: compacted into the snapshot.",
-  retry: "A client that is still waiting may send its command again, as a new entry.",
+  aboutLoss:
+    "This assumes a correct Raft. A waiting client may send its command again, as a new entry.",
   /** @param {string} leader */
   progress: (leader) => (leader ? `known to ${leader}` : "no leader"),
   /** @param {number} first @param {number} last @param {number} commit */
@@ -70,7 +71,7 @@ export const STORES = {
   /** @param {StoreHeading} server */
   applied: ({ id, applied }) => `${id} has applied its log up to entry ${applied}.`,
   noMatch: "No such key.",
-  empty: "No keys yet.",
+  empty: "No running server has a key.",
 };
 
 export const SESSIONS = {

@@ -1,12 +1,15 @@
 """Which log entries are shown, and which are folded."""
 
 import pytest
+from helpers.broken_rules import vote_twice
 from helpers.mentions import Mentions
 from helpers.screen_runs import eight_commands, nine_servers, two_leaders
 
-from raftcore.staging import by_hand
+from raftcore import Rules
+from raftcore.staging import by_hand, elect
 from widgets.models.log_layout import fit_columns, row_cells
 from widgets.models.logs import MAX_TERMS, loss_text, lost_from, ranked_indexes, term_spans
+from widgets.page.replay_data import ValueIndex, changed_view_states
 
 
 def test_the_newest_entry_and_the_first_conflict_come_first():
@@ -27,6 +30,16 @@ def test_entries_that_are_said_to_be_lost_are_overwritten():
 
 def test_no_entry_is_lost_before_another_one_is_committed():
     assert lost_from(by_hand({"S1": "1 2", "S2": "1", "S3": "1 3"}).view) == {}
+
+
+@pytest.mark.parametrize("rules", [None, Rules(answer_request_vote=vote_twice)])
+def test_a_page_predicts_a_loss_only_with_the_built_in_rules(rules):
+    cluster = by_hand({"S1": "1 2", "S2": "1", "S3": "1"}, rules=rules)
+    cluster.crash("S1")
+    elect(cluster, "S2")
+    cluster.run_for(200)
+    *_, (_, state) = changed_view_states(cluster, ValueIndex())
+    assert bool(state["log"]["loss"]) == (rules is None)
 
 
 def test_ordinary_replication_shows_the_newest_entries_without_a_fold_between_them():

@@ -137,7 +137,7 @@ class LogGrid {
     const legend = state.is_opaque ? APPLIED.legend : LOG.legend;
     setAttributes(this.legend, {
       text: grid.showsLoss ? state.loss : legend,
-      title: grid.showsLoss ? `${state.loss} ${LOG.retry}` : LOG.boxShapes,
+      title: grid.showsLoss ? `${state.loss} ${LOG.aboutLoss}` : LOG.boxShapes,
       class: grid.showsLoss ? "rl-loss" : "rl-key",
     });
     setHidden(this.follow, !this.opened && !state.is_scrolled);

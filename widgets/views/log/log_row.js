@@ -85,7 +85,7 @@ export function updateLogRow(row, server, grid) {
       (column.isFold ? updateFold : updateEntry)(cell, column, server, grid);
     else if (column === "name") updateName(cell, server);
     else if (column === "notes") updateNotes(cell, server);
-    else if (column === "snapshot") updateSnapshot(cell.children[0], server);
+    else if (column === "snapshot") updateSnapshot(cell, server, grid);
   });
 }
 
@@ -122,8 +122,11 @@ function updateNotes(cell, { sending, sent, match, next }) {
     setAttributes(cell.children[place], { text: sending && line });
 }
 
-/** @param {Element} box @param {LogRowState} server */
-function updateSnapshot(box, { id, snapshot }) {
+/** @param {Element} cell @param {LogRowState} server @param {Grid} grid */
+function updateSnapshot(cell, { id, alive, commit, snapshot }, { columns }) {
+  const [box] = cell.children;
+  const hasColumn = columns.some((column) => columnKey(column) === commit);
+  setAttributes(cell, { "data-commit": alive && commit === snapshot?.index && !hasColumn });
   setAttributes(box, { hidden: !snapshot });
   if (!snapshot) return;
   setAttributes(box, {

@@ -39,14 +39,19 @@ function makeClient({ id }) {
 }
 
 /**
- * It bends towards the middle, so that it passes a server in between and doesn't look like a link.
+ * It bends towards the middle if that passes a server in between. Behind one, it looks like a link.
  * @param {Layout} ring @param {string} client @param {string} server
  */
-function curveTo(ring, client, server) {
+export function curveTo(ring, client, server) {
   const path = pathBetween(ring, client, server);
   const { from, unit, end } = path;
   const side = Math.sign(unit.x * (ring.height / 2 - from.y) - unit.y * (ring.width / 2 - from.x));
-  const bend = pointOn(path, 0.3, side * Math.min(0.9 * end, 3 * ring.edge));
+  const isBlocked = [...ring.positions].some(([id, at]) => {
+    const along = (at.x - from.x) * unit.x + (at.y - from.y) * unit.y;
+    const across = (at.y - from.y) * unit.x - (at.x - from.x) * unit.y;
+    return id !== server && along < end && Math.abs(across) < ring.edge;
+  });
+  const bend = pointOn(path, 0.3, isBlocked ? side * Math.min(0.9 * end, 3 * ring.edge) : 0);
   const to = pointOn({ ...path, end: end + ring.edge }, 1);
   return `M${from.x} ${from.y}Q${bend.x} ${bend.y} ${to.x} ${to.y}`;
 }

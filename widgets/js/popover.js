@@ -1,7 +1,7 @@
 // A panel that opens beside its button, above the whole page. The browser closes it on Escape and
 // on a click elsewhere.
 
-import { html, viewOf } from "./nodes.js";
+import { html, setAttributes, viewOf } from "./nodes.js";
 
 const GAP_PX = 5;
 
@@ -39,4 +39,16 @@ export function makePopover(opener, ...children) {
   });
   opener.popoverTargetElement = panel;
   return panel;
+}
+
+/** A popover for the whole of a text that is shown shortened. */
+export function makeDetail() {
+  return html("div", { class: "rl-popover rl-detail", popover: "auto", role: "status" });
+}
+
+/** @param {HTMLElement} detail @param {HTMLElement} anchor @param {string} text */
+export function showDetail(detail, anchor, text) {
+  setAttributes(detail, { text });
+  detail.showPopover();
+  placeBeside(detail, anchor);
 }

@@ -1,8 +1,8 @@
 // What the logs and the stores share: a table with a row for each server, whose columns are as wide
 // as their texts. Widths are in pixels at the lab's smallest size; --rl-px scales them.
 
-import { html, setAttributes } from "./nodes.js";
-import { placeBeside } from "./popover.js";
+import { html } from "./nodes.js";
+import { makeDetail, showDetail } from "./popover.js";
 import { shareTabStop } from "./tab_stop.js";
 
 export const NAME_PX = 66;
@@ -32,7 +32,7 @@ export class ServerRows {
     this.head = html("tr");
     this.body = html("tbody", { onclick, onkeydown });
     this.foot = html("div", { class: "rl-foot" });
-    this.detail = html("div", { class: "rl-popover rl-detail", popover: "auto", role: "status" });
+    this.detail = makeDetail();
     this.refreshTabStop = shareTabStop(this.body, "[role=button]");
     const table = html("table", { class: "rl-rows" }, html("thead", {}, this.head), this.body);
     this.region = html("div", { role: "region", "aria-label": label }, table, this.foot);
@@ -74,9 +74,7 @@ export class ServerRows {
 
   /** @param {HTMLElement} box */
   showDetail(box, text = box.title) {
-    setAttributes(this.detail, { text });
-    this.detail.showPopover();
-    placeBeside(this.detail, box);
+    showDetail(this.detail, box, text);
   }
 }
 

@@ -27,7 +27,7 @@ def most_advanced(view: ClusterView) -> ServerView:
 
 
 class StoreKeys:
-    """The keys that contain `text`, kept up to date from view to view.
+    """The keys that contain `text`, ignoring case, kept up to date from view to view.
 
     Attributes:
         all: Those in the store of any running server, sorted.
@@ -59,7 +59,8 @@ class StoreKeys:
         self._recent = list(islice((key for key in written if _has(self.all, key)), MAX_KEYS))
 
     def _matching(self, *groups: Iterable[str]) -> list[str]:
-        return sorted(key for key in set[str]().union(*groups) if self.text in key)
+        text = self.text.casefold()
+        return sorted(key for key in set[str]().union(*groups) if text in key.casefold())
 
     def differs(self, key: str) -> bool:
         return _has(self.differing, key)

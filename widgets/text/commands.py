@@ -126,6 +126,8 @@ def outcome_text(done: events.Completed) -> str:
         return f"{what} unknown: gave up after {done.latency_ms:,.0f} ms"
     verdict = "ok" if done.ok else f"failed{reason_suffix(FAILURES.get(type(done.command)))}"
     value = f"{'' if done.ok else ':'} {clip(done.value, 40)}" if done.value is not None else ""
+    if done.value is None and isinstance(done.command, Get) and done.ok:
+        value = ", the key is absent"
     return f"{what} {verdict}{value}, index {done.index}, {done.latency_ms:,.0f} ms"
 
 

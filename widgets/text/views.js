@@ -82,7 +82,7 @@ export const SESSIONS = {
   none: "The leader's sessions appear here. A client's first write opens one.",
   readsAbout:
     "A leader answers a read without a log entry if it is sure that it still leads (thesis 6.4).",
-  noReads: "No read has bypassed the log yet.",
+  noReads: "New reads that bypass the log appear here.",
   lease: "rest of the leader's lease",
   leaseAbout:
     "Until its lease ends, no other server can be elected if clocks are nearly equal, " +

@@ -118,3 +118,11 @@ def test_the_examples_have_every_verb_and_read_mode():
     commands = [parse_command(one["text"]) for one in state_of(Cluster(config=BASIC))["examples"]]
     assert len({type(command) for command in commands}) == 5
     assert {one.mode or BASIC.reads for one in commands if isinstance(one, Get)} == set(ReadMode)
+
+
+def test_a_read_says_whether_its_key_is_absent():
+    cluster = cluster_with_leader(1)
+    for text, is_absent in [("GET x", True), ('SET x ""', False), ("GET x", False)]:
+        execute_command(cluster, SubmitText("C1", text))
+        cluster.run_for(500)
+        assert ("absent" in state_of(cluster)["requests"][0]["text"]) == is_absent

@@ -40,3 +40,9 @@ def test_every_key_and_every_whole_value_can_be_reached():
 def test_the_static_picture_counts_the_keys_that_it_does_not_show():
     svg = stores_svg(LARGE)
     assert f"{2_000 - svg.count('>key'):,} more, all equal" in svg
+
+
+def test_a_search_ignores_case():
+    table = KvTable()
+    table.handle_locally({"type": "FilterKeys", "text": "Y"})
+    assert [it["key"] for it in table.view_state(Frame(view=split_brain()))["keys"]] == ["y"]

@@ -8,6 +8,7 @@ import {
   setAvailability,
   setHidden,
 } from "../../js/nodes.js";
+import { makeDetail, showDetail } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
 import { COMMANDS } from "../../text/views.js";
 import { Dropdown } from "./dropdown.js";
@@ -59,6 +60,7 @@ class CommandBar {
     });
     this.mistake = html("div", { class: "rl-mistake rl-not-ok", role: "alert" });
     this.requests = html("div", { class: "rl-requests", role: "group", "aria-label": "requests" });
+    this.detail = makeDetail();
     const field = html("span", { class: "rl-field" }, this.field, this.examples.node);
     root.append(
       this.faults.node,
@@ -72,12 +74,16 @@ class CommandBar {
       ),
       this.mistake,
       this.requests,
+      this.detail,
     );
     this.listen();
     this.explain("");
   }
 
   listen() {
+    this.requests.addEventListener("click", (/** @type {any} */ { target }) => {
+      if (target.matches("span")) showDetail(this.detail, target, target.parentNode.title);
+    });
     this.client.addEventListener("change", () => {
       this.chosenClient = this.client.value;
     });
@@ -155,9 +161,19 @@ class CommandBar {
       requests,
       (request) => (request.status === "waiting" ? request.client : requests.indexOf(request)),
       ({ client, status }) =>
-        html("div", {}, html("span"), status === "waiting" ? this.makeWhy(client) : ""),
-      (node, { status, text, details }) =>
-        setAttributes(node.children[0], { text, title: details, class: `rl-${status}` }),
+        html(
+          "div",
+          {},
+          html("span"),
+          html("span"),
+          status === "waiting" ? this.makeWhy(client) : "",
+        ),
+      (node, { status, text, details }) => {
+        const arrow = text.indexOf(" → ");
+        setAttributes(node, { title: details, class: `rl-${status}` });
+        setAttributes(node.children[0], { text: text.slice(0, arrow) });
+        setAttributes(node.children[1], { text: text.slice(arrow) });
+      },
     );
   }
 

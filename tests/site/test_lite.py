@@ -85,7 +85,7 @@ def test_each_link_of_a_notebook_or_document_leads_to_a_file_that_jupyterlite_ha
         for link in re.findall(r"\]\(([\w.-]*[./][\w./-]+)[)#]", path.read_text(encoding="utf-8"))
     }
     assert [it for it in targets if not it.exists()] == []
-    assert files / "repository" / "raftcore" / "consensus" / "election.py" in targets
+    assert files / "reference" / "raftcore" / "consensus" / "election.py" in targets
 
 
 def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[..., Page]) -> None:

@@ -13,6 +13,7 @@ import { columnKey, entryWidth, sharedKey, updateLogRow } from "./log_row.js";
 /** @import { Grid } from "./log_row.js" */
 
 const COMPACT_FROM = 7; // servers; then a row has one line, and keys are in the headings
+const COMPACT_HEAD_PX = 66; // the index beside its copies
 const WIDEST_PX = 190;
 const READABLE_PX = 92;
 const STORY = '.rl-caption[data-mode="story"]';
@@ -172,13 +173,13 @@ function updateHead(head, column, grid) {
   const { first, last, width, isFold } = column;
   const copies = state.copies.find((one) => !isFold && one.index === first);
   const [count, index, key] = head.children;
-  setAttributes(head, { style: widthStyle(width) });
+  const hasRoom = !grid.isCompact || width >= COMPACT_HEAD_PX;
+  setAttributes(head, { style: widthStyle(width), title: copies ? LOG.copies(copies) : null });
   setAttributes(index, { text: first === last ? `${first}` : `${first}–${last}` });
   setAttributes(key, { text: isFold ? "" : rows.fit(sharedKey(first, grid), width) });
   setAttributes(count, {
-    text: copies ? `${copies.count} of ${copies.voters}` : "",
+    text: copies && hasRoom ? `${copies.count} of ${copies.voters}` : "",
     class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",
-    title: copies ? LOG.copies(copies) : null,
   });
 }
 

@@ -16,7 +16,7 @@ import { ENTRY, LOG } from "../../text/views.js";
  */
 
 const NARROWEST_PX = 42;
-const COMPACT_HEAD_PX = 66; // the index and its copies
+const NARROWEST_COMPACT_PX = 32; // the paper's Figure 7 fits into a docked lab
 const PADDING_PX = 10;
 const COMMIT_MARK_PX = 6;
 const TERM_PX = 10;
@@ -44,7 +44,8 @@ function entriesAt(index, state) {
 /** The key in the heading of a compact column, or "". @param {number} index @param {Grid} grid */
 export function sharedKey(index, { state, isCompact }) {
   const entries = isCompact ? entriesAt(index, state) : [];
-  return entries.length === 1 && entries[0][2] ? entries[0][1] : "";
+  const keys = new Set(entries.map(([, key, value]) => (value ? key : "")));
+  return keys.size === 1 ? [...keys][0] : "";
 }
 
 /**
@@ -65,7 +66,8 @@ function linesOf([term, key, value], index, grid) {
 export function entryWidth(index, grid) {
   const lines = entriesAt(index, grid.state).flatMap((entry) => linesOf(entry, index, grid));
   return Math.max(
-    grid.isCompact ? COMPACT_HEAD_PX : NARROWEST_PX,
+    grid.isCompact ? NARROWEST_COMPACT_PX : NARROWEST_PX,
+    grid.rows.measure(String(index)),
     grid.rows.measure(sharedKey(index, grid)) + PADDING_PX,
     ...lines.map(({ text, weight, margin }) => grid.rows.measure(text, weight) + margin),
   );

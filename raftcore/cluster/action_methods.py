@@ -1,11 +1,15 @@
 """The methods of Cluster that each take exactly one action immediately."""
 
 from abc import ABC, abstractmethod
-from typing import Literal
+from collections.abc import Iterable
+from typing import Literal, cast
 
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.keywords import checks_keywords, without_none
+
+WORKLOAD, NEMESIS = actions.StartWorkload(0.0), actions.StartNemesis(0.0)
+"""The default settings."""
 
 
 class ActionMethods(ABC):
@@ -14,6 +18,61 @@ class ActionMethods(ABC):
     @abstractmethod
     def _act_now(self, action: actions.Action) -> object:
         """Take an action now, regardless of its `at_ms`."""
+
+    # ---- load and faults
+
+    @checks_keywords
+    def start_workload(
+        self,
+        *,
+        clients: int = WORKLOAD.clients,
+        rate: float = WORKLOAD.rate,
+        read_share: float = WORKLOAD.read_share,
+        keys: int = WORKLOAD.keys,
+    ) -> None:
+        """Have clients write and read while time passes, in place of any earlier workload.
+
+        Args:
+            clients: How many there are: C101, C102 … Each sends one command at a time while its
+                next ones wait, so a high rate needs many clients.
+            rate: Commands per simulated second of all clients together, at random times.
+            read_share: The fraction of commands that are GET. The others SET a unique value.
+            keys: How many there are: order:1, order:2 …
+        """
+        self._act_now(actions.StartWorkload(0.0, clients, rate, read_share, keys))
+
+    def stop_workload(self) -> None:
+        """Stop the workload. Its clients still finish the commands that were submitted."""
+        self._act_now(actions.StopWorkload(0.0))
+
+    @checks_keywords
+    def start_nemesis(
+        self,
+        kinds: actions.FaultKind | Iterable[actions.FaultKind] = NEMESIS.kinds,
+        *,
+        every_ms: float = NEMESIS.every_ms,
+        duration_ms: float | None = None,
+        leader_share: float = NEMESIS.leader_share,
+    ) -> None:
+        """Cause and repair one fault at a time while time passes, in place of any earlier nemesis.
+
+        A fault is skipped if no running server has the role that it aims at, and a partition is
+        skipped while a link is cut.
+
+        Args:
+            kinds: One or more of "crash", "pause", "partition" (a minority is cut off), "loss" (a
+                server's links to the others lose half of the messages) and "delay" (they take an
+                election timeout).
+            every_ms: The length of a period. Each begins without a fault, and ends with the repair.
+            duration_ms: How long a fault lasts; by default half of `every_ms`.
+            leader_share: The probability that a fault aims at the leader, not at another server.
+        """
+        unchecked = cast("tuple[actions.FaultKind, ...]", kinds)
+        self._act_now(actions.StartNemesis(0.0, unchecked, every_ms, duration_ms, leader_share))
+
+    def stop_nemesis(self) -> None:
+        """Stop the nemesis, and repair its current fault."""
+        self._act_now(actions.StopNemesis(0.0))
 
     # ---- servers
 

@@ -8,13 +8,16 @@ numbers are floats.
 
 import itertools
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import Any
 
 from msgspec.structs import replace
 
 from raftcore.cluster.apply_message_action import MESSAGE_HANDLERS
 from raftcore.cluster.name_reuse import why_name_is_taken
+from raftcore.cluster.nemesis import Nemesis
 from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.cluster.workload import Workload
 from raftcore.cluster.world import SimWorld
 from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
@@ -261,6 +264,47 @@ def apply_swap_rules(world: SimWorld, action: act.SwapRules) -> None:
     rules = world.rules.table(action.rules)
     world.emit_action(action)
     world.swap_rules(rules, action.server)
+
+
+# ---- load and faults
+
+
+@applies(act.StartWorkload)
+def apply_start_workload(world: SimWorld, action: act.StartWorkload) -> None:
+    """Start a workload in place of the current one."""
+    world.emit_action(action)
+    if world.stop_workload:
+        world.stop_workload()
+    world.stop_workload = Workload(world, action, partial(apply_action, world)).stop
+
+
+@applies(act.StopWorkload)
+def apply_stop_workload(world: SimWorld, action: act.StopWorkload) -> None:
+    """Stop the workload."""
+    if world.stop_workload is None:
+        raise ControlError("no workload is running; start_workload() starts one")
+    world.emit_action(action)
+    world.stop_workload()
+    world.stop_workload = None
+
+
+@applies(act.StartNemesis)
+def apply_start_nemesis(world: SimWorld, action: act.StartNemesis) -> None:
+    """Start a nemesis in place of the current one."""
+    world.emit_action(action)
+    if world.stop_nemesis:
+        world.stop_nemesis()
+    world.stop_nemesis = Nemesis(world, action, partial(apply_action, world)).stop
+
+
+@applies(act.StopNemesis)
+def apply_stop_nemesis(world: SimWorld, action: act.StopNemesis) -> None:
+    """Stop the nemesis."""
+    if world.stop_nemesis is None:
+        raise ControlError("no nemesis is running; start_nemesis() starts one")
+    world.emit_action(action)
+    world.stop_nemesis()
+    world.stop_nemesis = None
 
 
 # ---- actions on the cluster's membership

@@ -74,7 +74,7 @@ def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
         max((len(snapshot.data) for snapshot in snapshots if snapshot), default=0)
         // world.config.snapshot_chunk_bytes
     )
-    return len(world.servers) * (chunks + len(actions))
+    return len(world.servers) * (chunks + len(actions) + world.workload_commands)
 
 
 class GivenAction(Struct, gc=False):
@@ -298,7 +298,8 @@ class Simulation:
         while True:
             action_ms = self.scheduled[0][0] if self.scheduled else math.inf
             if not self._run_clock(clock, min(until_ms, action_ms), limit):
-                causes = len(self.actions) + len(self.world.servers) ** 2
+                actions = len(self.actions) + self.world.workload_commands
+                causes = actions + len(self.world.servers) ** 2
                 pending, heartbeat_ms = len(clock.queue), self.world.config.heartbeat_ms
                 self._supervisor.check_runaway(clock.now_ms, pending, limit, causes, heartbeat_ms)
                 return False

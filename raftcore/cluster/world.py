@@ -1,9 +1,9 @@
 """The simulated parts of a cluster: servers with their disks, clients, and the network between
 them, on one clock.
 
-All randomness of a run is here and in network.py: one stream for each server's timeouts, each disk
-and each direction of a link, seeded from the run's seed and its name. apply_action.py applies
-actions.
+All randomness of a run is here and in network.py: one stream for each server's timeouts, each disk,
+each direction of a link, the workload and the nemesis, seeded from the run's seed and its name.
+apply_action.py applies actions.
 """
 
 from collections.abc import Callable
@@ -116,7 +116,10 @@ class SimWorld:
         self._healthy_disk = DiskState(config.sync_ms)
         self._seed = scenario.seed
         self._draws: dict[ServerId, Callable[[], float]] = {}
-        self._disk_streams: dict[ServerId, Random] = {}
+        self._streams: dict[str, Random] = {}
+        self.stop_workload: Callable[[], None] | None = None  # while one is running
+        self.stop_nemesis: Callable[[], None] | None = None
+        self.workload_commands = 0
         self.disks: dict[ServerId, SimDisk] = {}
         self.clients: dict[ClientId, SimClient] = {}
         self.servers: dict[ServerId, Server] = {}
@@ -157,7 +160,8 @@ class SimWorld:
         """The simulated time, in milliseconds since the start of the run."""
         return self.clock.now_ms
 
-    def _call_after(self, delay_ms: float, act: Callable[[], None]) -> None:
+    def call_after(self, delay_ms: float, act: Callable[[], None]) -> None:
+        """Schedule a call after this much simulated time."""
         self.clock.call_after(delay_ms, call, act)
 
     # ---- starting and restarting servers
@@ -168,7 +172,7 @@ class SimWorld:
         Its disk has a log with these terms and this current term, or is empty.
         """
         self._draws[name] = Random(f"{self._seed} {name} timeouts").random
-        self.disks[name] = SimDisk(self._call_after, self._healthy_disk)
+        self.disks[name] = SimDisk(self.call_after, self._healthy_disk)
         if current_term:
             self._start_with_log(name, log_of(terms), current_term)
         else:
@@ -176,9 +180,13 @@ class SimWorld:
 
     def disk_stream(self, name: ServerId) -> Random:
         """The random stream of this server's disk."""
-        if name not in self._disk_streams:
-            self._disk_streams[name] = Random(f"{self._seed} {name} disk")
-        return self._disk_streams[name]
+        return self.stream(f"{name} disk")
+
+    def stream(self, name: str) -> Random:
+        """The random stream with this name, created on first use."""
+        if name not in self._streams:
+            self._streams[name] = Random(f"{self._seed} {name}")
+        return self._streams[name]
 
     def _start_with_log(
         self, name: ServerId, entries: tuple[Entry, ...], current_term: Term
@@ -198,7 +206,7 @@ class SimWorld:
         else:
             log.sync(lambda _kept: None)
             # a server that is down
-            self.servers[name] = self._recovered(name, SimDisk(self._call_after, INSTANT))
+            self.servers[name] = self._recovered(name, SimDisk(self.call_after, INSTANT))
             self.servers[name].stop()
             self.network.join(name, None)
         disk.set_state(self._healthy_disk)

@@ -267,7 +267,10 @@ class Recording:
                 yield part
 
         def header() -> Header:
-            scenario = replace(self.scenario, actions=tuple(actions))
+            # The run may have gone on, and the events also have what a workload or nemesis did.
+            scenario, saved = self.scenario, iter(actions)
+            given = tuple(action for action in scenario.actions if action in saved)
+            scenario = replace(scenario, actions=given)
             return Header(
                 made_with=versions(),
                 scenario=scenario,

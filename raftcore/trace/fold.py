@@ -16,7 +16,13 @@ from raftcore._support.persistent_map import Map
 from raftcore.trace.server_fold import SERVER_FOLDS
 from raftcore.trace.view import ClusterView, OperationView, ServerView
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import ChangeMembership
+from raftcore.vocabulary.actions import (
+    ChangeMembership,
+    StartNemesis,
+    StartWorkload,
+    StopNemesis,
+    StopWorkload,
+)
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
@@ -180,19 +186,29 @@ def _with_new_transfer_deadline(server: ServerView, event: ev.ConfigChanged) -> 
 
 
 def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
+    view = replace(view, at_ms=event.at_ms)
+    match event.action:
+        case ChangeMembership():
+            return _with_membership_request(view)
+        case StartWorkload():
+            return replace(view, workload=event.action)
+        case StopWorkload():
+            return replace(view, workload=None)
+        case StartNemesis():
+            return replace(view, nemesis=event.action)
+        case StopNemesis():
+            return replace(view, nemesis=None)
+    return view
+
+
+def _with_membership_request(view: ClusterView) -> ClusterView:
     """A membership change goes to the leader of the highest term that is not paused."""
-    leaders = (
-        [server for server in view.leaders if not server.paused]
-        if type(event.action) is ChangeMembership
-        else []
-    )
+    leaders = [server for server in view.leaders if not server.paused]
     if not leaders:
-        return replace(view, at_ms=event.at_ms)
+        return view
     leader = max(leaders, key=lambda server: server.current_term)
     return replace(
-        view,
-        at_ms=event.at_ms,
-        servers={**view.servers, leader.id: replace(leader, changes_membership=True)},
+        view, servers={**view.servers, leader.id: replace(leader, changes_membership=True)}
     )
 
 

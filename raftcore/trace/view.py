@@ -6,6 +6,7 @@ from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
 from raftcore.trace.log_view import LogView
+from raftcore.vocabulary.actions import StartNemesis, StartWorkload
 from raftcore.vocabulary.basic_types import (
     LEADER,
     Address,
@@ -215,6 +216,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     completed: the latest results, oldest first.
     largest_snapshot_bytes: the size of the largest snapshot so far, which a leader may still be
         sending.
+    workload, nemesis: the settings of those that are running.
 
     The order of a large Map may differ between processes: sort what is shown.
     """
@@ -229,6 +231,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     pending: Map[ClientId, OperationView] = Map()
     completed: tuple[Completed, ...] = ()
     largest_snapshot_bytes: int = 0
+    workload: StartWorkload | None = None
+    nemesis: StartNemesis | None = None
 
     @property
     def leader(self) -> ServerId | None:

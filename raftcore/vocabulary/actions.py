@@ -15,7 +15,7 @@ A field that can hold impossible values of the right type needs a check in `vali
 """
 
 import re
-from typing import TypeAlias
+from typing import Literal, TypeAlias, get_args
 
 from msgspec import UNSET, Struct, UnsetType
 
@@ -262,6 +262,36 @@ class SwapRules(TimedAction, frozen=True, tag=True):
     server: ServerId | None = None
 
 
+class StartWorkload(TimedAction, frozen=True, tag=True):
+    """Have clients send `rate` commands a second in total, in place of any earlier workload."""
+
+    clients: int = 10
+    rate: float = 20.0
+    read_share: float = 0.5
+    keys: int = 10
+
+
+class StopWorkload(TimedAction, frozen=True, tag=True):
+    """Stop the workload. Its clients still finish the commands that were submitted."""
+
+
+FaultKind: TypeAlias = Literal["crash", "pause", "partition", "loss", "delay"]
+FAULT_KINDS: tuple[FaultKind, ...] = get_args(FaultKind)
+
+
+class StartNemesis(TimedAction, frozen=True, tag=True):
+    """Cause and repair one fault in each period of `every_ms`, in place of any earlier nemesis."""
+
+    kinds: tuple[FaultKind, ...] = ("crash", "partition")
+    every_ms: float = 2_000.0
+    duration_ms: float | None = None
+    leader_share: float = 0.5
+
+
+class StopNemesis(TimedAction, frozen=True, tag=True):
+    """Stop the nemesis, and repair its current fault."""
+
+
 Action: TypeAlias = (
     Crash
     | Restart
@@ -288,6 +318,10 @@ Action: TypeAlias = (
     | ReleaseMessage
     | DelayMessage
     | SetTimers
+    | StartWorkload
+    | StopWorkload
+    | StartNemesis
+    | StopNemesis
 )
 
 

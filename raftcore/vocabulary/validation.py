@@ -38,7 +38,14 @@ from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.scalars import LONGEST_MS, as_bool, as_float, as_int
+from raftcore.vocabulary.scalars import (
+    LONGEST_MS,
+    as_bool,
+    as_float,
+    as_int,
+    check_count,
+    check_probability,
+)
 
 EXAMPLES: Mapping[type, str] = {
     Set: "SET x 1",
@@ -259,6 +266,8 @@ def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
             yield "server", action.target
         case act.Heal() | act.SetConfig() | act.MessageAction() | act.SwapRules(server=None):
             return
+        case act.StartWorkload() | act.StopWorkload() | act.StartNemesis() | act.StopNemesis():
+            return
         case _:
             yield "server", action.server
 
@@ -403,7 +412,47 @@ def _swapped_rules(action: act.SwapRules) -> dict[str, Any]:
     return {}
 
 
+def _within(name: str, value: object, least: float, most: float, unit: str) -> float:
+    number = as_float(value)
+    if number is None or not least <= number <= most:
+        raise ConfigError(f"{name}={short_repr(value)} must be from {least:g} to {most:g} {unit}")
+    return number
+
+
+def _workload(action: act.StartWorkload) -> dict[str, Any]:
+    _within("clients", action.clients, 1, 9_000, "clients")  # their names end at C9999
+    _within("keys", action.keys, 1, 1e9, "keys")
+    return {
+        "clients": check_count("clients", action.clients),
+        "rate": _within("rate", action.rate, 0.001, 100_000, "commands a second"),
+        "read_share": check_probability("read_share", action.read_share),
+        "keys": check_count("keys", action.keys),
+    }
+
+
+def _nemesis(action: act.StartNemesis) -> dict[str, Any]:
+    kinds: list[object] = as_list(action.kinds) or [action.kinds]
+    for kind in kinds:
+        if not isinstance(kind, str) or kind not in act.FAULT_KINDS:
+            raise ConfigError(
+                f"{short_repr(kind)} is not a kind of fault; kinds must be one or more of "
+                f"{', '.join(map(repr, act.FAULT_KINDS))}"
+            )
+    every_ms = _within("every_ms", action.every_ms, 1, LONGEST_MS, "ms")
+    duration_ms = action.duration_ms
+    if duration_ms is not None:
+        duration_ms = _within("duration_ms", duration_ms, 1, every_ms, "ms, which is every_ms")
+    return {
+        "kinds": tuple(kind for kind in act.FAULT_KINDS if kind in kinds),
+        "every_ms": every_ms,
+        "duration_ms": duration_ms,
+        "leader_share": check_probability("leader_share", action.leader_share),
+    }
+
+
 _CHECKS: Mapping[type, Callable[[Any], dict[str, Any]]] = {
+    act.StartWorkload: _workload,
+    act.StartNemesis: _nemesis,
     act.Crash: _crash,
     act.SetLink: _link,
     act.SetDisk: _disk,

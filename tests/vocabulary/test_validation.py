@@ -63,6 +63,10 @@ SOUND: tuple[act.Action, ...] = (
         reads_fail=True,
     ),
     act.FlipBit(0.0, "S1"),
+    act.StartNemesis(0.0),
+    act.StartWorkload(0.0),
+    act.StopNemesis(0.0),
+    act.StopWorkload(0.0),
     act.SwapRules(
         0.0,
         (

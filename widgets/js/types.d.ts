@@ -35,6 +35,10 @@ type KernelCommand =
   | { type: "ReleaseMessage"; message: number }
   | { type: "DelayMessage"; message: number; by_ms: number }
   | { type: "SetTimers"; remaining_ms: Record<string, number> }
+  | { type: "StartWorkload"; clients?: number; rate?: number; read_share?: number; keys?: number }
+  | { type: "StopWorkload" }
+  | { type: "StartNemesis"; kinds?: ("crash" | "pause" | "partition" | "loss" | "delay")[]; every_ms?: number; duration_ms?: number | null; leader_share?: number }
+  | { type: "StopNemesis" }
   | { type: "AddServer"; voter: boolean }
   | { type: "SetMembership"; servers: string[]; become: "voter" | "learner" | "outsider" }
   | { type: "SubmitText"; client: string; text: string; through?: string | null }

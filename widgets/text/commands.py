@@ -196,6 +196,14 @@ def action_text(action: actions.Action) -> str:
         case actions.SwapRules():
             rules = ", ".join(map(rule_text, action.rules)) or "Raft's own rules"
             return f"use {rules} on {action.server or 'all servers'}"
+        case actions.StartWorkload():
+            return f"start a load of {action.rate:g} commands a second"
+        case actions.StopWorkload():
+            return "stop the load"
+        case actions.StartNemesis():
+            return f"start faults every {action.every_ms:,.0f} ms ({', '.join(action.kinds)})"
+        case actions.StopNemesis():
+            return "stop the faults"
         case actions.SetClockRate():
             return f"set the clock of {action.server} to {action.rate:g}×"
         case _:

@@ -1,0 +1,140 @@
+"""Faults that come and go while time passes, one at a time, as with Jepsen's nemesis.
+
+Each fault and repair is an action that a person could take. They follow from the seed and the state
+of the cluster, so a scenario has only the nemesis's start and stop.
+"""
+
+from collections.abc import Callable, Iterable
+from functools import partial
+from typing import Any, TypeAlias, assert_never
+
+from msgspec.structs import replace
+
+from raftcore.cluster.world import SimWorld
+from raftcore.server import Server
+from raftcore.vocabulary import actions as act
+from raftcore.vocabulary.basic_types import Address, ServerId
+
+LOSS = 0.5
+
+Repair: TypeAlias = Callable[[], None]
+Direction: TypeAlias = tuple[Address, Address]
+
+
+class Nemesis:
+    """Ends each period with a fault. apply: takes an action now."""
+
+    def __init__(
+        self, world: SimWorld, settings: act.StartNemesis, apply: Callable[[act.Action], object]
+    ) -> None:
+        self._world = world
+        self._settings = settings
+        self._apply = apply
+        self._random = world.stream("nemesis")
+        self._is_stopped = False
+        self._repair: Repair | None = None
+        self._begin_period(1)
+
+    def stop(self) -> None:
+        """Repair the current fault, and cause no more."""
+        self._is_stopped = True
+        self._end_fault()
+
+    def _begin_period(self, number: int) -> None:
+        if self._is_stopped:
+            return
+        self._end_fault()
+        settings, clock = self._settings, self._world.clock
+        end_ms = settings.at_ms + number * settings.every_ms
+        fault_ms = max(clock.now_ms, end_ms - (settings.duration_ms or settings.every_ms / 2))
+        clock.call_at(fault_ms, self._begin_fault, self._random.choice(settings.kinds))
+        clock.call_at(end_ms, self._begin_period, number + 1)
+
+    def _begin_fault(self, kind: act.FaultKind) -> None:
+        if not self._is_stopped and (victim := self._choose_victim()):
+            self._repair = self._inject(kind, victim)
+
+    def _end_fault(self) -> None:
+        if self._repair:
+            self._repair()
+            self._repair = None
+
+    def _choose_victim(self) -> Server | None:
+        wants_leader = self._random.random() < self._settings.leader_share
+        leader = self._world.leader
+        candidates = [
+            server
+            for server in self._world.servers.values()
+            if server.alive and not server.paused and (server.id == leader) == wants_leader
+        ]
+        return self._random.choice(candidates) if candidates else None
+
+    def _inject(self, kind: act.FaultKind, victim: Server) -> Repair | None:
+        world = self._world
+        others = [name for name in world.server_ids if name != victim.id]
+        match kind:
+            case "crash":
+                self._apply(act.Crash(world.now_ms, victim.id))
+                return partial(self._restart, victim)
+            case "pause":
+                self._apply(act.Pause(world.now_ms, victim.id))
+                return partial(self._resume, victim)
+            case "partition":
+                return self._partition(victim.id, others) if others else None
+            case "loss":
+                return self._degrade(victim.id, others, "loss", LOSS)
+            case "delay":
+                return self._degrade(
+                    victim.id, others, "delay_ms", world.config.election_timeout_ms
+                )
+            case _:
+                assert_never(kind)
+
+    def _partition(self, victim: ServerId, others: list[ServerId]) -> Repair | None:
+        network = self._world.network
+        if not all(network.link(*ends).up for ends in network.changed_links()):
+            return None  # a new partition would reconnect what a person has cut
+        count = self._random.randrange(max(1, len(others) // 2))
+        minority = sorted([victim, *self._random.sample(others, count)])
+        self._apply(act.Partition(self._world.now_ms, (tuple(minority),)))
+        cut = _between(minority, [name for name in others if name not in minority])
+        return partial(self._restore, "up", False, dict.fromkeys(cut, True))
+
+    def _degrade(self, victim: ServerId, others: list[ServerId], field: str, value: Any) -> Repair:
+        link = self._world.network.link
+        before = {ends: getattr(link(*ends), field) for ends in _between([victim], others)}
+        for ends in before:
+            self._apply(act.SetLink(self._world.now_ms, *ends, **{field: value}))
+        return partial(self._restore, field, value, before)
+
+    # ---- repairs, unless a person has already made them
+
+    def _restart(self, victim: Server) -> None:
+        if self._world.servers[victim.id] is victim:
+            self._apply(act.Restart(self._world.now_ms, victim.id))
+
+    def _resume(self, victim: Server) -> None:
+        if victim.alive and victim.paused:
+            self._apply(act.Resume(self._world.now_ms, victim.id))
+
+    def _restore(self, field: str, faulty: object, before: dict[Direction, Any]) -> None:
+        """Undo the change of one field of some links, by Heal if that has the same effect."""
+        network, now_ms = self._world.network, self._world.now_ms
+        changes = {
+            ends: {field: value}
+            for ends, value in before.items()
+            if getattr(network.link(*ends), field) == faulty
+        }
+        heals_all = all(
+            replace(network.link(*ends), **changes.get(ends, {})) == network.healthy
+            for ends in (*network.changed_links(), *changes)
+        )
+        if changes and heals_all:
+            self._apply(act.Heal(now_ms))
+            return
+        for ends, change in changes.items():
+            self._apply(act.SetLink(now_ms, *ends, **change))
+
+
+def _between(some: Iterable[ServerId], others: list[ServerId]) -> list[Direction]:
+    return [ends for one in some for other in others for ends in ((one, other), (other, one))]

@@ -1,0 +1,50 @@
+"""Clients that send commands while time passes.
+
+The commands follow from the seed, so a scenario has only the workload's start and stop.
+"""
+
+from collections.abc import Callable
+
+from raftcore.cluster.world import SimWorld
+from raftcore.vocabulary.actions import Action, StartWorkload, Submit
+from raftcore.vocabulary.commands import Get, Set
+
+FIRST_CLIENT = 101
+"""C1, C2 … stay free, so that a person's command does not wait behind the workload's."""
+
+STATUSES = ("new", "paid", "packed", "shipped", "arrived")
+
+
+class Workload:
+    """Submits commands at random times (a Poisson process). apply: takes an action now."""
+
+    def __init__(
+        self, world: SimWorld, settings: StartWorkload, apply: Callable[[Action], object]
+    ) -> None:
+        self._world = world
+        self._settings = settings
+        self._apply = apply
+        self._random = world.stream("workload")
+        self._is_stopped = False
+        self._schedule()
+
+    def stop(self) -> None:
+        """Submit no more commands."""
+        self._is_stopped = True
+
+    def _schedule(self) -> None:
+        self._world.call_after(self._random.expovariate(self._settings.rate / 1_000), self._submit)
+
+    def _submit(self) -> None:
+        if self._is_stopped:
+            return
+        world, settings, random = self._world, self._settings, self._random
+        world.workload_commands += 1
+        number = world.workload_commands
+        key = f"order:{random.randint(1, settings.keys)}"
+        # values are unique, so a read shows which write it saw
+        value = f"{STATUSES[number % len(STATUSES)]}-{number}"
+        command = Get(key) if random.random() < settings.read_share else Set(key, value)
+        client = f"C{FIRST_CLIENT + random.randrange(settings.clients)}"
+        self._apply(Submit(world.now_ms, client, command))
+        self._schedule()

@@ -1,0 +1,94 @@
+"""A workload sends commands until it is stopped, and everything that repeats a run repeats them."""
+
+import pytest
+
+from raftcore import Cluster, ConfigError, ControlError, Get, Recording, Set, Submit
+from raftcore.cluster.internals import begin_fork
+from raftcore.vocabulary.actions import FAULT_KINDS
+from raftcore.vocabulary.events import Acted
+
+
+def submitted(cluster):
+    actions = (event.action for event in cluster.trace if isinstance(event, Acted))
+    return [action for action in actions if isinstance(action, Submit)]
+
+
+def busy(seed=1, **options):
+    cluster = Cluster(seed=seed, **options)
+    cluster.start_workload()
+    cluster.start_nemesis(FAULT_KINDS, every_ms=400)
+    return cluster
+
+
+def test_the_latest_settings_hold_until_it_is_stopped():
+    cluster = Cluster(3)
+    cluster.start_workload(clients=9)
+    cluster.start_workload(clients=2, rate=400, read_share=0.25, keys=3)
+    cluster.run_for(1_000)
+    cluster.stop_workload()
+    cluster.run_for(500)
+    commands = [action.command for action in submitted(cluster)]
+    assert len(commands) == pytest.approx(400, rel=0.15)
+    assert sum(isinstance(command, Get) for command in commands) == pytest.approx(100, rel=0.3)
+    assert len({command.key for command in commands}) == 3
+    assert {action.client for action in submitted(cluster)} == {"C101", "C102"}
+    values = [command.value for command in commands if isinstance(command, Set)]
+    assert len(set(values)) == len(values)
+    assert cluster.client("C1").set("x", "1").latency_ms < 300, "it does not wait for the backlog"
+
+
+def test_forks_links_code_and_recordings_repeat_load_and_faults(tmp_path):
+    cluster = busy()
+    cluster.run_for(700)
+    cluster.client("C1").set("x", "1")
+    cluster.run_to(3_100)
+    cluster.recording.save(tmp_path / "run.parquet")
+    url, cell = cluster.to_url("https://example.org"), {}
+    exec(cluster.as_code(), cell)
+    saved = Cluster.from_scenario(Recording.load(tmp_path / "run.parquet").scenario)
+    runs = [cluster, cluster.fork(750), Cluster.from_url(url), cell["cluster"], saved]
+    for run in runs:
+        run.run_to(4_000)
+    assert len({run.trace.to_bytes() for run in runs}) == 1
+    assert len(url) < 600
+
+
+def test_undoing_the_nemesis_leaves_the_same_load():
+    cluster = busy()
+    cluster.run_to(1_000)
+    undone = begin_fork(cluster, 1_000, without={1})
+    undone.run_to(1_000)
+    assert undone.view.nemesis is None
+    assert submitted(undone) == submitted(cluster)
+
+
+def test_the_run_depends_on_the_seed_but_not_on_slices_or_the_trace():
+    whole, sliced, other = busy(), busy(trace=False), busy(seed=2)
+    whole.run_for(2_000)
+    other.run_for(2_000)
+    for _ in range(250):
+        sliced.run_for(8)
+    assert whole.totals == sliced.totals
+    assert submitted(whole) != submitted(other)
+
+
+@pytest.mark.parametrize(
+    "method, arguments, named",
+    [
+        ("start_workload", {"rate": 0}, "rate"),
+        ("start_workload", {"clients": 10_000}, "clients"),
+        ("start_workload", {"keys": 1.5}, "keys"),
+        ("start_workload", {"read_share": 50}, "read_share"),
+        ("start_nemesis", {"kinds": "kill"}, "kill.*crash.*partition"),
+        ("start_nemesis", {"kinds": []}, "crash"),
+        ("start_nemesis", {"every_ms": 0}, "every_ms"),
+        ("start_nemesis", {"duration_ms": 9_000}, "duration_ms.*every_ms"),
+        ("stop_workload", {}, "start_workload"),
+        ("stop_nemesis", {}, "start_nemesis"),
+    ],
+)
+def test_a_bad_call_is_explained_and_changes_nothing(method, arguments, named):
+    cluster = Cluster(3)
+    with pytest.raises((ConfigError, ControlError), match=named):
+        getattr(cluster, method)(**arguments)
+    assert cluster.trace.to_bytes() == Cluster(3).trace.to_bytes()

@@ -120,7 +120,7 @@ def animate(page: Page) -> None:
 def photograph_partition(page: Page) -> None:
     """The lab of the tour's third step, in both themes."""
     run_cell(page, "cluster.partition")
-    page.get_by_text("Two servers believe").wait_for()
+    page.get_by_text("Two servers believe").wait_for(state="attached")
     execute(page, "cluster.run_for(150)")
     page.locator(".rl-lab").screenshot(path=PICTURES / "lab_light.png")
     use_theme(page, DARK)

@@ -9,7 +9,7 @@ import math
 from _thread import RLock
 from collections.abc import Callable, Iterable
 from collections.abc import Set as AbstractSet
-from contextlib import suppress
+from contextlib import closing, suppress
 from functools import partial
 from heapq import heappop, heappush
 from typing import TypeAlias
@@ -21,6 +21,7 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore.cluster.apply_action import Handler, apply_action
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
+from raftcore.cluster.run_progress import RunProgress
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.world import SimWorld
 from raftcore.custom_rules.rulebook import Rulebook
@@ -149,14 +150,17 @@ class Simulation:
 
     def run_to(self, until_ms: float) -> None:
         """Execute everything up to and including `until_ms`."""
-        while True:
-            with self.lock, Uninterrupted(self.world.clock.stop):
-                with self.step_guard:
-                    done = self._advance_time(until_ms, SLICE)
-                if done or self.checks.is_due:
-                    self.checks.check()
-                if done:
-                    return
+        with closing(RunProgress(until_ms)) as progress:
+            while not self._run_slice(until_ms):
+                progress.show(self.world.now_ms)
+
+    def _run_slice(self, until_ms: float) -> bool:
+        with self.lock, Uninterrupted(self.world.clock.stop):
+            with self.step_guard:
+                done = self._advance_time(until_ms, SLICE)
+            if done or self.checks.is_due:
+                self.checks.check()
+            return done
 
     def complete_moment(self) -> None:
         """Execute what is left to happen at this time. An interrupted run stays as it is."""

@@ -9,11 +9,11 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.progress_line import ProgressLine
 from raftcore.cluster.viewers import viewer
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
 from raftcore.custom_rules.python_node import NodeType, is_node_type
-from raftcore.fuzz.progress_line import ProgressLine
 from raftcore.nodes import MitRaft, Program
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 

@@ -10,6 +10,7 @@ from functools import partial
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.progress_line import progress_callback
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import Cluster, repeat_run
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
@@ -20,7 +21,6 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.exclusions import Exclusions
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import Counterexample, minimize
-from raftcore.fuzz.progress_line import progress_callback
 from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.fuzz.workload import RandomRun

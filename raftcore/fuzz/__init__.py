@@ -4,10 +4,10 @@
 actions. `FaultMix` sets how often each kind of fault occurs. Every run is determined by its seed.
 """
 
+from raftcore._support.progress_line import silent
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.hunt import Counterexample, hunt
 from raftcore.fuzz.liveness_after_heal import why_not_live, why_not_live_after_heal
-from raftcore.fuzz.progress_line import silent
 
 __all__ = [
     "Counterexample",

@@ -12,6 +12,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.progress_line import silent
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.causes import Cause, Diagnosis
 from raftcore.checks.format import counted
@@ -35,7 +36,6 @@ from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import run_type_of
 from raftcore.fuzz.hunt_progress import hunt_progress
-from raftcore.fuzz.progress_line import silent
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import (
     LINEARIZABILITY,

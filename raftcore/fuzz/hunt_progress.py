@@ -9,9 +9,9 @@ from html import escape
 from itertools import pairwise
 from typing import Any
 
+from raftcore._support.progress_line import progress_callback
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.format import counted
-from raftcore.fuzz.progress_line import progress_callback
 from raftcore.fuzz.run_statistics import RunStatistics
 
 INTERVAL_S = 0.25

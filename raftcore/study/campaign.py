@@ -9,7 +9,7 @@ from itertools import chain, islice
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from raftcore.fuzz.progress_line import progress_callback
+from raftcore._support.progress_line import progress_callback
 from raftcore.study.batches import JobQueue
 from raftcore.study.parameters import Point, Value, labels
 from raftcore.study.progress import RunCounter

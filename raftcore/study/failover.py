@@ -13,7 +13,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
-from raftcore.vocabulary.actions import Crash
+from raftcore.vocabulary.actions import Crash, StartNemesis
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
@@ -97,9 +97,11 @@ def downtime(run: Run) -> dict[str, Value]:
 
     After `crash_leader`, that is the paper's definition of an election's duration (§9.3): until
     other servers have received the new leader's first heartbeats. Raises ControlError if nothing
-    has crashed.
+    has crashed, or the run had a nemesis.
     """
     require_run(run)
+    if any(isinstance(action, StartNemesis) for action in run.scenario.actions):
+        raise ControlError("downtime does not see the crashes of a nemesis; measure failovers")
     crashes_ms = [action.at_ms for action in run.scenario.actions if isinstance(action, Crash)]
     if not crashes_ms:
         raise ControlError("no server crashed in this run, so there is no downtime")

@@ -4,17 +4,12 @@ clients and its rules.
 
 from itertools import permutations
 from math import inf
-from random import Random
 from typing import Any
 
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.custom_rules.rulebook import AnyNode
-from raftcore.vocabulary.actions import Submit
-from raftcore.vocabulary.commands import Command, Get, Set
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.scalars import check_count, check_positive, check_probability
-
-KEYS = 10
+from raftcore.vocabulary.scalars import check_positive, check_probability
 
 
 def under_load(
@@ -46,7 +41,6 @@ def under_load(
         Raises ConfigError.
     """
     cluster = Cluster(size, seed, Config(**config), rules, trace=trace, node=node)
-    check_count("clients", clients)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
     if crash_every_ms != inf:
         check_positive(crash_every_ms=crash_every_ms)
@@ -54,38 +48,8 @@ def under_load(
         for source, target in permutations(cluster.server_ids, 2):
             cluster.set_link(source, target, duplication=duplication, reordering=reordering)
     cluster.run_until_elected()
-    end_ms = cluster.now_ms + run_ms
-    _schedule_commands(
-        cluster,
-        end_ms,
-        clients,
-        commands_per_s / 1_000,
-        check_probability("read_share", read_share),
-    )
-    while cluster.now_ms + crash_every_ms < end_ms:
-        _crash_leader_for_half(cluster, crash_every_ms)
-    cluster.run_to(end_ms)
+    cluster.start_workload(clients=clients, rate=commands_per_s, read_share=read_share)
+    if crash_every_ms != inf:
+        cluster.start_nemesis("crash", every_ms=crash_every_ms, leader_share=1)
+    cluster.run_for(run_ms)
     return cluster
-
-
-def _crash_leader_for_half(cluster: Cluster, period_ms: float) -> None:
-    """Let the leader crash in the middle of this time, and restart at its end."""
-    cluster.run_for(period_ms / 2)
-    leader = cluster.leader
-    if leader:
-        cluster.crash(leader)
-    cluster.run_for(period_ms / 2)
-    if leader:
-        cluster.restart(leader)
-
-
-def _schedule_commands(
-    cluster: Cluster, end_ms: float, clients: int, commands_per_ms: float, read_share: float
-) -> None:
-    random = Random(f"{cluster.scenario.seed} workload")
-    at_ms = cluster.now_ms + random.expovariate(commands_per_ms)
-    while at_ms < end_ms:
-        key = f"k{random.randrange(KEYS)}"
-        command: Command = Get(key) if random.random() < read_share else Set(key, f"{at_ms:.0f}")
-        cluster.act(Submit(at_ms, f"C{random.randint(1, clients)}", command))
-        at_ms += random.expovariate(commands_per_ms)

@@ -9,11 +9,11 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config, Rules
+from raftcore._support.progress_line import silent
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, runner
-from raftcore.fuzz.progress_line import silent
 from raftcore.modelcheck import Bounds, explore
 from raftcore.server import Server
 from raftcore.statemachine.state_machine import StateMachine

@@ -5,8 +5,9 @@ from io import StringIO
 
 import pytest
 
-from raftcore.fuzz import hunt, progress_line, silent
-from raftcore.fuzz.progress_line import ProgressLine
+from raftcore._support import progress_line
+from raftcore._support.progress_line import ProgressLine
+from raftcore.fuzz import hunt, silent
 
 
 class Terminal(StringIO):

@@ -7,7 +7,7 @@ from math import inf
 import pytest
 from msgspec.structs import asdict
 
-from raftcore import Cluster, Config, ReadMode, Rules
+from raftcore import Cluster, Config, ReadMode, Rules, Submit
 from raftcore.study import campaign, grid, measures
 from raftcore.study.failover import downtime
 from raftcore.study.formulas import earliest_timeout, expected_downtime
@@ -21,7 +21,7 @@ constant = partial(
 
 
 def test_measures_of_a_run_in_which_the_leader_crashed():
-    run = constant(3, crash_every_ms=600, read_share=0.5, reads=ReadMode.STALE)
+    run = constant(3, crash_every_ms=700, read_share=0.5, reads=ReadMode.STALE)
     start, crash = run.recording.outages.itertuples()
     available = measures.availability(run)
     assert available["availability"] == pytest.approx(
@@ -209,4 +209,5 @@ def test_on_a_lossy_network_the_unanswered_share_is_that_of_all_submitted_comman
     run = under_load(0, loss=0.3)
     answered = run.recording.operations["outcome"].isin(["ok", "failed"]).sum()
     unanswered = measures.client_latency(run)["unanswered"]
-    assert unanswered == 1 - answered / len(run.scenario.actions) > 0.8
+    submitted = sum(type(getattr(event, "action", None)) is Submit for event in run.trace)
+    assert unanswered == 1 - answered / submitted > 0.8

@@ -1,4 +1,4 @@
-"""The time to save a recording of a million events, to load it, and to create its tables."""
+"""The time to make a long run, and to save, load and tabulate a recording of a million events."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -10,7 +10,7 @@ from raftcore import Cluster
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.commands import Get, Set
-from tools.bench.measurement import Measurement, processor_s
+from tools.bench.measurement import Measurement, processor_s, timed
 
 EVENTS = 1_000_000
 SPAN_MS = 5_000
@@ -33,6 +33,14 @@ def idle_and_busy() -> Cluster:
                 )
         cluster.run_for(SPAN_MS)
     return cluster
+
+
+def ten_busy_minutes() -> None:
+    """Five servers get 50 writes a second, and the leader crashes every 10 s."""
+    cluster = Cluster(size=5, seed=7)
+    cluster.start_workload(rate=50, read_share=0)
+    cluster.start_nemesis("crash", every_ms=10_000, leader_share=1)
+    cluster.run_for(600_000)
 
 
 def seconds(*works: Callable[[], object]) -> list[float]:
@@ -58,6 +66,7 @@ def row(done: str, own_s: float, limit_s: float, other: str, other_s: float) -> 
 
 
 def measurements() -> list[Measurement]:
+    busy = timed("ten minutes of load and crashes", processor_s(ten_busy_minutes), 13.7)
     cluster = idle_and_busy()
     with TemporaryDirectory() as folder:
         path = Path(folder, "run.parquet")
@@ -75,4 +84,5 @@ def measurements() -> list[Measurement]:
         row("saved", save, 3, "to_parquet", written),
         row("loaded", load, 1, "read_parquet", pandas),
         row("to tables", converted, 1, "bare loop", loop),
+        busy,
     ]

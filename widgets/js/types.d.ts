@@ -48,7 +48,6 @@ type KernelCommand =
   | { type: "PlayRun" }
   | { type: "PauseRun" }
   | { type: "SetSpeed"; speed: any }
-  | { type: "SetAutopilot"; strength: "off" | "mild" | "medium" | "wild" }
   | { type: "StepBack" }
   | { type: "StepForward" }
   | { type: "PreviousNotable" }
@@ -836,7 +835,7 @@ interface RecipeState {
 /** The moment shown, and the run around it. frame: its number.
 
 seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
-began with, or "". */
+began with, or "". workload_rate, nemesis_every_ms: 0 while none is running. */
 interface TransportState {
   frame: number;
   now_ms: number;
@@ -845,7 +844,8 @@ interface TransportState {
   can_continue: boolean;
   playing: boolean;
   speed: number;
-  autopilot: "off" | "mild" | "medium" | "wild";
+  workload_rate: number;
+  nemesis_every_ms: number;
   seed: string;
   recipe: string;
   clipboard: ClipboardState;

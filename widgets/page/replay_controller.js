@@ -294,7 +294,8 @@ class ReplayController {
       can_continue: false,
       playing,
       speed,
-      autopilot: "off",
+      workload_rate: 0,
+      nemesis_every_ms: 0,
       seed: "", // the title has it
       recipe: "",
       clipboard: { text: "", number: 0 },

@@ -28,8 +28,6 @@ from widgets.text.format import clip
 UiCommand: TypeAlias = Mapping[str, Any]
 """A command as the browser sends it."""
 
-AutopilotStrength: TypeAlias = Literal["off", "mild", "medium", "wild"]
-
 
 class AddServer(Struct, frozen=True, tag=True):
     """Create one more server. With `voter` it joins the cluster."""
@@ -85,12 +83,6 @@ class SetSpeed(Struct, frozen=True, tag=True):
     """Change how many simulated milliseconds pass per real millisecond."""
 
     speed: Any
-
-
-class SetAutopilot(Struct, frozen=True, tag=True):
-    """Let the autopilot act (autopilot.py), or turn it off."""
-
-    strength: AutopilotStrength
 
 
 class StepBack(Struct, frozen=True, tag=True):
@@ -222,7 +214,6 @@ PlayerCommand: TypeAlias = (
     PlayRun
     | PauseRun
     | SetSpeed
-    | SetAutopilot
     | StepBack
     | StepForward
     | PreviousNotable

@@ -9,7 +9,6 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import (
     AnyEvent,
 )
-from widgets.play.commands import AutopilotStrength
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.play.speed import DEFAULT_SPEED
@@ -64,7 +63,7 @@ class ClipboardText(Struct, frozen=True):
 class LabState(Struct, frozen=True, kw_only=True):
     """What a frame contains of the lab, whichever of its runs it shows.
 
-    speed: simulated milliseconds per real millisecond. autopilot: its strength.
+    speed: simulated milliseconds per real millisecond.
     notice: the latest error. confirmation: what was done.
     question: what the person is asked; "" stands for none. clipboard: the latest text to be copied.
     telling: the story or the introduction that the lab tells.
@@ -75,7 +74,6 @@ class LabState(Struct, frozen=True, kw_only=True):
 
     playing: bool = False
     speed: float = DEFAULT_SPEED
-    autopilot: AutopilotStrength = "off"
     notice: str = ""
     confirmation: str = ""
     question: str = ""

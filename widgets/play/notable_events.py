@@ -44,7 +44,16 @@ KINDS: dict[type[Event], NotableKind] = {
 }
 """The events that are notable whatever they say. `NotableEvents` decides on the others."""
 
-QUIET_ACTIONS = (actions.Submit, actions.Crash, actions.Restart, actions.TakeSnapshot)
+QUIET_ACTIONS = (
+    actions.Submit,
+    actions.Crash,
+    actions.Restart,
+    actions.TakeSnapshot,
+    actions.StartWorkload,
+    actions.StopWorkload,
+    actions.StartNemesis,
+    actions.StopNemesis,
+)
 """Actions that are not faults, or whose own events are notable."""
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)

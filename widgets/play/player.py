@@ -479,7 +479,6 @@ class Player:
         return LabState(
             playing=self.playing,
             speed=self.speed,
-            autopilot=head.autopilot.strength,
             notice=self.notice,
             confirmation=self.confirmation,
             question=self.question,

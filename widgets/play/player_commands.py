@@ -149,7 +149,6 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.PlayRun: lambda player, _: player.play(),
     commands.PauseRun: lambda player, _: player.pause(),
     commands.SetSpeed: lambda player, command: player.set_speed(command.speed),
-    commands.SetAutopilot: lambda player, command: player.playhead.set_autopilot(command.strength),
     commands.StepBack: lambda player, _: player.seek(player.playhead.step_back),
     commands.StepForward: lambda player, _: player.seek(player.playhead.step_forward),
     commands.PreviousNotable: lambda player, _: player.seek(player.playhead.previous_notable),

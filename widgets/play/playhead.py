@@ -15,7 +15,6 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
-from widgets.play.autopilot import Autopilot
 from widgets.play.branch import (
     Branch,
     Divergence,
@@ -24,7 +23,6 @@ from widgets.play.branch import (
     moment_after,
     moment_before,
 )
-from widgets.play.commands import AutopilotStrength
 from widgets.play.forks import ForkBuilder
 from widgets.play.pane import FrameObserver, Pane, RunMoment
 
@@ -41,8 +39,6 @@ class Playhead:
     """Time and runs of a lab.
 
     `main` shows the selected run, and `compared` another one while `is_comparing`.
-
-    autopilot: acts in the selected run when that continues.
     """
 
     def __init__(self, run: Run) -> None:
@@ -51,7 +47,6 @@ class Playhead:
         self.main = Pane(self.branches[0])
         self.compared = Pane(self.branches[0])
         self.is_comparing = False
-        self.autopilot = Autopilot()
         self._divergence: Divergence | None = None
         # None follows the end of the selected run. A recording starts at its beginning.
         self._moment_ms: float | None = None if self.main.branch.adapter.can_continue else 0.0
@@ -197,19 +192,9 @@ class Playhead:
             elif self.main.branch.cluster is None:
                 return self.main.branch.adapter.is_live
             else:
-                self.autopilot.run_for(self.main.branch, self.main.branch.cluster, span_ms)
+                self.main.branch.cluster.run_for(span_ms)
             self._catch_up()
         return True
-
-    def set_autopilot(self, strength: AutopilotStrength) -> None:
-        """Let the autopilot act from the next turn on, or turn it off.
-
-        Raises ControlError for a live cluster.
-        """
-        with self.lock:
-            if self.main.branch.adapter.is_live:
-                raise ControlError("the autopilot needs a simulated cluster, and this one is live")
-            self.autopilot = Autopilot(strength)
 
     def _catch_up(self) -> None:
         late = self.compared.branch.cluster if self.is_comparing else None
@@ -266,7 +251,7 @@ class Playhead:
         return branch
 
     def add_recipe(self, cluster: Cluster, name: str) -> None:
-        """Select this new run, shown alone and without the autopilot.
+        """Select this new run, shown alone.
 
         A recipe that was selected before is removed, unless something was done in it.
         """
@@ -276,7 +261,6 @@ class Playhead:
                 next(self._numbers), cluster, title=name, inherited=len(given_actions(cluster))
             )
             branch.recipe = name
-            self.autopilot = Autopilot()
             self.branches.append(branch)
             self.main.branch, self.is_comparing = branch, False
             self.go_to_end()

@@ -122,11 +122,12 @@ export const TRANSPORT = {
   atBeginning: "this is the beginning",
   forward: "Go to the next event (→)",
   back: "Go back by one event (←)",
-  more: "Recipes, fork, share, autopilot and keys",
+  more: "Recipes, fork, share, load, faults and keys",
   speedTitle: "How much simulated time passes in one second",
   undo: "Take back the latest action: continue just before it (z)",
   fork: "Start a second run from this moment; this one does not change",
-  autopilot: "While time passes, clients write and read, and faults come and go, by themselves",
+  load: "Clients write and read by themselves: commands per simulated second",
+  faults: "Faults come and go by themselves, one at a time, in simulated time",
   readOnly: "a recording takes no actions; fork it first",
 };
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from raftcore._support.printable import printable
+from raftcore._support.progress_line import ProgressLine
 from raftcore.course.classroom.archives import Unpacker, UnreadableArchive
 from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
 from raftcore.course.classroom.class_grading import Grader, Job, Mark, NotGraded
@@ -28,7 +29,6 @@ from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.project import PARTS
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.fuzz.progress_line import ProgressLine
 from raftcore.vocabulary.errors import ConfigError
 
 

@@ -28,13 +28,8 @@ def runs(lab: Lab) -> list[str]:
 
 def test_a_recipe_is_shown_paused_and_continues_by_hand(cluster: Cluster) -> None:
     with Lab(cluster) as lab:
-        handle_command(lab._player, {"type": "SetAutopilot", "strength": "wild"})
         open_recipe(lab, "Figure 8")
-        assert (lab.notice, lab.playing, lab._player.playhead.autopilot.strength) == (
-            "",
-            False,
-            "off",
-        )
+        assert (lab.notice, lab.playing) == ("", False)
         made = lab.cluster
         assert made is not cluster
         assert made.trace.to_bytes() == RECIPES["Figure 8"].cluster().trace.to_bytes()

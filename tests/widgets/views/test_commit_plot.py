@@ -14,8 +14,6 @@ from widgets import CommitPlot
 from widgets.figures import commit_index
 from widgets.models.commit_bars import WARNING
 from widgets.models.series import STEP_MS, Step
-from widgets.play.autopilot import Autopilot
-from widgets.play.branch import Branch
 from widgets.play.frame import Frame
 from widgets.views.commit_plot.commit_lines import SPAN_MS
 from widgets.views.commit_plot.state import CommitBarState
@@ -56,7 +54,9 @@ def partitioned() -> Cluster:
 @pytest.mark.parametrize("seed", range(4))
 def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
     cluster = Cluster(seed=seed, config=Config(snapshot_every=4))
-    Autopilot("medium").run_for(Branch(1, cluster), cluster, SPAN_MS)
+    cluster.start_workload()
+    cluster.start_nemesis(every_ms=SPAN_MS / 10)
+    cluster.run_for(SPAN_MS)
     lines = plotted(cluster).drawing["lines"]
     assert any(index is None for line in lines for _, index in line["commits"]), (
         "a server has crashed"

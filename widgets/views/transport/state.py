@@ -2,8 +2,6 @@
 
 from typing import Literal, TypedDict
 
-from widgets.play.commands import AutopilotStrength
-
 
 class ClipboardState(TypedDict):
     """The latest text to be copied, and how many there have been."""
@@ -24,7 +22,7 @@ class TransportState(TypedDict):
     """The moment shown, and the run around it. frame: its number.
 
     seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
-    began with, or "".
+    began with, or "". workload_rate, nemesis_every_ms: 0 while none is running.
     """
 
     frame: int
@@ -34,7 +32,8 @@ class TransportState(TypedDict):
     can_continue: bool
     playing: bool
     speed: float
-    autopilot: AutopilotStrength
+    workload_rate: float
+    nemesis_every_ms: float
     seed: str
     recipe: str
     clipboard: ClipboardState

@@ -7,9 +7,9 @@ import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { TRANSPORT } from "../../text/views.js";
-import { AutopilotSelect } from "./autopilot.js";
 import { confirmFrames } from "./confirm_frames.js";
 import { makeHelp } from "./help.js";
+import { faultsSelect, loadSelect } from "./load_and_faults.js";
 import { Recipes } from "./recipes.js";
 import { Scrubber } from "./scrubber.js";
 import { ShareMenu } from "./share_menu.js";
@@ -39,7 +39,8 @@ class TransportBar {
     this.speed = new SpeedSelect((speed) => send({ type: "SetSpeed", speed }));
     this.scrubber = new Scrubber(send, model);
     this.shareMenu = new ShareMenu(send);
-    this.autopilot = new AutopilotSelect(send);
+    this.load = loadSelect(send);
+    this.faults = faultsSelect(send);
     this.recipes = new Recipes(model.get("recipes") ?? [], send);
     this.help = makeHelp();
     this.undo = button("Undo", {
@@ -69,7 +70,8 @@ class TransportBar {
       ...recipes,
       fork,
       ...share,
-      this.autopilot.node,
+      this.load.node,
+      this.faults.node,
     );
     const opener = button("More", { "data-do": "more-controls", title: TRANSPORT.more });
     const more = makePopover(opener, run, this.help.opener, this.help.panel);
@@ -100,7 +102,8 @@ class TransportBar {
       TRANSPORT.back,
     );
     this.speed.update(state.speed);
-    this.autopilot.update(state);
+    this.load.update(state.workload_rate, state.can_continue);
+    this.faults.update(state.nemesis_every_ms, state.can_continue);
     this.scrubber.update(state);
     this.shareMenu.update(state.clipboard);
     this.recipes.update(state.recipe);

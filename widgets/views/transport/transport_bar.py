@@ -163,7 +163,8 @@ class TransportBar(View, PlayerTraits):
             "can_continue": frame.can_continue,
             "playing": frame.lab.playing,
             "speed": frame.lab.speed,
-            "autopilot": frame.lab.autopilot,
+            "workload_rate": frame.view.workload.rate if frame.view.workload else 0,
+            "nemesis_every_ms": frame.view.nemesis.every_ms if frame.view.nemesis else 0,
             "seed": "" if frame.seed is None else str(frame.seed),
             "recipe": next(
                 (one.recipe for one in frame.lab.branches if one.number == frame.run), ""

@@ -1,4 +1,4 @@
-"""Shows the progress of a long search: one line that is replaced, or in a log a new line from time
+"""Shows the progress of a long task: one line that is replaced, or in a log a new line from time
 to time.
 """
 

@@ -1,0 +1,62 @@
+// Starts and stops the run's workload and its nemesis.
+
+import { html, setAttributes, setAvailability } from "../../js/nodes.js";
+import { TRANSPORT } from "../../text/views.js";
+import { makeSelect } from "./speed.js";
+
+/** @import { Send } from "../../js/runtime.js" */
+
+/** A choice of numbers, in which 0 is off. */
+class LevelSelect {
+  /**
+   * @param {"load" | "faults"} name
+   * @param {number[]} levels
+   * @param {(level: number) => string} text
+   * @param {(level: number) => void} choose
+   */
+  constructor(name, levels, text, choose) {
+    this.name = name;
+    this.text = text;
+    this.level = 0;
+    const options = levels.map((level) => html("option", { value: level }, text(level)));
+    this.custom = new Option(); // a cell may choose any level
+    this.custom.hidden = true;
+    const onchange = () => {
+      choose(Number(this.node.value));
+      this.node.value = String(this.level); // the action may be refused
+    };
+    const attributes = { "aria-label": name, "data-do": name, onchange };
+    this.node = makeSelect(attributes, ...options, this.custom);
+  }
+
+  /** @param {number} level @param {boolean} canContinue */
+  update(level, canContinue) {
+    setAvailability(this.node, canContinue ? "" : TRANSPORT.readOnly, TRANSPORT[this.name]);
+    if (level === this.level) return;
+    this.level = level;
+    setAttributes(this.node, { class: level ? "rl-on" : null });
+    this.custom.text = this.text(level);
+    this.custom.value = String(level);
+    this.node.value = String(level);
+  }
+}
+
+/** @param {Send} send */
+export function loadSelect(send) {
+  return new LevelSelect(
+    "load",
+    [0, 5, 20, 50],
+    (rate) => (rate ? `Load: ${Number(rate.toFixed(3))}/s` : "Load: off"),
+    (rate) => send(rate ? { type: "StartWorkload", rate } : { type: "StopWorkload" }),
+  );
+}
+
+/** @param {Send} send */
+export function faultsSelect(send) {
+  return new LevelSelect(
+    "faults",
+    [0, 5000, 2000, 1000],
+    (ms) => (ms ? `Faults: every ${Math.round(ms) / 1000} s` : "Faults: off"),
+    (ms) => send(ms ? { type: "StartNemesis", every_ms: ms } : { type: "StopNemesis" }),
+  );
+}

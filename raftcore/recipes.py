@@ -24,6 +24,7 @@ from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.reprs import summary
 
 LEAD_MS = 20.0
 """Simulated time before an election timeout: enough to see it coming."""
@@ -44,6 +45,9 @@ class Recipe(Struct, frozen=True):
     group: Group
     watch: str
     cluster: Callable[[], Cluster]
+
+    def __repr__(self) -> str:
+        return summary(self, "name", "watch")
 
 
 RECIPES: dict[str, Recipe] = {}

@@ -49,6 +49,7 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, Snapshot, is_snapshot_data
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.source_lines import definition_place
 
 _SAVED, _DEADLINE_REACHED = Saved(), DeadlineReached()
@@ -167,6 +168,9 @@ class Server:
         self._snapshot_due = False
         self._deadline_ms = inf
         self._wake_ms = inf  # when the clock will call _wake
+
+    def __repr__(self) -> str:
+        return summary(self, "id", "applied_index")
 
     def start(self) -> None:
         """Start the election timer."""

@@ -15,6 +15,7 @@ from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.reprs import summary
 from widgets.compare_layout import CompareLayout, RunViews
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_children, place
@@ -111,6 +112,9 @@ class Lab(Unsendable, VBox, PlayerTraits):
         except BaseException:  # nobody has this lab, so nobody could close it
             self.close()
             raise
+
+    def __repr__(self) -> str:
+        return summary(self)
 
     def _create_views(self, run: Run) -> None:
         player = self._player

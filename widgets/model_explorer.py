@@ -10,6 +10,7 @@ from raftcore.modelcheck import ModelPath
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.reprs import summary
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_widgets, place
 from widgets.jupyter.unsendable import Unsendable
@@ -56,6 +57,9 @@ class ModelExplorer(Unsendable, VBox):
         cell, execution = cell_outputs.current_execution()
         if cell is not None:
             cell_outputs.register_output(self, ("model", cell), execution)
+
+    def __repr__(self) -> str:
+        return summary(self)
 
     @property
     def notice(self) -> str:

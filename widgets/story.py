@@ -9,6 +9,7 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list, check_path
 from widgets.jupyter import cell_outputs
@@ -47,6 +48,9 @@ class Story:
         for index, step in enumerate(self.steps):
             if problem := _problem(run, step, self.steps[index - 1].at_ms if index else 0.0):
                 raise ConfigError(f"step {index + 1}, at {step.at_ms:,g} ms, {problem}")
+
+    def __repr__(self) -> str:
+        return summary(self, "title", steps=len(self.steps))
 
     @checks_keywords
     def lab(self, step: int = 1) -> Lab:

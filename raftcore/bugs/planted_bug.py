@@ -17,6 +17,7 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, hunt
 from raftcore.staging import MANUAL_ELECTIONS
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.reprs import summary
 
 
 class PlantedBug(Struct, frozen=True, kw_only=True):
@@ -40,6 +41,9 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     size: int = 3
     config: Config = MANUAL_ELECTIONS
     seed: int = 1
+
+    def __repr__(self) -> str:
+        return summary(self, "number", "name")
 
     def cluster(
         self, size: int | None = None, seed: int | None = None, config: Config | None = None

@@ -8,6 +8,7 @@ from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.reprs import summary
 
 
 class Client:
@@ -15,7 +16,7 @@ class Client:
 
     Its `ok` is False if the command failed, such as a compare-and-set that found a different value.
     It is None if the outcome is unknown: no server answered in time, or the client's session had
-    expired.
+    expired. As a condition, an answer is its `ok`, and raises UnknownOutcomeError if that is None.
     """
 
     def __init__(
@@ -27,6 +28,9 @@ class Client:
         self.id = client_id
         self._submit = submit
         self._finish = finish
+
+    def __repr__(self) -> str:
+        return summary(self, "id")
 
     def run(self, command: Command | str) -> Completed:
         """Execute a command, given as a value or as text such as "SET x 1".
@@ -53,6 +57,9 @@ class Client:
         """Append text to the key's value."""
         return self.run(Append(key, value))
 
-    def cas(self, key: str, expected: str, value: str) -> Completed:
-        """Set the key to a new value if it has the expected one (compare-and-set)."""
+    def cas(self, key: str, expected: str | None, value: str) -> Completed:
+        """Set the key to a new value if it has the expected one (compare-and-set).
+
+        With `expected=None`, the key must be absent. The answer is true if the key was set.
+        """
         return self.run(Cas(key, expected, value))

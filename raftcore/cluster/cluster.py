@@ -12,6 +12,7 @@ from collections.abc import Callable, Container, Iterable, Mapping
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from functools import partial
+from html import escape
 from itertools import count
 from operator import attrgetter
 from typing import TYPE_CHECKING, Self, TypeAlias
@@ -27,15 +28,16 @@ from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint
 from raftcore.cluster.link import OTHER_VERSION, Link, trace_digest
+from raftcore.cluster.server_table import ServerTable
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import GivenAction, Simulation
-from raftcore.cluster.world import Totals
+from raftcore.cluster.world import Totals, client_not_found
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.determinism import nondeterminism_message, nondeterministic_node
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.trace import Trace
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term
@@ -53,6 +55,7 @@ from raftcore.vocabulary.errors import (
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable
 from raftcore.vocabulary.validation import check_action, check_kinds, check_time, sorted_names
@@ -115,6 +118,15 @@ class Cluster(ActionMethods):
         self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
         self._failure: Diagnosis | None = None
+
+    def __repr__(self) -> str:
+        return summary(self, "leader", servers=len(self.server_ids), now_ms=round(self.now_ms, 1))
+
+    def _repr_html_(self) -> str | None:
+        if self._trace is None:
+            return None
+        with self._lock:
+            return f"<p>{escape(repr(self))}</p>{ServerTable(self.view.servers)._repr_html_()}"
 
     @classmethod
     def from_scenario(
@@ -335,6 +347,15 @@ class Cluster(ActionMethods):
         with self._lock:
             view, now_ms = self.trace.view(), self.now_ms
             return view if view.at_ms == now_ms else replace(view, at_ms=now_ms)
+
+    @property
+    def servers(self) -> Mapping[ServerId, ServerView]:
+        """The state of each server now, by name: `cluster.servers["S1"].kv_store`.
+
+        Raises:
+            ControlError: The cluster keeps no trace.
+        """
+        return ServerTable(self.view.servers)
 
     @property
     def violations(self) -> tuple[Violation, ...]:
@@ -614,20 +635,29 @@ class Cluster(ActionMethods):
     # ---- clients
 
     def submit(
-        self, client: ClientId, command: Command | str, through: ServerId | None = None
+        self,
+        client: ClientId | Command = "C1",
+        command: Command | str | None = None,
+        through: ServerId | None = None,
     ) -> SubmittedCommand:
         """Submit a command as a client, first to the server `through` or to the leader that the
         client knows. Time does not pass.
 
         The command is a value, or text such as "SET x 1". A client without a session first opens
         one, at the server that it asked last and not at `through`, which may be a deposed leader.
+
+        The client's name may be left out: `submit("SET x 1")` submits as C1.
         """
+        if command is None:
+            client, command = "C1", client
+        if not isinstance(client, str):
+            raise client_not_found(client)
         command = parse_command(command) if isinstance(command, str) else command
         operation = self._act_now(actions.Submit(0.0, client, command, through))
         assert operation is not None  # a Submit that is not refused always begins one
         return operation
 
-    def client(self, name: ClientId) -> Client:
+    def client(self, name: ClientId = "C1") -> Client:
         """The client with this name: C1, C2 …"""
         with self._lock, Uninterrupted(), self._simulation.step_guard:
             self._world.client(name)

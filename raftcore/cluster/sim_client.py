@@ -26,6 +26,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked, Queued
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.reprs import summary
 
 Send = Callable[[Address, Iterable[Envelope]], None]
 
@@ -51,6 +52,12 @@ class SubmittedCommand:
         self.command = command
         self.through = through
         self.answer: Completed | None = None
+
+    def __repr__(self) -> str:
+        if self.answer is None:
+            return summary(self, "command", outcome="pending")
+        outcome = {True: "ok", False: "failed", None: "unknown"}[self.answer.ok]
+        return summary(self, "command", outcome=outcome, value=self.answer.value)
 
 
 class SimClient:

@@ -284,7 +284,7 @@ class Script:
 
     def _expect_answers(self) -> None:
         def why_not(view: ClusterView) -> str:
-            if all(operation.answer for operation in self._submitted):
+            if all(operation.answer is not None for operation in self._submitted):
                 return ""
             leader = view.latest_leader
             if leader is None:
@@ -304,7 +304,9 @@ class Script:
     def expect_applied(self, among: Group = ()) -> None:
         """Expect an answer to each command, and these servers, or all, to apply them."""
         self._expect_answers()
-        index = max(operation.answer.index for operation in self._submitted if operation.answer)
+        index = max(
+            operation.answer.index for operation in self._submitted if operation.answer is not None
+        )
         self._wait(NOT_APPLIED, partial(_why_not_applied, among or self.servers, index))
 
     # ---- limits

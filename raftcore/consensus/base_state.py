@@ -28,6 +28,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.reprs import summary
 
 
 class SnapshotTransfer:
@@ -40,6 +41,9 @@ class SnapshotTransfer:
     def __init__(self, chunk: InstallSnapshot) -> None:
         self.origin = chunk.term, chunk.last_included_index, chunk.last_included_term
         self.data = bytearray()
+
+    def __repr__(self) -> str:
+        return summary(self, received_bytes=len(self.data))
 
     def matches(self, chunk: InstallSnapshot) -> bool:
         return self.origin == (chunk.term, chunk.last_included_index, chunk.last_included_term)

@@ -34,6 +34,7 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.reprs import summary
 
 
 class RaftNode:
@@ -58,6 +59,9 @@ class RaftNode:
         self.rules = rules
         self.state = NodeState(server_id, bootstrap, config, draw, saved, snapshot, entries)
         self._output = ReadyBuilder(self.state)
+
+    def __repr__(self) -> str:
+        return summary(self, "state")
 
     def start(self, now_ms: float) -> Ready:
         """Start the election timer, as if a leader had just been heard.

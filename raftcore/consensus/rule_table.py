@@ -46,6 +46,7 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.persistent_state import Session
 from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.reprs import changed_fields
 from raftcore.vocabulary.sessions import answer_repeated_command
 
 
@@ -116,6 +117,9 @@ class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     def __post_init__(self) -> None:
         for name in self.custom:
             _check(name, getattr(self, name))
+
+    def __repr__(self) -> str:
+        return changed_fields(self)
 
     @property
     def custom(self) -> list[str]:

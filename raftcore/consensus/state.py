@@ -18,6 +18,7 @@ from raftcore.vocabulary.events import LeaderRecognized, RoleChanged, VoteCounte
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
+from raftcore.vocabulary.reprs import summary
 
 
 @dataclass(slots=True, kw_only=True, init=False, eq=False, repr=False)
@@ -72,6 +73,9 @@ class NodeState(BaseState):
         self.votes = set()
         self.progress = {}
         BaseState.__init__(self, server_id, config, draw, self.log.configuration, snapshot)
+
+    def __repr__(self) -> str:
+        return summary(self, "id", "role", "current_term", "voted_for", "commit_index")
 
     # ---- roles (Figure 4)
 

@@ -31,6 +31,7 @@ from raftcore.vocabulary.config import MAX_COUNT, Config
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS, CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.reprs import changed_fields
 from raftcore.vocabulary.scalars import as_float
 
 RAFT = Rules()
@@ -116,6 +117,9 @@ class Rulebook(Struct, frozen=True):
                 "an opaque node has its own messages, so it must run on every server; pass it "
                 "without a dictionary: node=MyRaft"
             )
+
+    def __repr__(self) -> str:
+        return changed_fields(self)
 
     @classmethod
     def of(cls, rules: object, node: AnyNode = None) -> "Rulebook":

@@ -8,6 +8,7 @@ from msgspec.structs import force_setattr
 
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
+from raftcore.vocabulary.reprs import changed_fields
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list
 
@@ -92,6 +93,9 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             raise ConfigError(
                 "all weights are 0, so nothing would happen; set at least one kind of fault to 1"
             )
+
+    def __repr__(self) -> str:
+        return changed_fields(self)
 
     @classmethod
     def of(cls, faults: "FaultMix | str | Iterable[str] | None") -> "FaultMix | None":

@@ -45,6 +45,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, Envelope
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.validation import (
     check_action,
     check_command,
@@ -169,6 +170,9 @@ class Client:
             server: deque() for server in self._links
         }
 
+    def __repr__(self) -> str:
+        return summary(self, "id")
+
     async def __aenter__(self) -> Self:
         return self
 
@@ -252,8 +256,11 @@ class Client:
         """Append text to the key's value."""
         return await self.run(Append(key, value))
 
-    async def cas(self, key: str, expected: str, value: str) -> Completed:
-        """Set the key to a new value if it has the expected one (compare-and-set)."""
+    async def cas(self, key: str, expected: str | None, value: str) -> Completed:
+        """Set the key to a new value if it has the expected one (compare-and-set).
+
+        With `expected=None`, the key must be absent. The answer is true if the key was set.
+        """
         return await self.run(Cas(key, expected, value))
 
     async def watch(

@@ -213,8 +213,10 @@ def start_clock(data: DataDirectory) -> RealClock:
     written_s, file = max(
         ((file.stat().st_mtime, file) for file in data.path.glob("*.trace")), default=(0.0, None)
     )
-    latest = file and latest_event(file)
-    by_trace_ms = latest.at_ms + max(now_s - written_s, 0.0) * 1_000 if latest else by_date_ms
+    latest = latest_event(file) if file else None
+    by_trace_ms = (
+        latest.at_ms + max(now_s - written_s, 0.0) * 1_000 if latest is not None else by_date_ms
+    )
     return RealClock(by_date_ms if abs(by_trace_ms - by_date_ms) < DATES_AGREE_MS else by_trace_ms)
 
 

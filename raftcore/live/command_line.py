@@ -22,7 +22,7 @@ from raftcore.live.client import Client
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
 from raftcore.live.wire import Status
-from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.command_text import ABSENT, format_command
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
 from raftcore.vocabulary.config import Config
@@ -108,7 +108,11 @@ def add_commands(commands: "Commands[argparse.ArgumentParser]") -> None:
     for name, (kind, what) in _STORE_COMMANDS.items():
         command = _add_client(commands, name, what, _execute)
         for field in kind.__struct_fields__:
-            if field != "mode":
+            if field == "expected":
+                command.add_argument(
+                    field, type=_expected, help=f"{ABSENT} for a key without a value"
+                )
+            elif field != "mode":
                 command.add_argument(field)
         command.set_defaults(kind=kind)
     command = _add_client(
@@ -312,6 +316,10 @@ def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:
 # ---- clients
 
 
+def _expected(word: str) -> str | None:
+    return None if word == ABSENT else word
+
+
 def _execute(wanted: argparse.Namespace) -> int:
     fields = [getattr(wanted, field) for field in wanted.kind.__struct_fields__ if field != "mode"]
     return asyncio.run(_ask(wanted, wanted.kind(*fields)))
@@ -340,11 +348,12 @@ async def _ask(wanted: argparse.Namespace, command: Command) -> int:
 def _print_answer(answer: Completed, as_json: bool) -> int:
     command = answer.command
     if not answer.ok:
-        reason = (
-            f"its value is {json.dumps(answer.value, ensure_ascii=False)}"
-            if isinstance(command, Cas)
-            else "the value would be too long"
-        )
+        if not isinstance(command, Cas):
+            reason = "the value would be too long"
+        elif answer.value is None:
+            reason = "it has no value"
+        else:
+            reason = f"its value is {json.dumps(answer.value, ensure_ascii=False)}"
         _print_error(f"{shortened(format_command(command))} changed nothing: {reason}")
         return FAILED
     if isinstance(command, Get) and answer.value is None:

@@ -38,6 +38,7 @@ from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.keywords import checks_keywords, short_repr, without_none
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.validation import check_action, check_path, names_in_action, sorted_names
 from raftcore.workers import pack
 
@@ -116,6 +117,9 @@ class LiveCluster(LiveRun):
         except BaseException:
             self.close()
             raise
+
+    def __repr__(self) -> str:
+        return summary(self, "server_ids", data=str(self.data))
 
     def __enter__(self) -> Self:
         return self

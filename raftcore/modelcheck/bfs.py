@@ -26,6 +26,7 @@ from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, Symmetr
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_int
 
 STATES_PER_REPORT = 10_000
@@ -58,6 +59,9 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
     reached: tuple[str, ...]
     missed: tuple[str, ...]
     asymmetry: str
+
+    def __repr__(self) -> str:
+        return summary(self, "distinct_states", "depth", verdict=self._verdict)
 
     @property
     def states_per_s(self) -> float:

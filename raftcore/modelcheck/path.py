@@ -26,6 +26,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
@@ -58,6 +59,9 @@ class ModelPath:
         self.bounds = bounds
         self._model = Model(bounds)
         self._begin(steps)
+
+    def __repr__(self) -> str:
+        return summary(self, "view")
 
     def _begin(self, path: Iterable[int]) -> None:
         self.path: tuple[int, ...] = ()

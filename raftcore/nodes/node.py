@@ -34,6 +34,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import Entry, Opaque
 from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.source_lines import definition_place
 
 _MESSAGES = frozenset((*get_args(Message), Opaque))
@@ -68,6 +69,9 @@ class Node(ABC):
     now_ms: float
     random: Random
     _effects: "_Effects"
+
+    def __repr__(self) -> str:
+        return summary(self, id=getattr(self, "id", None))  # it has none until a server starts it
 
     # ---- what a subclass defines
 

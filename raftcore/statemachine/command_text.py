@@ -1,8 +1,8 @@
 """Parses and formats commands as text: SET x 1, GET x, DELETE x, APPEND x abc, CAS x 1 2; GET x
-STALE selects a read mode.
+STALE selects a read mode, and CAS x ABSENT 1 expects that x has no value.
 
 A word needs quotes only if it contains spaces, is empty or begins with a quote: "…" with escapes as
-in JSON, or '…' without escapes.
+in JSON, or '…' without escapes. In quotes, "ABSENT" is ordinary text.
 """
 
 import json
@@ -17,6 +17,9 @@ from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Read
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import EXAMPLES, check_command
+
+ABSENT = "ABSENT"
+"""In place of an expected value: the key must be absent."""
 
 
 class _Form(Struct, frozen=True):
@@ -35,7 +38,7 @@ _FORMS = {
     "GET": _Form(Get, "a key", " or GET x " + " | ".join(mode.name for mode in ReadMode)),
     "DELETE": _Form(Delete, "a key"),
     "APPEND": _Form(Append, "a key and the text to append"),
-    "CAS": _Form(Cas, "a key, the expected value, and a new value"),
+    "CAS": _Form(Cas, "a key, the expected value or ABSENT, and a new value"),
 }
 _SHORT = {"DEL": "DELETE"}
 _VERBS = {form.command: verb for verb, form in _FORMS.items()}
@@ -61,7 +64,8 @@ def parse_command(text: str) -> Command:
     """The command in the text. Raises CommandError, which shows the correct syntax."""
     if not isinstance(text, str):
         raise CommandError(f"{short_repr(text)} is not text; type a command: {_EXAMPLES}")
-    words = list(_words(text.lstrip()))
+    matches = list(_words(text.lstrip()))
+    words = [_unquoted(match) for match in matches]
     if not words:
         raise CommandError(f"type a command: {_EXAMPLES}")
     verb = _SHORT.get(words[0].upper(), words[0].upper())
@@ -81,6 +85,8 @@ def parse_command(text: str) -> Command:
             f"{verb} needs {form.needs}: {form}; got {len(values)} words; put quotes around text "
             "that contains spaces"
         )
+    if form.command is Cas and matches[2]["bare"] == ABSENT:
+        return check_command(Cas(values[0], None, values[2]))
     if len(values) == least:
         return check_command(form.command(*values))
     # no other command has a word that may be left out
@@ -99,6 +105,11 @@ def format_command(command: Command) -> str:
             f"{short_repr(command)} is not a command; give one, for example {Set('x', '1')!r}"
         )
     words = [_format_word(value) for value in astuple(command) if value is not None]
+    match command:
+        case Cas(expected=None):
+            words.insert(1, ABSENT)
+        case Cas() if command.expected == ABSENT:
+            words[1] = _TO_JSON(ABSENT)
     return " ".join([_VERBS.get(type(command), "OPEN SESSION"), *words])
 
 
@@ -112,8 +123,8 @@ def _read_mode(word: str) -> ReadMode:
         ) from None
 
 
-def _words(text: str) -> Iterator[str]:
-    """The words of the text, without quotes.
+def _words(text: str) -> Iterator[re.Match[str]]:
+    """The words of the text.
 
     Takes linear time: the search for a closing apostrophe stops at the last one.
     """
@@ -126,9 +137,13 @@ def _words(text: str) -> Iterator[str]:
                 f"the quotes must close at the end of a word: {text[at : at + 30]}; "
                 'write \\" for a " inside quotes'
             )
-        word = match[match.lastgroup or 0]
-        yield _read_json(word) if match.lastgroup == "json" else word
+        yield match
         at = match.end()
+
+
+def _unquoted(match: re.Match[str]) -> str:
+    word = match[match.lastgroup or 0]
+    return _read_json(word) if match.lastgroup == "json" else word
 
 
 def _read_json(word: str) -> str:

@@ -11,6 +11,9 @@ from inspect import getsource, isfunction
 from linecache import getline
 from types import CodeType
 
+from msgspec import Struct
+from msgspec.structs import asdict
+
 from raftcore.custom_rules.python_node import is_node_type
 from raftcore.study.parameters import Named, Point, arguments, labels
 from raftcore.vocabulary.keywords import short_repr
@@ -53,7 +56,21 @@ def _describe(value: object) -> str:
     code = code_of(value)
     if code and is_user_code(code.co_filename):
         return _source_text(code)
-    return short_repr(value, sys.maxsize)
+    return short_repr(value, sys.maxsize, show=_full_repr)
+
+
+def _full_repr(value: object) -> str:
+    """The `repr` with all fields of each struct, whose own `repr` may be only a summary."""
+    if isinstance(value, Struct):
+        fields = (f"{name}={_full_repr(item)}" for name, item in asdict(value).items())
+        return f"{type(value).__name__}({', '.join(fields)})"
+    if type(value) is dict:
+        return "{" + ", ".join(f"{key!r}: {_full_repr(item)}" for key, item in value.items()) + "}"
+    if type(value) is list:
+        return f"[{', '.join(map(_full_repr, value))}]"
+    if type(value) is tuple:
+        return f"({', '.join(map(_full_repr, value))}{',' if len(value) == 1 else ''})"
+    return repr(value)
 
 
 def _source_text(code: CodeType) -> str:

@@ -12,6 +12,7 @@ from msgspec import Struct
 from raftcore._support.persistent_map import Map
 from raftcore.vocabulary.basic_types import Index, Term
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.reprs import summary
 
 CHUNK = 256
 
@@ -30,6 +31,9 @@ class LogView(Struct, frozen=True):
     base_term: Term = 0
 
     __hash__ = None  # type: ignore[assignment]  # as for a list
+
+    def __repr__(self) -> str:
+        return summary(self, "base_index", "last_index")
 
     def __eq__(self, other: object) -> bool:
         """Whether both hold the same entries. The chunks may differ beyond their ends."""

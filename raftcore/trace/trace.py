@@ -17,6 +17,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_float
 
 KEYFRAME_EVERY = 256
@@ -53,6 +54,9 @@ class Trace:
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
         self.emit = own.append
         """Append an event. Events must arrive in chronological order."""
+
+    def __repr__(self) -> str:
+        return summary(self, events=len(self))
 
     def __reduce__(
         self,

@@ -46,6 +46,7 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.reprs import summary
 
 LEADERSHIP: frozenset[type[Event]] = frozenset(
     {
@@ -165,6 +166,20 @@ class ServerView(Struct, frozen=True, kw_only=True):
     damage: str = ""
     departures: tuple[Departed, ...] = ()
 
+    def __repr__(self) -> str:
+        return summary(
+            self, "id", "status", "current_term", "last_applied", keys=len(self.kv_store)
+        )
+
+    @property
+    def status(self) -> str:
+        """Its role, or why it is not running: "halted", "crashed" or "paused"."""
+        if not self.alive:
+            return "halted" if self.halted else "crashed"
+        if self.paused:
+            return "paused"
+        return "not leader" if self.is_opaque and self.role is not LEADER else self.role.value
+
     @property
     def snapshot(self) -> SnapshotView | None:
         return self.snapshots[-1] if self.snapshots else None
@@ -233,6 +248,10 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     largest_snapshot_bytes: int = 0
     workload: StartWorkload | None = None
     nemesis: StartNemesis | None = None
+
+    def __repr__(self) -> str:
+        servers = {name: server.status for name, server in self.servers.items()}
+        return summary(self, "leader", at_ms=round(self.at_ms, 1), servers=servers)
 
     @property
     def leader(self) -> ServerId | None:

@@ -62,10 +62,13 @@ class Append(Struct, frozen=True, gc=False, array_like=True, tag="append"):
 
 
 class Cas(Struct, frozen=True, gc=False, array_like=True, tag="cas"):
-    """Compare and set: set the key only if it has the expected value."""
+    """Compare and set: set the key only if it has the expected value.
+
+    expected: None means that the key must be absent.
+    """
 
     key: str
-    expected: str
+    expected: str | None
     value: str
 
 
@@ -98,7 +101,7 @@ def value_bytes(command: object) -> int:
     if type(command) is Set or type(command) is Append:
         return size_bytes(command.value)
     if type(command) is Cas:
-        return size_bytes(command.expected) + size_bytes(command.value)
+        return size_bytes(command.expected or "") + size_bytes(command.value)
     return 0
 
 

@@ -9,6 +9,7 @@ from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.reprs import changed_fields
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_bool,
@@ -159,6 +160,9 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
                 "election timeout "
                 f"({self.election_timeout_ms[0]:g} ms), or followers never stop campaigning (§5.6)"
             )
+
+    def __repr__(self) -> str:
+        return changed_fields(self)
 
     @property
     def healthy_link(self) -> Link:

@@ -36,7 +36,7 @@ class ControlError(RaftLabError, RuntimeError):
 
 
 class UnknownOutcomeError(ControlError):
-    """A request to a live cluster that may have been carried out, or may still be."""
+    """A command, or a request to a live cluster, may have been carried out, or may still be."""
 
 
 class NotSendableError(RaftLabError, TypeError):

@@ -21,6 +21,7 @@ from raftcore.vocabulary.basic_types import (
 from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.errors import UnknownOutcomeError
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry, Message
@@ -506,6 +507,15 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     index: Index
     attempts: int
     latency_ms: float
+
+    def __bool__(self) -> bool:
+        """Whether the command succeeded. Raises UnknownOutcomeError if that is unknown."""
+        if self.ok is None:
+            raise UnknownOutcomeError(
+                f"the outcome of {self.client}'s command is unknown: it may have taken effect, or "
+                "may still; check `answer.ok is None` before you use the answer as a condition"
+            )
+        return self.ok
 
 
 AnyEvent: TypeAlias = (

@@ -18,6 +18,7 @@ from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr, shortened
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.validation import (
     ACTION_TYPES,
@@ -86,6 +87,9 @@ class Scenario(
                 f"config={short_repr(self.config)} must be a Config, "
                 "for example Config(heartbeat_ms=50)"
             )
+
+    def __repr__(self) -> str:
+        return summary(self, "size", "seed", "config", actions=len(self.actions))
 
     def until(self, at_ms: float, actions: int | None = None) -> "Scenario":
         """This scenario up to `at_ms`, with at most its first `actions` actions.

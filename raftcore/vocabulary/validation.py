@@ -119,6 +119,8 @@ def _check_mode(mode: object) -> ReadMode | None:
 def _check_field(field: str, text: object) -> Any:
     if field == "mode":
         return _check_mode(text)
+    if field == "expected" and text is None:
+        return None
     name, limit_bytes = _LIMITS[field]
     if not isinstance(text, str):
         raise CommandError(

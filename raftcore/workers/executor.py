@@ -11,6 +11,7 @@ from functools import partial
 from threading import Lock
 from typing import ParamSpec, TypeVar
 
+from raftcore.vocabulary.reprs import summary
 from raftcore.workers.cores import count_cores
 from raftcore.workers.process import Worker
 
@@ -31,6 +32,9 @@ class LocalProcesses(Executor):
         self._workers: list[Worker] = []
         self._idle: list[Worker] = []
         self._closed = False
+
+    def __repr__(self) -> str:
+        return summary(self, workers_started=len(self._workers))
 
     def submit(self, work: Callable[P, T], /, *values: P.args, **named: P.kwargs) -> Future[T]:
         """Call `work` in a process.

@@ -45,7 +45,7 @@ def test_without_a_session_a_retried_command_that_fails_has_an_unknown_outcome(
     )
     again = harness.submit(command=command)
     harness.answer("S3", 2, ok=False, value="5", index=8, reason=reason)
-    assert again.answer
+    assert again.answer is not None
     assert again.answer.ok is False, "the doubt was about the command before"
 
 
@@ -64,7 +64,7 @@ def test_a_duplicated_refusal_does_not_count_for_a_later_attempt(
     assert harness.servers() == ["S1", "S2", "S1", "S2"]
     harness.answer("S2", ok=False, value="5", index=8, reason=reason)
 
-    assert operation.answer
+    assert operation.answer is not None
     assert operation.answer.ok is None, "the second try may have taken effect"
 
 

@@ -30,7 +30,7 @@ def test_a_large_command_is_sent_again_less_and_less_often(size: int, times_ms: 
     operation = harness.submit(command=Set("x", "v" * size))
     harness.run_to(9_000)
     assert [at_ms for at_ms, _, _ in harness.asked] == times_ms
-    assert operation.answer
+    assert operation.answer is not None
     assert (operation.answer.ok, operation.answer.latency_ms) == (None, 5_000)
 
 

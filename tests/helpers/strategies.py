@@ -19,5 +19,5 @@ def commands(
         st.builds(Get, keys, st.none() | st.sampled_from(ReadMode)),
         st.builds(Delete, keys),
         st.builds(Append, keys, values),
-        st.builds(Cas, keys, values, values),
+        st.builds(Cas, keys, values | st.sampled_from([None, "ABSENT"]), values),
     )

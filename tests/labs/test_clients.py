@@ -75,3 +75,10 @@ def test_an_answer_from_the_store_contradicts_the_others():
     culprit = judged(cluster).cannot_follow
     assert culprit
     assert (culprit.client, culprit.value) == ("C3", "0")
+
+
+def test_the_lock_has_one_owner_at_a_time(capsys: pytest.CaptureFixture[str]):
+    cluster = cluster_of(LAB, 8)
+    owners = [it.value for it in cluster.trace if isinstance(it, Completed)]
+    assert owners == ["C1", "C1", "C1", None, "C2"]
+    assert capsys.readouterr().out.count("wait for C1") == 2

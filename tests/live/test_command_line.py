@@ -41,6 +41,14 @@ def test_commands_print_values_and_return_whether_they_had_an_effect(
         (("cas", "greeting", "hello world", "bye"), 0, "bye\n", ""),
         (("delete", "greeting"), 0, "", ""),
         (("get", "greeting"), 1, "", "greeting has no value\n"),
+        (("cas", "lock", "", "a"), 1, "", 'CAS lock "" a changed nothing: it has no value\n'),
+        (("cas", "lock", "ABSENT", "a"), 0, "a\n", ""),
+        (
+            ("cas", "lock", "ABSENT", "b"),
+            1,
+            "",
+            'CAS lock ABSENT b changed nothing: its value is "a"\n',
+        ),
     ]
     for words, exit_code, printed, complained in plays:
         assert (run(cluster, *words), *capfd.readouterr()) == (exit_code, printed, complained)

@@ -76,6 +76,9 @@ def test_a_client_continues_with_the_next_leader(cluster: LiveCluster):
             first = await leader_of(client)
             cluster.crash(first)
             assert (await client.cas("x", "1", "2")).ok
+            assert not await client.cas("x", None, "3")
+            assert client.id in repr(client)
+            assert "S1" in repr(cluster)
             assert await leader_of(client) != first
             cluster.start()
 

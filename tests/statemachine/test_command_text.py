@@ -42,6 +42,8 @@ FULL = "v" * MAX_VALUE_BYTES
         ("DELETE x", Delete("x")),
         ("del x", Delete("x")),
         ("APPEND x abc", Append("x", "abc")),
+        ("CAS ABSENT ABSENT ABSENT", Cas("ABSENT", None, "ABSENT")),
+        ('CAS x "ABSENT" 2', Cas("x", "ABSENT", "2")),
         ("CAS x 1 2", Cas("x", "1", "2")),
         ('SET "a key" "a value"', Set("a key", "a value")),
         ("SET 'a key' 'it's here'", Set("a key", "it's here")),

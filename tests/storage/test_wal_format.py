@@ -44,7 +44,7 @@ commands = st.one_of(
     st.builds(Get, texts),
     st.builds(Delete, texts),
     st.builds(Append, texts, texts),
-    st.builds(Cas, texts, texts, texts),
+    st.builds(Cas, texts, st.none() | texts, texts),
 )
 configurations = st.builds(
     Configuration,

@@ -40,7 +40,7 @@ def test_a_leader_answers_alone_while_its_latest_commit_is_recent():
     read = Get("x", ReadMode.LEASE)
     at_once = cluster.submit("C1", read, through=leader)
     cluster.run_for(100)
-    assert at_once.answer
+    assert at_once.answer is not None
     assert at_once.answer.value == "1"
     cluster.run_for(LEASE_MS)
     late = cluster.submit("C1", read, through=leader)
@@ -60,7 +60,7 @@ def test_a_new_leader_waits_as_long_after_a_change_of_the_timeouts():
     cluster.run_for(LEASE_MS / 2)
     assert write.answer is None, f"{former} may still answer that x is 1"
     cluster.run_for(LEASE_MS)
-    assert write.answer
+    assert write.answer is not None
 
 
 @pytest.mark.slow

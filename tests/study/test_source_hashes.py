@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
+from raftcore import Crash, Scenario
 from raftcore.study import grid
 from raftcore.study.source_hashes import hash_sources
 
@@ -66,3 +67,11 @@ def test_the_text_of_this_lab_does_not_count(monkeypatch: pytest.MonkeyPatch) ->
     before = hashes_of(grid)
     monkeypatch.setattr("raftcore.study.source_hashes.getsource", lambda _code: "another text")
     assert hashes_of(grid) == before
+
+
+def test_values_with_the_same_summary_have_different_hashes():
+    one, other = (
+        partial(print, {"runs": [Scenario(size=3, seed=1, actions=(Crash(1.0, server),))]})
+        for server in ("S1", "S2")
+    )
+    assert hash_sources(one, None, [{}]) != hash_sources(other, None, [{}])

@@ -110,14 +110,14 @@ class Operation(Struct, frozen=True, gc=False):
     @property
     def ok(self) -> bool | None:
         """None while the outcome is unknown."""
-        return self.completed.ok if self.completed else None
+        return self.completed.ok if self.completed is not None else None
 
     @property
     def text(self) -> str:
         """The command and its outcome. Few of the operations that a timeline absorbs are drawn."""
         return (
             outcome_text(self.completed)
-            if self.completed
+            if self.completed is not None
             else f"{self.client} {command_text(self.command)} → waiting"
         )
 

@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.reprs import summary
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike, OptionalLayout, place
@@ -103,6 +104,9 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
             except BaseException:  # nobody has this view, so nobody could close it
                 self.close()
                 raise
+
+    def __repr__(self) -> str:
+        return summary(self)
 
     def _register_output(self) -> None:
         """Release the views of an earlier execution of this cell; outside a notebook, those of any

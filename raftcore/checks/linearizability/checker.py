@@ -17,6 +17,7 @@ from raftcore.checks.linearizability.search import Search
 from raftcore.checks.reference_kv import KeyCommand
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_int
 
 BUDGET = 2_000_000
@@ -55,6 +56,9 @@ class LinearizabilityResult(Struct, frozen=True):
     cannot_follow: Operation | None
     steps: int
     out_of_memory: bool = False
+
+    def __repr__(self) -> str:
+        return summary(self, "verdict", "sentence")
 
     @property
     def sentence(self) -> str:

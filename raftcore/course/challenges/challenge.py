@@ -24,6 +24,7 @@ from raftcore.vocabulary.actions import (
 )
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scenario import Scenario
 
 Judge: TypeAlias = Generator[str, tuple[Event, ClusterView], str]
@@ -68,6 +69,9 @@ class ChallengeSpec(Struct, frozen=True, kw_only=True):
     solution: Callable[[Cluster], None]
     section: str
     teaches: str
+
+    def __repr__(self) -> str:
+        return summary(self, "name", "section")
 
     @property
     def allowed_text(self) -> str:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from raftcore.custom_rules.difference_text import Effects
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.reprs import summary
 
 PLAIN = replace(FIGURE_2, client_sessions=True)
 """Figure 2, and client sessions, without which a repeated command is applied twice."""
@@ -67,6 +68,9 @@ class Criterion(Struct, frozen=True):
     applies: Callable[[RecordedCall], bool]
     effects: tuple[str, ...] = ()
 
+    def __repr__(self) -> str:
+        return summary(self, "name", "points")
+
 
 def always(_call: RecordedCall) -> bool:
     """Every call exercises it."""
@@ -91,6 +95,9 @@ class Exercise(Struct, frozen=True, kw_only=True):
     config: Config = PLAIN
     faults: FaultMix = PLAIN_FAULTS
     variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
+
+    def __repr__(self) -> str:
+        return summary(self, "number", "title", "rule")
 
     def given_names(self) -> dict[str, Any]:
         """The names that the given cell defines."""

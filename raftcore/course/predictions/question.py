@@ -18,6 +18,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.reprs import summary
 
 
 class Question(Struct, frozen=True):
@@ -37,6 +38,9 @@ class Question(Struct, frozen=True):
     start: Callable[[int], Cluster]
     answer: Callable[[Cluster], Answer]
     in_words: bool = False
+
+    def __repr__(self) -> str:
+        return summary(self, "text", "lab")
 
 
 QUESTIONS: dict[str, Question] = {}

@@ -367,6 +367,7 @@ commands: st.SearchStrategy[KeyCommand] = st.sampled_from(
         Get("x"),
         Cas("x", "1", "2"),
         Cas("x", "2", "1"),
+        Cas("x", None, "1"),
         Append("x", "1"),
         Delete("x"),
         Set("y", "1"),

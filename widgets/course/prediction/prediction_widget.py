@@ -179,6 +179,9 @@ class Predict:
     predict.score()
     """
 
+    def __repr__(self) -> str:
+        return "<predict: call predict(question) or predict.score()>"
+
     @checks_keywords
     def __call__(
         self,

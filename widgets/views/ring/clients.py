@@ -40,8 +40,8 @@ def client_state(view: ClusterView, client: ClientId) -> ClientState:
     done = next((done for done in reversed(view.completed) if done.client == client), None)
     return {
         "id": client,
-        "status": "done" if done else "idle",
-        "label": f"{client} {OUTCOME_MARKS[done.ok]}" if done else client,
-        "about": outcome_text(done) if done else f"client {client}",
+        "status": "done" if done is not None else "idle",
+        "label": f"{client} {OUTCOME_MARKS[done.ok]}" if done is not None else client,
+        "about": outcome_text(done) if done is not None else f"client {client}",
         "server": None,
     }

@@ -62,7 +62,7 @@ def stale_read(run: Cluster) -> Answer:
     old, new = leaders[0], leaders[-1]
     read = run.submit("C1", Get("x"), through=old.id)
     run.run_for(250)
-    right = read.answer.value or NOTHING if read.answer else NOTHING
+    right = read.answer.value or NOTHING if read.answer is not None else NOTHING
     values = {"old": old.kv_store["x"], "new": new.kv_store["x"]}
     why = {
         values[

@@ -1,0 +1,82 @@
+"""Public objects explain themselves briefly at the end of a notebook cell."""
+
+import inspect
+import subprocess
+import sys
+from collections.abc import Mapping
+from importlib import import_module
+
+import pytest
+from helpers.needs import needs_posix
+from helpers.public_modules import PUBLIC
+
+from raftcore import Cluster, Config, Rulebook
+from raftcore.checks import check, history
+from raftcore.course import EXERCISES, Tutorial
+from raftcore.fuzz import FaultMix
+from raftcore.modelcheck import Bounds, ModelPath
+from raftcore.study import LocalProcesses
+from widgets import Lab
+
+
+def assert_short(value: object) -> None:
+    if isinstance(value, Mapping | tuple):
+        for item in value.values() if isinstance(value, Mapping) else value:
+            assert_short(item)
+    elif type(value).__module__.startswith(("raftcore", "widgets")):
+        assert len(repr(value)) < 500
+        assert " at 0x" not in repr(value)
+
+
+@pytest.mark.parametrize(
+    "package",
+    [pytest.param(it, marks=[needs_posix(it)] if it == "raftcore.live" else []) for it in PUBLIC],
+)
+def test_public_classes_have_a_repr_and_public_values_a_short_one(package: str):
+    module = import_module(package)
+    for name in module.__all__:
+        value = getattr(module, name)
+        if inspect.isclass(value):
+            owner = next(base for base in value.__mro__ if "__repr__" in vars(base))
+            assert owner.__name__ not in {"object", "Widget", "AnyWidget"}, name
+        else:
+            assert_short(value)
+
+
+def test_the_parts_of_a_long_run_have_short_reprs():
+    cluster = Cluster(size=9)
+    for number in range(50):
+        cluster.client().set(f"key{number}", "value")
+    for owner in (cluster, cluster.view, cluster.servers["S1"]):
+        names = [name for name in dir(owner) if not name.startswith("_")]
+        assert_short((owner, *(getattr(owner, name) for name in names)))
+    with Lab(cluster, playing=False) as lab:
+        assert_short((lab, cluster.client(), check(history(cluster))))
+
+
+def test_settings_and_tools_have_short_reprs():
+    assert repr(Config(loss=0.1)) == "Config(loss=0.1)"
+    assert_short((Rulebook(), FaultMix(), Tutorial(), EXERCISES["01"].criteria))
+    with LocalProcesses(1) as processes:
+        assert_short((processes, ModelPath(Bounds())))
+
+
+@pytest.mark.parametrize("trace", [True, False])
+def test_a_command_shows_its_outcome_and_a_cluster_its_leader(trace: bool):
+    cluster = Cluster(size=3, trace=trace)
+    submitted = cluster.submit("CAS x 1 2")
+    assert "pending" in repr(submitted)
+    cluster.run_for(1_000)
+    assert "failed" in repr(submitted)
+    assert cluster.leader in repr(cluster)
+    assert (cluster._repr_html_() is not None) == trace
+
+
+def test_a_cluster_shows_a_table_of_its_servers_without_pandas():
+    code = (
+        "import sys; sys.modules['pandas'] = None; from raftcore import Cluster; "
+        "cluster = Cluster(size=3); cluster.crash('S2'); print(cluster._repr_html_())"
+    )
+    table = subprocess.check_output([sys.executable, "-c", code], text=True)
+    assert table.count("<tr>") == 4
+    assert "<td>S2</td><td>crashed</td>" in table

@@ -204,6 +204,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def undo(self) -> None:
         """Take back the latest action, and continue just before it, in a fork.
 
+        `lab.cluster` is then the fork. The original cluster keeps the action.
+
         Raises ControlError if nothing has been done, and while another fork is being made.
         """
         self._player.undo_now()

@@ -118,6 +118,7 @@ class Cluster(ActionMethods):
         self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
         self._failure: Diagnosis | None = None
+        self._before_change: Callable[[], None] = lambda: None
 
     def __repr__(self) -> str:
         return summary(self, "leader", servers=len(self.server_ids), now_ms=round(self.now_ms, 1))
@@ -461,6 +462,7 @@ class Cluster(ActionMethods):
 
     def run_for(self, duration_ms: float) -> None:
         """Run the cluster for this much simulated time."""
+        self._before_change()
         duration_ms = check_time("run for", duration_ms)
         if self.now_ms + duration_ms > LONGEST_MS:
             raise ConfigError(
@@ -471,6 +473,7 @@ class Cluster(ActionMethods):
 
     def run_to(self, at_ms: float) -> None:
         """Run the cluster up to and including this time. Raises ControlError if it has passed."""
+        self._before_change()
         at_ms = check_time("run to", at_ms)
         if at_ms < self.now_ms:
             raise ControlError(
@@ -492,6 +495,7 @@ class Cluster(ActionMethods):
 
     def step(self) -> bool:
         """Run until the next event of the trace. Returns False if the run is over."""
+        self._before_change()
         return self._simulation.step()
 
     def run_until(
@@ -506,6 +510,7 @@ class Cluster(ActionMethods):
 
         Raises ConditionNotReached after `limit_ms` simulated milliseconds.
         """
+        self._before_change()
         limit_ms = check_time("wait for", limit_ms)
         if not callable(condition):
             raise ConfigError(
@@ -519,6 +524,7 @@ class Cluster(ActionMethods):
 
         Raises ConditionNotReached.
         """
+        self._before_change()
         return self._simulation.run_until_elected(check_time("wait for", limit_ms))
 
     # ---- actions
@@ -530,10 +536,12 @@ class Cluster(ActionMethods):
 
         Raises ServerNotFound, ClientNotFound, ControlError, ConfigError or CommandError.
         """
+        self._before_change()
         return self._simulation.act(action)
 
     def _act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
+        self._before_change()
         return self._simulation.act_now(action)
 
     def partition(self, *groups: Iterable[Address]) -> None:

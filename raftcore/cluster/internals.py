@@ -2,7 +2,7 @@
 
 # ruff: noqa: SLF001  these functions are the only access to these members from outside
 
-from collections.abc import Container, Sequence
+from collections.abc import Callable, Container, Sequence
 from typing import Protocol
 
 from raftcore.checks.causes import Diagnosis
@@ -21,6 +21,14 @@ class TakesActions(Protocol):
 def act_now(cluster: TakesActions, action: Action) -> None:
     """Take an action now, regardless of its `at_ms`. Raises what `Cluster.act` raises."""
     cluster._act_now(action)
+
+
+def call_before_change(cluster: Cluster, callback: Callable[[], None]) -> None:
+    """Call this, in place of any earlier callback, before the run is given an action or continues.
+
+    The cluster's lock may be held during the call.
+    """
+    cluster._before_change = callback
 
 
 def given_actions(cluster: Cluster) -> Sequence[GivenAction]:

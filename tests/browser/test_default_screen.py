@@ -64,6 +64,10 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     expect(laptop.locator(".rl-panel:visible")).to_have_count(0)
     expect(laptop.locator(":is(.rl-sentence, .rl-state):visible")).to_have_count(1)
 
+    button(laptop, "undo").click()
+    expect(laptop.locator(".rl-forks [data-run]")).to_have_count(2, timeout=LIMIT_MS)
+    assert laptop.locator(".rl-lab").evaluate("(lab) => lab.scrollHeight <= lab.clientHeight")
+
     laptop.set_viewport_size({"width": 1280, "height": 720})
     laptop.evaluate(OPEN_SIDE_BAR)
     expect_in_sight(laptop, [RING, LOGS, ".rl-transport"])

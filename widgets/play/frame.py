@@ -66,6 +66,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     speed: simulated milliseconds per real millisecond.
     notice: the latest error. confirmation: what was done.
     question: what the person is asked; "" stands for none. clipboard: the latest text to be copied.
+    submitted: how many commands the person has submitted with the lab's controls.
     telling: the story or the introduction that the lab tells.
     branches: all runs. selected_run, compared_run: the numbers of those that are shown.
     first_difference: where the two runs shown first differ. why: the question that is open, with
@@ -80,6 +81,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     telling: Telling | None = None
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()
+    submitted: int = 0
     branches: tuple[BranchInfo, ...] = ()
     selected_run: int = 1
     compared_run: int | None = None

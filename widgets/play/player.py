@@ -27,15 +27,19 @@ Misuse
 
 from _thread import RLock
 from collections.abc import Callable, Sequence
+from functools import partial
 from itertools import count
+from weakref import ref
 
 from raftcore import Cluster
+from raftcore.cluster.internals import call_before_change
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
-from widgets.play.commands import ClusterCommand, Question
+from widgets.play.commands import ClusterCommand, Question, SubmitText
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, take_back
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
+from widgets.play.hidden_run import HIDDEN_RUN, warn_of_hidden_run
 from widgets.play.introduction import Introduction, rehearse
 from widgets.play.known_violations import KnownViolations
 from widgets.play.pacer import start_pacer
@@ -76,6 +80,17 @@ def paused_players() -> "list[Player]":
     return [player for player in list(_players.values()) if not player.playing]
 
 
+def _warn_if_hidden(shown_by: "ref[Player]", run: ref[Cluster]) -> None:
+    """Say once that no lab shows this run any more. Takes no lock: the cluster's may be held."""
+    player, cluster = shown_by(), run()
+    if player is None or player.closed or cluster is None or players_showing([cluster]):
+        return
+    call_before_change(cluster, lambda: None)
+    player.notice = HIDDEN_RUN  # JupyterLab hides the warnings of a button's callback in its log
+    player.wake()
+    warn_of_hidden_run()
+
+
 class Player:
     """Plays one run and its forks.
 
@@ -92,6 +107,7 @@ class Player:
         self._started = 0  # the later `play` was called, the higher
         self.clipboard = ClipboardText()
         self.challenge_of: Callable[[Scenario], str] = lambda _: ""  # its name, for a link
+        self._submitted = 0
         self._forks = Forks()
         self._open_question: OpenQuestion | None = None
         self._introduction: Introduction | None = None
@@ -291,6 +307,7 @@ class Player:
             )
             if is_live:
                 pane.branch.execute(command)
+                self._submitted += isinstance(command, SubmitText)
 
     def ask(self, question: Question, pane: Pane) -> None:
         """Answer this at the moment shown, and at all later ones until `close_answer`."""
@@ -426,6 +443,7 @@ class Player:
 
     def _add_fork(self, builder: ForkBuilder) -> None:
         branch = self.playhead.add_fork(builder)
+        self._watch_clusters()  # a cell may hide the fork again before its first frame
         # one that takes something back may replace its origin
         self._forks.forget_deleted(self.playhead.branches)
         if builder.pending_action is not None:
@@ -435,6 +453,11 @@ class Player:
                 f"Taken back: {builder.undone.text}. “{branch.parent.name}” still has it: "
                 "select it to return."
             )
+
+    def _watch_clusters(self) -> None:
+        """Warn if code changes one of the runs shown after another has taken its place."""
+        for cluster in self.clusters:
+            call_before_change(cluster, partial(_warn_if_hidden, ref(self), ref(cluster)))
 
     # ---- frames
 
@@ -465,6 +488,7 @@ class Player:
         the latest frame at once.
         """
         self._latest = moments, lab
+        self._watch_clusters()
         for pane, moment in reversed([*zip(self.playhead.panes, moments, strict=False)]):
             pane.publish(moment, lab, self.guard)
 
@@ -485,6 +509,7 @@ class Player:
             telling=self._introduction.telling if self._introduction else self.telling,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
+            submitted=self._submitted,
             branches=tuple(branch.info for branch in head.branches),
             selected_run=moments[0].branch.number,
             compared_run=moments[1].branch.number if len(moments) > 1 else None,

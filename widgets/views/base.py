@@ -173,7 +173,10 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     def show(self, frame: Frame) -> None:
         """Compute the state for this frame, and send it to the browser if it has changed."""
         with self._lock:
-            self._latest_frame = frame
+            before, self._latest_frame = self._latest_frame, frame
+            if before and (before.run, before.lab.submitted) != (frame.run, frame.lab.submitted):
+                self.return_to_newest()
+                self._inputs = None
             why = frame.lab.why
             self.answer = {"question": why.question, "answer": why.answer} if why else {}
             inputs = self.inputs(frame)
@@ -181,6 +184,9 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
                 self.state = dict(self.view_state(frame))
                 self._inputs = inputs
             self._static_output.show(frame)
+
+    def return_to_newest(self) -> None:
+        """Stop showing older data: the person has submitted a command, or changed the run."""
 
     def is_due(self, frame: Frame, frames_per_update: int, turn: int = 0) -> bool:
         """Whether to show this frame, for a view that is updated more slowly while the run plays.

@@ -80,6 +80,7 @@ class LogGrid {
 
   /** @param {LogState} state */
   update(state) {
+    if (this.state?.is_scrolled && !state.is_scrolled) this.opened = null;
     this.state = state;
     const count = state.servers.length;
     setAttributes(this.root, {

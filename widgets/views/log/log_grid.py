@@ -63,6 +63,9 @@ class LogGrid(View):
         self._from = start if isinstance(start, int) and start >= 1 else None
         return True
 
+    def return_to_newest(self) -> None:
+        self._from = None
+
     def show(self, frame: Frame) -> None:
         """Show every second frame while the run plays, but an opened fold at once."""
         if self.is_due(frame, FRAMES_PER_UPDATE) or self._inputs is None:

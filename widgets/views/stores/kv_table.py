@@ -37,6 +37,9 @@ class KvTable(View):
         self._skip = max(skip, 0) if isinstance(skip, int) else 0
         return True
 
+    def return_to_newest(self) -> None:
+        self._skip = 0
+
     def view_state(self, frame: Frame) -> StoresState:
         state = stores_state(frame.view, self._keys, self._skip)
         return {**state, "discontinuity": frame.discontinuity, "filter": self._keys.text}

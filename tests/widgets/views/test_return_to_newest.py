@@ -1,0 +1,31 @@
+"""An opened fold of the logs, or a later page of keys, does not hide what the person does next."""
+
+from contextlib import closing
+
+import pytest
+
+from raftcore import Cluster
+from widgets import KvTable, LogGrid
+from widgets.play.commands import SubmitText
+from widgets.play.player import Player
+
+
+@pytest.mark.parametrize("cause", ["submit", "another run"])
+def test_logs_and_stores_return_to_the_newest(cause: str):
+    cluster = Cluster(size=3)
+    client = cluster.client("C1")
+    for key in "abc":
+        client.set(key, "1")
+    with closing(LogGrid(cluster)) as logs, closing(KvTable(cluster)) as stores:
+        player = Player.of(cluster)
+        logs._handle({"type": "ScrollLog", "from": 1})
+        stores._handle({"type": "FilterKeys", "text": "", "skip": 2})
+        client.set("background", "1")
+        player.flush()
+        assert (logs.state["is_scrolled"], stores.state["skip"]) == (True, 2)
+        if cause == "submit":
+            player.execute(SubmitText(client="C1", text="SET x 1"), player.playhead.main)
+        else:
+            player.undo_now()
+        player.flush()
+        assert (logs.state["is_scrolled"], stores.state["skip"]) == (False, 0)

@@ -6,11 +6,8 @@ The commands follow from the seed, so a scenario has only the workload's start a
 from collections.abc import Callable
 
 from raftcore.cluster.world import SimWorld
-from raftcore.vocabulary.actions import Action, StartWorkload, Submit
+from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWorkload, Submit
 from raftcore.vocabulary.commands import Get, Set
-
-FIRST_CLIENT = 101
-"""C1, C2 … stay free, so that a person's command does not wait behind the workload's."""
 
 STATUSES = ("new", "paid", "packed", "shipped", "arrived")
 
@@ -45,6 +42,6 @@ class Workload:
         # values are unique, so a read shows which write it saw
         value = f"{STATUSES[number % len(STATUSES)]}-{number}"
         command = Get(key) if random.random() < settings.read_share else Set(key, value)
-        client = f"C{FIRST_CLIENT + random.randrange(settings.clients)}"
+        client = f"C{FIRST_WORKLOAD_CLIENT + random.randrange(settings.clients)}"
         self._apply(Submit(world.now_ms, client, command))
         self._schedule()

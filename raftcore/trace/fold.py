@@ -228,8 +228,18 @@ def _completed(view: ClusterView, event: ev.Completed) -> ClusterView:
         view,
         at_ms=event.at_ms,
         pending=pending,
-        completed=(*view.completed, event)[-COMPLETED_KEPT:],
+        completed=_latest_results(view, event),
     )
+
+
+def _latest_results(view: ClusterView, event: ev.Completed) -> tuple[ev.Completed, ...]:
+    if len(view.completed) < COMPLETED_KEPT:
+        return (*view.completed, event)
+    oldest, *later = (*view.completed, event)
+    is_personal = not view.is_in_workload(oldest.client)
+    if is_personal and all(view.is_in_workload(done.client) for done in later):
+        return (oldest, *later[1:])
+    return tuple(later)
 
 
 FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {

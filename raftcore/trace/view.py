@@ -6,7 +6,7 @@ from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
 from raftcore.trace.log_view import LogView
-from raftcore.vocabulary.actions import StartNemesis, StartWorkload
+from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartNemesis, StartWorkload
 from raftcore.vocabulary.basic_types import (
     LEADER,
     Address,
@@ -228,7 +228,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     messages: those in flight, by id.
     held_ms: since when some of them are held, by id. They have no time of arrival.
     pending: the command that each client waits for.
-    completed: the latest results, oldest first.
+    completed: the latest results, oldest first. A workload does not displace a person's last one.
     largest_snapshot_bytes: the size of the largest snapshot so far, which a leader may still be
         sending.
     workload, nemesis: the settings of those that are running.
@@ -248,6 +248,10 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     largest_snapshot_bytes: int = 0
     workload: StartWorkload | None = None
     nemesis: StartNemesis | None = None
+
+    def is_in_workload(self, client: ClientId) -> bool:
+        """Whether a workload is running, and this is a name that workloads use."""
+        return self.workload is not None and int(client[1:]) >= FIRST_WORKLOAD_CLIENT
 
     def __repr__(self) -> str:
         servers = {name: server.status for name, server in self.servers.items()}

@@ -262,6 +262,10 @@ class SwapRules(TimedAction, frozen=True, tag=True):
     server: ServerId | None = None
 
 
+FIRST_WORKLOAD_CLIENT = 101
+"""C1, C2 … stay free, so that a person's command does not wait behind the workload's."""
+
+
 class StartWorkload(TimedAction, frozen=True, tag=True):
     """Have clients send `rate` commands a second in total, in place of any earlier workload."""
 

@@ -126,3 +126,13 @@ def test_a_read_says_whether_its_key_is_absent():
         execute_command(cluster, SubmitText("C1", text))
         cluster.run_for(500)
         assert ("absent" in state_of(cluster)["requests"][0]["text"]) == is_absent
+
+
+def test_the_answer_to_a_person_stays_on_display_under_load():
+    cluster = Cluster(3)
+    cluster.start_workload(rate=50)
+    write(cluster, "Paris", None)
+    cluster.run_for(2_000)
+    own, other = state_of(cluster)["requests"]
+    assert (own["client"], own["status"]) == ("C1", "ok")
+    assert cluster.view.is_in_workload(other["client"])

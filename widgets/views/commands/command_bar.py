@@ -134,12 +134,15 @@ def examples(view: ClusterView) -> list[ExampleState]:
 
 
 def latest_requests(view: ClusterView) -> list[RequestState]:
-    """The newest request, and one more: one that is waiting, or else the one answered last."""
+    """The newest request, and one more: one that is waiting, or else the one answered last.
+
+    Under load, the first is a person's newest, so that its answer can be read.
+    """
     requests: list[OperationView | Completed] = [*view.waiting[::-1], *view.completed[::-1]]
     if not requests:
         return []
     newest = max(
-        requests,
+        [it for it in requests if not view.is_in_workload(it.client)] or requests,
         key=lambda it: it.at_ms - it.latency_ms if isinstance(it, Completed) else it.invoked_at_ms,
     )
     requests.remove(newest)

@@ -28,7 +28,8 @@ export function makeMark(mark, heading, client = "") {
   const node = svg("g", { class: `flight ${mark.kind} ${side}` }, markShape(mark));
   if (heading !== null)
     node.prepend(makeHead(heading, isClient ? clientRadius(mark, heading) : SHAPE_PX));
-  if (isClient) node.append(svg("text", { x: mark.reply ? -5 : 0, y: 4 }, client));
+  const label = client.length > 3 ? "C" : client; // a longer name does not fit
+  if (isClient) node.append(svg("text", { x: mark.reply ? -5 : 0, y: 4 }, label));
   // the lab can't tell whether an opaque reply is positive
   if (mark.reply && mark.kind !== "opaque") {
     const d = mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6";

@@ -1,4 +1,4 @@
-"""Shows a cluster, a recording or a view as a small picture where it is the last expression of a
+"""Shows a cluster or a view as a small picture where it is the last expression of a
 notebook cell. Terminals show text.
 
 A sentence comes first, as an output of its own: JupyterLab shows the first line of a collapsed
@@ -18,10 +18,9 @@ from widgets.views.svg import output_data
 
 RUNS = [
     ("raftcore.cluster.cluster", "Cluster"),
-    ("raftcore.recording.recording", "Recording"),
     ("raftcore.live.live_cluster", "LiveCluster"),
 ]
-"""By name, since importing recordings is slow."""
+"""By name, since live clusters can't be imported on every system."""
 
 
 def show_view(view: ClusterView) -> None:

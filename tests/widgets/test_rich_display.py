@@ -1,4 +1,4 @@
-"""A cluster, a recording and a view are shown in a notebook as a sentence and a picture."""
+"""A cluster and a view are shown in a notebook as a sentence and a picture."""
 
 from types import SimpleNamespace
 from typing import Any
@@ -38,7 +38,7 @@ def test_the_picture_has_the_servers_and_the_ends_of_their_logs(shown: Any):
     for value in "abcdefg":
         cluster.client("C1").set("x", value)
     cluster.crash("S2")
-    for last in (cluster, cluster.recording, cluster.view):
+    for last in (cluster, cluster.recording.view, cluster.view):
         sentence, picture = shown(last)
         assert sentence == {"text/plain": picture["text/plain"]}, (
             "a collapsed output shows the first one"

@@ -77,6 +77,8 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
 
     >>> command_lines(Set("city", "Paris")), command_lines(Cas("x", "1", "2"))
     (('city', 'Paris'), ('x', '1→2'))
+    >>> command_lines(Cas("lock", None, "C1"))
+    ('lock', 'ABSENT→C1')
     """
     match command:
         case None:
@@ -90,7 +92,8 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
         case Append(key, value):
             return key, f"+= {value_text(value)}"
         case Cas(key, expected, value):
-            return key, f"{value_text(expected)}→{value_text(value)}"
+            before = "ABSENT" if expected is None else value_text(expected)
+            return key, f"{before}→{value_text(value)}"
         case Get(key) | Delete(key):
             return key, type(command).__name__.upper()
         case _:

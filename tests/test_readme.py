@@ -59,7 +59,7 @@ def test_the_example_story_is_written_and_its_captions_are_true(tmp_path, monkey
 def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     page = (ROOT / "docs" / "python.md").read_text(encoding="utf-8")
-    control, options, link, data, rule, search = examples(page)
+    control, options, load, link, data, rule, search = examples(page)
     names: dict[str, object] = {}
 
     exec(control, names)
@@ -68,6 +68,9 @@ def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     assert cluster.view.servers["S1"].kv_store["x"] == "1"
     assert names["fork"].now_ms == 1_000
     assert cluster.violations == ()
+
+    exec(load, names)
+    assert names["busy"].totals.commit_index > 100
 
     exec(link, names)
     assert names["again"].trace.to_bytes() == cluster.trace.to_bytes()

@@ -64,6 +64,11 @@ def everything_done() -> Cluster:
         {name: 100 for name, server in cluster.view.servers.items() if server.role is Role.FOLLOWER}
     )
     act_on_messages(cluster)
+    cluster.start_workload(rate=30)
+    cluster.start_nemesis("pause", every_ms=200, duration_ms=20)
+    cluster.run_for(300)
+    cluster.stop_nemesis()
+    cluster.stop_workload()
     return cluster
 
 

@@ -21,7 +21,7 @@ constant = partial(
 
 
 def test_measures_of_a_run_in_which_the_leader_crashed():
-    run = constant(3, run_ms=890, crash_every_ms=600, read_share=0.5, reads=ReadMode.STALE)
+    run = constant(1, run_ms=890, crash_every_ms=600, read_share=0.5, reads=ReadMode.STALE)
     start, crash = run.recording.outages.itertuples()
     available = measures.availability(run)
     assert available["availability"] == pytest.approx(

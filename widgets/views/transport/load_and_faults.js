@@ -9,29 +9,31 @@ import { makeSelect } from "./speed.js";
 /** A choice of numbers, in which 0 is off. */
 class LevelSelect {
   /**
-   * @param {"load" | "faults"} name
+   * @param {string} label
+   * @param {string} about
    * @param {number[]} levels
    * @param {(level: number) => string} text
    * @param {(level: number) => void} choose
    */
-  constructor(name, levels, text, choose) {
-    this.name = name;
-    this.text = text;
+  constructor(label, about, levels, text, choose) {
+    this.about = about;
+    /** @type {(level: number) => string} */
+    this.text = (level) => `${label}: ${level ? text(level) : "off"}`;
     this.level = 0;
-    const options = levels.map((level) => html("option", { value: level }, text(level)));
+    const options = levels.map((level) => html("option", { value: level }, this.text(level)));
     this.custom = new Option(); // a cell may choose any level
     this.custom.hidden = true;
     const onchange = () => {
       choose(Number(this.node.value));
       this.node.value = String(this.level); // the action may be refused
     };
-    const attributes = { "aria-label": name, "data-do": name, onchange };
+    const attributes = { "aria-label": label, "data-do": label.toLowerCase(), onchange };
     this.node = makeSelect(attributes, ...options, this.custom);
   }
 
   /** @param {number} level @param {boolean} canContinue */
   update(level, canContinue) {
-    setAvailability(this.node, canContinue ? "" : TRANSPORT.readOnly, TRANSPORT[this.name]);
+    setAvailability(this.node, canContinue ? "" : TRANSPORT.readOnly, this.about);
     if (level === this.level) return;
     this.level = level;
     setAttributes(this.node, { class: level ? "rl-on" : null });
@@ -44,9 +46,10 @@ class LevelSelect {
 /** @param {Send} send */
 export function loadSelect(send) {
   return new LevelSelect(
-    "load",
+    "Load",
+    TRANSPORT.load,
     [0, 5, 20, 50],
-    (rate) => (rate ? `Load: ${Number(rate.toFixed(3))}/s` : "Load: off"),
+    (rate) => `${Number(rate.toFixed(3))}/s`,
     (rate) => send(rate ? { type: "StartWorkload", rate } : { type: "StopWorkload" }),
   );
 }
@@ -54,9 +57,10 @@ export function loadSelect(send) {
 /** @param {Send} send */
 export function faultsSelect(send) {
   return new LevelSelect(
-    "faults",
+    "Faults",
+    TRANSPORT.faults,
     [0, 5000, 2000, 1000],
-    (ms) => (ms ? `Faults: every ${Math.round(ms) / 1000} s` : "Faults: off"),
+    (ms) => `every ${Math.round(ms) / 1000} s`,
     (ms) => send(ms ? { type: "StartNemesis", every_ms: ms } : { type: "StopNemesis" }),
   );
 }

@@ -7,7 +7,7 @@ import pandas as pd
 from msgspec import Struct
 
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.table_schemas import ELECTIONS, LEADERSHIPS, PRE_VOTES, rows_to_frame
+from raftcore.recording.table_schemas import ELECTIONS, LEADERSHIPS, PRE_VOTES, intervals_to_frame
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId, Term
 
@@ -45,12 +45,26 @@ def elections_frame(rows: EventRows) -> pd.DataFrame:
                 event.server,
                 event.at_ms,
             )
-    return rows_to_frame(
-        ELECTIONS, [_election(term, election) for term, election in elections.items()]
-    )
+    ends_ms = _ends_of_candidacies(rows)
+    found = [_election(term, election, ends_ms.get(term)) for term, election in elections.items()]
+    return intervals_to_frame(ELECTIONS, found, "started_at_ms", "ended_at_ms", rows.now_ms)
 
 
-def _election(term: Term, election: _Election) -> dict[str, Any]:
+def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
+    """When each term lost its last candidate, or a later term got one."""
+    ends_ms: dict[Term, float] = {}
+    standing: dict[ServerId, Term] = {}
+    for _, event in rows.events(ev.RoleChanged, ev.Crashed, ev.Halted):
+        before = set(standing.values())
+        standing.pop(event.server, None)
+        if type(event) is ev.RoleChanged and event.role is CANDIDATE:
+            standing = {server: term for server, term in standing.items() if term >= event.term}
+            standing[event.server] = event.term
+        ends_ms |= dict.fromkeys(before - set(standing.values()), event.at_ms)
+    return {term: at_ms for term, at_ms in ends_ms.items() if term not in standing.values()}
+
+
+def _election(term: Term, election: _Election, ended_ms: float | None) -> dict[str, Any]:
     return {
         "term": term,
         "started_at_ms": election.started_at_ms,
@@ -58,10 +72,8 @@ def _election(term: Term, election: _Election) -> dict[str, Any]:
         "votes": " ".join(map(str, election.votes.values())),
         "winner": election.winner,
         "won_at_ms": election.won_at_ms,
-        "duration_ms": election.won_at_ms - election.started_at_ms
-        if election.won_at_ms is not None
-        else None,
-        "split": len(election.votes) > 1 and election.winner is None,
+        "ended_at_ms": election.won_at_ms if election.winner else ended_ms,
+        "split": len(election.votes) > 1 and election.winner is None and ended_ms is not None,
     }
 
 
@@ -94,7 +106,6 @@ def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
             ended |= {
                 "outcome": _outcome(event, ended["term"]),
                 "ended_at_ms": event.at_ms,
-                "duration_ms": event.at_ms - ended["started_at_ms"],
             }
         if type(event) is ev.PreVoteStarted:
             running[event.server] = {
@@ -106,9 +117,8 @@ def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
                 "denied_by": set(),
             }
             rounds.append(running[event.server])
-    return rows_to_frame(
-        PRE_VOTES, [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds]
-    )
+    found = [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds]
+    return intervals_to_frame(PRE_VOTES, found, "started_at_ms", "ended_at_ms", rows.now_ms)
 
 
 def _count(round_: dict[str, Any] | None, event: ev.VoteCounted | ev.VoteDenied) -> None:
@@ -154,7 +164,6 @@ def leaderships_frame(rows: EventRows) -> pd.DataFrame:
         if (leadership := running.pop(event.server, None)) is not None:
             leadership |= {
                 "to_ms": event.at_ms,
-                "duration_ms": event.at_ms - leadership["from_ms"],
                 "ended_by": _ended_by(event, leadership["term"]),
             }
             leadership["commit_index"] = commits.between(
@@ -174,7 +183,12 @@ def leaderships_frame(rows: EventRows) -> pd.DataFrame:
         leadership["commit_index"] = commits.between(
             leadership["leader"], leadership["position"], len(rows)
         )
-    return rows_to_frame(LEADERSHIPS, leaderships)
+    table = intervals_to_frame(LEADERSHIPS, leaderships, "from_ms", "to_ms", rows.now_ms)
+    replaced_ms = (
+        table.sort_values(["term", "from_ms"], ascending=False)["from_ms"].cummin().shift()
+    )
+    stale_ms = (table["to_ms"].fillna(rows.now_ms) - replaced_ms).fillna(0.0)
+    return table.assign(stale_ms=stale_ms.clip(0.0, table["duration_ms"]))
 
 
 class _Commits:

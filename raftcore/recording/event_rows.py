@@ -2,6 +2,7 @@
 events.
 """
 
+from collections.abc import Iterator
 from operator import itemgetter
 from typing import Any, TypeAlias
 
@@ -14,14 +15,20 @@ from raftcore.vocabulary.events import Acted, Event
 
 Array: TypeAlias = np.ndarray[Any, Any]
 
+PART_EVENTS = 100_000
+
 
 class EventRows:
-    """The columns of a recording. Positions are those of events in the trace."""
+    """The columns of a recording. Positions are those of events in the trace.
 
-    def __init__(self, table: pa.Table) -> None:
+    now_ms: the end of the recording, which may be later than its last event.
+    """
+
+    def __init__(self, table: pa.Table, now_ms: float = 0.0) -> None:
         self.table = table
         self._numbers: dict[str, Array] = {}
         self._words: dict[str, tuple[Array, list[str]]] = {}
+        self.now_ms = max(now_ms, self.end_ms)
 
     def __len__(self) -> int:
         return len(self.table)
@@ -30,6 +37,11 @@ class EventRows:
     def end_ms(self) -> float:
         """The time of the last event; 0 if there is none."""
         return float(self.numbers("at_ms")[-1]) if len(self) else 0.0
+
+    def parts(self) -> Iterator["EventRows"]:
+        """The rows in consecutive parts, so that only some events are decoded at a time."""
+        for start in range(0, len(self), PART_EVENTS):
+            yield EventRows(self.table.slice(start, PART_EVENTS))
 
     def numbers(self, column: str) -> Array:
         """A numeric column, with 0 for missing values."""

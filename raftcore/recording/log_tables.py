@@ -14,6 +14,7 @@ from raftcore.recording.table_schemas import LOG, REMOVALS, CategoryValues, rows
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
+from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -29,6 +30,9 @@ class EntryFields(NamedTuple):
     client: ClientId | None
     sequence_num: int | None
     proposed_at_ms: float | None
+    operation: str
+    key: str | None = None
+    value: str | None = None
 
 
 Kinds: TypeAlias = tuple[type[ev.ServerEvent], ...]
@@ -91,7 +95,19 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
             log.empty(at_ms)
         else:
             log.term, log.leader = int(rows.numbers("term")[position]), _peer(rows, position)
-    return {"log": table.frame(servers), "removals": rows_to_frame(REMOVALS, table.removals)}
+    frame = table.frame(servers)
+    return {
+        "log": frame if is_opaque else _with_proposal_times(frame, rows),
+        "removals": rows_to_frame(REMOVALS, table.removals),
+    }
+
+
+def _with_proposal_times(log: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
+    """Use the time of each entry's first copy, since its own timestamp is by the leader's clock."""
+    initial = rows.numbers("entries")[rows.where(ev.Started)].sum()
+    appended_ms = log["appended_at_ms"].mask(log.index < initial)
+    copies = appended_ms.groupby([log["index"], log["term"]])
+    return log.assign(proposed_at_ms=copies.transform("first", skipna=False))
 
 
 def _peer(rows: EventRows, position: int) -> ServerId | None:
@@ -119,10 +135,16 @@ def _entries(rows: EventRows) -> list[list[EntryFields]]:
 def _entry_fields(entry: Entry) -> EntryFields:
     command = entry.command
     if command is None:
-        return EntryFields(entry.term, None, None, None, None, entry.at_ms)
+        return EntryFields(entry.term, None, None, None, None, entry.at_ms, "no-op")
     if isinstance(command, Configuration):
         return EntryFields(
-            entry.term, None, compact_configuration(command), None, None, entry.at_ms
+            entry.term,
+            None,
+            compact_configuration(command),
+            None,
+            None,
+            entry.at_ms,
+            "configuration",
         )
     return EntryFields(
         entry.term,
@@ -131,7 +153,17 @@ def _entry_fields(entry: Entry) -> EntryFields:
         entry.client_id or None,
         entry.sequence_num,
         entry.at_ms,
+        **command_columns(command),
     )
+
+
+def command_columns(command: Command) -> dict[str, Any]:
+    """The operation, the key and the value of a command."""
+    return {
+        "operation": str(command.__struct_config__.tag).replace("_", " "),
+        "key": getattr(command, "key", None),
+        "value": getattr(command, "value", None),
+    }
 
 
 def compact_configuration(configuration: Configuration) -> str:
@@ -310,7 +342,7 @@ class _Log:
                     "last_index": last,
                     "entries": len(gone),
                     "removed_by": removed_by,
-                    "term": self.term,
+                    "server_term": self.term,
                     "leader": self.leader,
                 }
             )

@@ -16,6 +16,7 @@ from raftcore.recording.table_schemas import (
     CategoryValues,
     NullableIntegers,
     encode_categories,
+    interval_columns,
     to_frame,
 )
 from raftcore.vocabulary import events as ev
@@ -58,7 +59,8 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     data["copy_of"] = NullableIntegers(copy_of, copy_of > 0)
     data["sent_at_ms"] = at_ms[sent]
     data["ended_at_ms"] = np.where(happened, at_ms[ends], np.nan)
-    data["flight_ms"] = data["ended_at_ms"] - data["sent_at_ms"]
+    data |= interval_columns(data["sent_at_ms"], data["ended_at_ms"], rows.now_ms)
+    data["flight_ms"] = np.where(happened & ~dropped, data["duration_ms"], np.nan)
     return to_frame(MESSAGES, data | _opaque_columns(rows, sent))
 
 

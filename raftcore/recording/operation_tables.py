@@ -5,15 +5,17 @@ from typing import Any
 import pandas as pd
 
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.table_schemas import OPERATIONS, rows_to_frame
+from raftcore.recording.log_tables import command_columns
+from raftcore.recording.table_schemas import OPERATIONS, intervals_to_frame
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.commands import Get
 
 OUTCOMES = {True: "ok", False: "failed", None: "unknown"}
 
 
-def operations_frame(rows: EventRows) -> pd.DataFrame:
+def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
     """One row for each client command, in the order in which they were submitted."""
     found: dict[tuple[ClientId, int], dict[str, Any]] = {}
     for _, event in rows.events(ev.Queued, ev.Invoked, ev.Completed):
@@ -25,7 +27,13 @@ def operations_frame(rows: EventRows) -> pd.DataFrame:
             row |= {"called_at_ms": event.at_ms, "outcome": "pending"}
         elif type(event) is ev.Completed:
             row |= _returned(event, row["submitted_at_ms"])
-    return rows_to_frame(OPERATIONS, list(found.values()))
+    table = intervals_to_frame(
+        OPERATIONS, list(found.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
+    )
+    same = ["client", "sequence_num", "command"]
+    committed = entries[entries["status"] == "committed"].groupby(same, as_index=False)
+    effects = table[same].merge(committed.agg({"index": "min", "took_effect": "any"}), how="left")
+    return table.assign(index=effects["index"], took_effect=effects["took_effect"].eq(True))
 
 
 def _submitted(event: ev.Queued | ev.Invoked | ev.Completed) -> dict[str, Any]:
@@ -33,8 +41,7 @@ def _submitted(event: ev.Queued | ev.Invoked | ev.Completed) -> dict[str, Any]:
     return {
         "client": event.client,
         "sequence_num": event.sequence_num,
-        "operation": type(event.command).__name__.lower(),
-        "key": getattr(event.command, "key", None),
+        **command_columns(event.command),
         "command": format_command(event.command),
         "submitted_at_ms": event.at_ms - getattr(event, "latency_ms", 0.0),
         "outcome": "unsent",
@@ -45,8 +52,8 @@ def _returned(event: ev.Completed, submitted_at_ms: float) -> dict[str, Any]:
     return {
         "returned_at_ms": event.at_ms,
         "outcome": OUTCOMES[event.ok],
-        "value": event.value,
-        "index": event.index or None,
+        "result": event.value,
+        "read_index": event.index if event.ok and type(event.command) is Get else None,
         "attempts": event.attempts,
-        "latency_ms": event.at_ms - submitted_at_ms,
+        "latency_ms": None if event.ok is None else event.at_ms - submitted_at_ms,
     }

@@ -18,12 +18,10 @@ from statistics import median
 from typing import Any
 
 import numpy as np
-import pandas as pd
 from msgspec import Struct
 
 from raftcore.recording.event_columns import decode_events
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.table_schemas import OUTAGES, rows_to_frame
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT, Address, Role, ServerId, Term
 from raftcore.vocabulary.config import Config
@@ -66,31 +64,34 @@ _OF_OTHERS: Mapping[type, str] = {
 }
 
 
-def outages_frame(rows: EventRows, config: Config) -> pd.DataFrame:
-    """One row for each outage, in chronological order. The first one starts with the run."""
+def find_outages(rows: EventRows, config: Config) -> list[dict[str, Any]]:
+    """The outages in chronological order, each with the position of the event that began it."""
     cluster = _Cluster(config)
     found: list[dict[str, Any]] = []
     leader: ServerId | None = None
     if len(rows):
-        found.append({"from_ms": 0.0, "cause": "start"})
-    for _, event in sorted(rows.events(*_RELEVANT) + _snapshot_progress(rows), key=itemgetter(0)):
+        found.append({"from_ms": 0.0, "cause": "start", "position": -1})
+    for position, event in sorted(
+        rows.events(*_RELEVANT) + _snapshot_progress(rows), key=itemgetter(0)
+    ):
         cluster.absorb(event)
         able = cluster.leader_that_can_commit()
         if leader is None and able is not None:
             begun = found[-1]
-            begun |= {
-                "to_ms": event.at_ms,
-                "next_leader": able,
-                "duration_ms": event.at_ms - begun["from_ms"],
-            }
-            if not begun["duration_ms"]:
+            begun |= {"to_ms": event.at_ms, "next_leader": able}
+            if begun["from_ms"] == event.at_ms:
                 found.pop()  # it had no duration
         elif leader is not None and able is None:
             found.append(
-                {"from_ms": event.at_ms, "leader": leader, "cause": _cause(event, leader, cluster)}
+                {
+                    "from_ms": event.at_ms,
+                    "leader": leader,
+                    "cause": _cause(event, leader, cluster),
+                    "position": position,
+                }
             )
         leader = able
-    return rows_to_frame(OUTAGES, found)
+    return found
 
 
 def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:

@@ -1,7 +1,8 @@
 """`Recording`, the data of a run as tables and files."""
 
+import re
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from enum import Enum
 from functools import partial
 from pathlib import Path
@@ -17,17 +18,20 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 from raftcore.recording.election_tables import elections_frame, leaderships_frame, pre_votes_frame
+from raftcore.recording.entry_tables import entries_frame
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.exports import csv_bytes, edn_lines
+from raftcore.recording.fault_tables import fault_frames
 from raftcore.recording.incremental import EMPTY, IncrementalColumns
 from raftcore.recording.log_tables import log_frames
 from raftcore.recording.message_tables import events_frame, messages_frame
+from raftcore.recording.moment_tables import moments, sample, with_lag
 from raftcore.recording.operation_tables import operations_frame
-from raftcore.recording.outage_tables import outages_frame
 from raftcore.recording.parquet_file import Header, from_parquet, to_parquet, versions
 from raftcore.recording.server_tables import printed_frame, servers_frame
 from raftcore.recording.sources import FileSource, Source
-from raftcore.recording.table_schemas import TABLES, describe_columns
+from raftcore.recording.store_tables import stores_frame
+from raftcore.recording.table_schemas import TABLES, describe_columns, describe_key
 from raftcore.recording.violation_tables import violations_frame
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
@@ -42,7 +46,8 @@ _Getter = TypeVar("_Getter", bound=Callable[["Recording"], pd.DataFrame])
 
 def _document_columns(getter: _Getter) -> _Getter:
     """Add the columns of a table to the docstring of its property."""
-    getter.__doc__ = f"{getter.__doc__}\n\n{describe_columns(TABLES[getter.__name__])}\n"
+    name, summary = getter.__name__, " ".join(str(getter.__doc__).split())
+    getter.__doc__ = f"{summary} {describe_key(name)}\n\n{describe_columns(TABLES[name])}\n"
     return getter
 
 
@@ -77,6 +82,17 @@ class Recording:
         self._is_fixed = False  # while several tables of one moment are made
         self._frames: dict[str, pd.DataFrame] = {}
         self._lock = RLock()  # a widget and a cell may ask at the same time
+
+    def __repr__(self) -> str:
+        return f"<Recording of {self.now_ms:,.0f} ms; tables: {', '.join(TABLES)}>"
+
+    def _repr_markdown_(self) -> str:
+        """List the tables in a notebook, without computing them."""
+        lines = [f"A recording of {self.now_ms:,.0f} ms, with these pandas tables:", ""]
+        for name in (*TABLES, "servers_at", "stores_at"):
+            summary = re.split(r", in |\.\s", getattr(Recording, name).__doc__)[0]
+            lines.append(f"- `{name}{'' if name in TABLES else '(…)'}`: {summary}.")
+        return "\n".join(lines)
 
     # ---- the run
 
@@ -152,14 +168,33 @@ class Recording:
     @property
     @_document_columns
     def servers(self) -> pd.DataFrame:
-        """One row for each change of a server's state, in order of `at_ms`."""
+        """One row for each period in which a server's state stayed the same, in order of `at_ms`.
+        Periods differ in length: sum `duration_ms`, or use `servers_at` for means over time.
+        """
         return self._frame("servers", servers_frame)
 
     @property
     @_document_columns
+    def stores(self) -> pd.DataFrame:
+        """One row for each period in which a key had one value on one server, in order of
+        `from_ms`. A server that is down has no store. A value that was replaced at the same moment
+        has no row, so count writes in `entries`.
+        """
+        return self._frame("stores", stores_frame)
+
+    @property
+    @_document_columns
+    def entries(self) -> pd.DataFrame:
+        """One row for each log entry, in order of creation. A command that was retried can have
+        several. An entry is open while it is pending.
+        """
+        return self._frame("entries", lambda rows: entries_frame(rows, self.log))
+
+    @property
+    @_document_columns
     def log(self) -> pd.DataFrame:
-        """One row for each entry that a server appended, in order of `appended_at_ms`.
-        Entries in a received snapshot have none.
+        """One row for each server's copy of an entry, in order of `appended_at_ms`.
+        Entries in a received snapshot have none. To count each entry once, use `entries`.
         """
         return self._frame("log", log_frames)
 
@@ -167,7 +202,7 @@ class Recording:
     @_document_columns
     def operations(self) -> pd.DataFrame:
         """One row for each client command, in order of `submitted_at_ms`."""
-        return self._frame("operations", operations_frame)
+        return self._frame("operations", lambda rows: operations_frame(rows, self.entries))
 
     @property
     @_document_columns
@@ -184,8 +219,18 @@ class Recording:
     @property
     @_document_columns
     def leaderships(self) -> pd.DataFrame:
-        """One row for each leader, in order of `from_ms`."""
+        """One row for each leader of a term, in order of `from_ms`. Leaderships overlap by
+        `stale_ms`, since an old leader may not know that it was replaced.
+        """
         return self._frame("leaderships", leaderships_frame)
+
+    @property
+    @_document_columns
+    def faults(self) -> pd.DataFrame:
+        """One row for each fault of a server or of links, in order of `from_ms`. Faults can
+        overlap. Changes of the Config and actions on single messages or timers have no row.
+        """
+        return self._frame("faults", lambda rows: fault_frames(rows, self.scenario))
 
     @property
     @_document_columns
@@ -193,12 +238,14 @@ class Recording:
         """One row for each period in which no leader could commit in time (§5.6), in order of
         `from_ms`. The first begins with the run.
         """
-        return self._frame("outages", lambda rows: outages_frame(rows, self.scenario.config))
+        return self._frame("outages", lambda rows: fault_frames(rows, self.scenario))
 
     @property
     @_document_columns
     def removals(self) -> pd.DataFrame:
-        """One row for each removal of entries from a server's log, in order of `at_ms`."""
+        """One row for each removal of entries from a server's log, in order of `at_ms`.
+        Compactions count too; `entries` says which entries the cluster has lost.
+        """
         return self._frame("removals", log_frames)
 
     @property
@@ -215,11 +262,48 @@ class Recording:
         """One row for each line that a node printed, in order of `at_ms`."""
         return self._frame("printed", printed_frame)
 
+    def servers_at(
+        self, at_ms: float | None = None, *, every_ms: float | None = None
+    ) -> pd.DataFrame:
+        """The state of all servers at one moment, or on a grid of time.
+
+        Args:
+            at_ms: The moment, after all of its events. By default, the end of the recording.
+            every_ms: The step of a grid from 0 to the end, instead of one moment.
+
+        Returns:
+            One row for each `at_ms` and `server`, with its state as in `servers`. `leader` is the
+            leader of the highest term, and `lag` is the number of entries by which the server's
+            log is shorter than that leader's. Both are missing while there is no leader.
+
+        Raises:
+            ConfigError: The moment is outside the run, the step is too small, or both are given.
+        """
+        times_ms = moments(at_ms, every_ms, self.now_ms)
+        return with_lag(sample(self.servers, "at_ms", times_ms, ["server"]))
+
+    def stores_at(
+        self, at_ms: float | None = None, *, every_ms: float | None = None
+    ) -> pd.DataFrame:
+        """The stores of all running servers at one moment, or on a grid of time.
+
+        Args:
+            at_ms: The moment, after all of its events. By default, the end of the recording.
+            every_ms: The step of a grid from 0 to the end, instead of one moment.
+
+        Returns:
+            One row for each `at_ms`, `server` and `key`, with `value` and `index` as in `stores`.
+
+        Raises:
+            ConfigError: The moment is outside the run, the step is too small, or both are given.
+        """
+        times_ms = moments(at_ms, every_ms, self.now_ms)
+        return sample(self.stores, "from_ms", times_ms, ["server", "key"])
+
     def _frame(
         self, name: str, make: Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]
     ) -> pd.DataFrame:
-        with self._lock:
-            rows = self._all_rows()
+        with self._one_moment() as rows:
             if name not in self._frames:
                 made = make(rows)
                 self._frames |= made if isinstance(made, dict) else {name: made}
@@ -230,10 +314,21 @@ class Recording:
         with self._lock:
             if self._is_fixed:
                 return self._rows
-            table = self._columns.table()
-            if len(table) != len(self._rows):
-                self._rows, self._frames = EventRows(table), {}
+            now_ms, table = self.now_ms, self._columns.table()
+            if len(table) != len(self._rows) or now_ms > self._rows.now_ms:
+                self._rows, self._frames = EventRows(table, now_ms), {}
             return self._rows
+
+    @contextmanager
+    def _one_moment(self) -> Iterator[EventRows]:
+        """A context in which all tables end at the same moment, although the run may continue."""
+        with self._lock:
+            rows, was_fixed = self._all_rows(), self._is_fixed
+            try:
+                self._is_fixed = True
+                yield rows
+            finally:
+                self._is_fixed = was_fixed
 
     def _violations(self, events: int) -> tuple[Violation, ...]:
         """The violations in the first events."""
@@ -323,13 +418,8 @@ class Recording:
 
     def _tables(self) -> dict[str, pd.DataFrame]:
         """All tables as of this moment, since the run may continue."""
-        with self._lock:
-            self._all_rows()
-            self._is_fixed = True
-            try:
-                return {name: getattr(self, name) for name in TABLES}
-            finally:
-                self._is_fixed = False
+        with self._one_moment():
+            return {name: getattr(self, name) for name in TABLES}
 
     def to_edn(self, path: str | Path) -> None:
         """Write the client history in Jepsen's format, one EDN map for each call and each outcome.

@@ -11,13 +11,15 @@ from raftcore.recording.table_schemas import (
     PRINTED,
     SERVERS,
     CategoryValues,
+    NullableIntegers,
+    interval_columns,
     rows_to_frame,
     to_frame,
 )
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, Role
 
-ROLES = tuple(role.value for role in Role)
+ROLES = (*(role.value for role in Role), "down")
 
 STATE_EVENTS = (
     ev.Started,
@@ -130,13 +132,21 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
 
 
 def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
-    at, shown = changes.positions[changes.changed], changes.changed
+    changed = np.flatnonzero(changes.changed)
+    at = changes.positions[changed]
+    from_ms = pd.Series(rows.numbers("at_ms")[at])
+    to_ms = from_ms.groupby(rows.codes("server")[at]).shift(-1).to_numpy()
+    lasts = from_ms.to_numpy() != to_ms
+    at, shown = at[lasts], changed[lasts]
     data: dict[str, Any] = {name: values[shown] for name, values in changes.state.items()}
     data |= {name: data[name].astype(bool) for name in ("alive", "paused")}
-    data["role"] = CategoryValues(data["role"], ROLES)
+    data["role"] = CategoryValues(np.where(data["alive"], data["role"], ROLES.index("down")), ROLES)
+    for name in ("commit_index", "last_applied"):
+        data[name] = NullableIntegers(data[name], data["alive"])
     data["server"] = CategoryValues(rows.codes("server")[at], rows.words("server"))
     data["at_ms"] = rows.numbers("at_ms")[at]
-    return to_frame(SERVERS, data)
+    data["to_ms"] = to_ms[lasts]
+    return to_frame(SERVERS, data | interval_columns(data["at_ms"], data["to_ms"], rows.now_ms))
 
 
 def printed_frame(rows: EventRows) -> pd.DataFrame:

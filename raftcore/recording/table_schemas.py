@@ -1,8 +1,7 @@
 """The columns of each table, with dtypes and meanings, and the functions that create tables with
 them.
 
-All times are simulated milliseconds since the start of the run. Columns with the same name mean the
-same in every table, so tables can be joined on them.
+All times are simulated milliseconds since the start of the run.
 """
 
 import re
@@ -47,6 +46,22 @@ _ENUM_VALUES = _values(
 )
 
 Columns: TypeAlias = Mapping[str, Column]
+
+INTERVAL: Columns = {
+    "duration_ms": Column(TIME, "from its start to its end, or to the end of the recording"),
+    "open": Column(BOOLEAN, "True if it has not ended, so that the duration is the time so far"),
+}
+
+OPERATION = category(
+    "set, get, delete, append or cas; in a log also no-op, open session or configuration",
+    ("set", "get", "delete", "append", "cas", "no-op", "open session", "configuration"),
+)
+
+COMMAND: Columns = {
+    "operation": OPERATION,
+    "key": Column(TEXT, "the key of the command"),
+    "value": Column(TEXT, "the value that the command sets or appends"),
+}
 
 EVENTS: Columns = {
     "at_ms": Column(TIME, "when it happened"),
@@ -100,7 +115,8 @@ MESSAGES: Columns = {
     "size_bytes": Column(COUNT, "its size, as MessagePack"),
     "outcome": category("delivered, dropped, or in flight when the recording ends", MESSAGE_ENDS),
     "ended_at_ms": Column(TIME, "when it was delivered or dropped"),
-    "flight_ms": Column(TIME, "the time from sending to delivery or loss"),
+    "flight_ms": Column(TIME, "from sending to delivery; none unless it was delivered"),
+    **INTERVAL,
     "reason": category("why it was dropped", _values([Reason])),
     "copy_of": Column(COUNT, "the id of the message that the network duplicated"),
     "label": Column(TEXT, "the label of an opaque node's message"),
@@ -114,19 +130,32 @@ SERVERS: Columns = {
     "server": Column(TEXT, "the server"),
     "alive": Column(BOOLEAN, "False from a crash or halt to the restart"),
     "paused": Column(BOOLEAN, "True while it was paused"),
-    "role": category("follower, candidate or leader", _values([Role])),
+    "role": category("follower, candidate, leader, or down", {*_values([Role]), "down"}),
     "term": Column(COUNT, "its term"),
-    "commit_index": Column(COUNT, "its commit index; 0 while it is down"),
-    "last_applied": Column(COUNT, "the index of its last applied entry; 0 while it is down"),
+    "commit_index": Column(COUNT, "its commit index; none while it is down"),
+    "last_applied": Column(COUNT, "the index of its last applied entry; none while it is down"),
     "last_index": Column(
         COUNT, "the index of its last log entry, including entries in its snapshot"
     ),
+    "to_ms": Column(TIME, "when the server left this state"),
+    **INTERVAL,
+}
+
+STORES: Columns = {
+    "server": Column(TEXT, "the server"),
+    "key": Column(TEXT, "the key"),
+    "value": Column(TEXT, "its value"),
+    "index": Column(COUNT, "the entry that wrote the value; none if it came from a snapshot"),
+    "from_ms": Column(TIME, "when the key got this value"),
+    "to_ms": Column(TIME, "when the value was changed or deleted, or the server went down"),
+    **INTERVAL,
 }
 
 LOG: Columns = {
     "server": Column(TEXT, "the server that appended the entry"),
     "index": Column(COUNT, "its log index"),
     "term": Column(COUNT, "the term of the leader that created it"),
+    **COMMAND,
     "command": Column(TEXT, "the command, such as SET x 1; none for no-ops and configurations"),
     "configuration": Column(
         TEXT,
@@ -139,7 +168,7 @@ LOG: Columns = {
     "sequence_num": Column(
         COUNT, "the sequence number of the command; negative if the entry opens a session"
     ),
-    "proposed_at_ms": Column(TIME, "when the leader created it"),
+    "proposed_at_ms": Column(TIME, "when the leader created it; none if the run began with it"),
     "appended_at_ms": Column(TIME, "when this server appended it"),
     "committed_at_ms": Column(TIME, "when this server's commit index first reached it"),
     "applied_at_ms": Column(TIME, "when this server's state machine first applied it"),
@@ -156,13 +185,33 @@ LOG: Columns = {
     ),
 }
 
+ENTRIES: Columns = {
+    **{name: LOG[name] for name in ("index", "term", *COMMAND, "command", "configuration")},
+    **{name: LOG[name] for name in ("client", "sequence_num", "proposed_at_ms")},
+    "leader": Column(TEXT, "the leader of its term"),
+    "committed_at_ms": Column(TIME, "when the first server committed it"),
+    "commit_latency_ms": Column(
+        TIME, "from its creation to its commit; none unless it was committed"
+    ),
+    "status": category(
+        "committed, overwritten (a later leader's log took its place), lost (with the crash or "
+        "the disk of each server that had it), or pending",
+        ("committed", "overwritten", "lost", "pending"),
+    ),
+    "overwritten_by": Column(
+        TEXT,
+        "the command, no-op or configuration that was committed at its index, if there is one yet",
+    ),
+    "overwritten_by_term": Column(COUNT, "the term of that entry"),
+    "repeated": Column(BOOLEAN, "True for a retry that the state machine recognized and skipped"),
+    "took_effect": Column(BOOLEAN, "True if it has written to the store"),
+    **INTERVAL,
+}
+
 OPERATIONS: Columns = {
     "client": Column(TEXT, "the client"),
     "sequence_num": Column(COUNT, "the sequence number of the client's command"),
-    "operation": category(
-        "set, get, delete, append or cas", ("set", "get", "delete", "append", "cas")
-    ),
-    "key": Column(TEXT, "the key"),
+    **COMMAND,
     "command": Column(TEXT, "the whole command, such as SET x 1"),
     "submitted_at_ms": Column(TIME, "when the client was given the command"),
     "called_at_ms": Column(
@@ -178,16 +227,18 @@ OPERATIONS: Columns = {
         ),
         ("ok", "failed", "unknown", "pending", "unsent"),
     ),
-    "value": Column(TEXT, "the value in the answer"),
-    "index": Column(
-        COUNT,
-        (
-            "the log index of the command; for a read without an entry, "
-            "the last applied index that it saw"
-        ),
+    "result": Column(TEXT, "the value in the answer, such as the one that a get read"),
+    "took_effect": Column(
+        BOOLEAN, "True if it has written to the store, whether or not its client knows that"
     ),
+    "index": Column(COUNT, "the index of its first committed entry; none if it has none"),
+    "read_index": Column(COUNT, "the last applied index that a get saw"),
     "attempts": Column(COUNT, "the number of requests sent"),
-    "latency_ms": Column(TIME, "from submission to return, including the wait at the client"),
+    "latency_ms": Column(
+        TIME,
+        "from submission to the answer, including the wait at the client; none without an answer",
+    ),
+    **INTERVAL,
 }
 
 ELECTIONS: Columns = {
@@ -203,8 +254,12 @@ ELECTIONS: Columns = {
     ),
     "winner": Column(TEXT, "the elected leader"),
     "won_at_ms": Column(TIME, "when it was elected"),
-    "duration_ms": Column(TIME, "from the first candidate to the elected leader"),
-    "split": Column(BOOLEAN, "True for a split vote: several candidates and no leader"),
+    "ended_at_ms": Column(
+        TIME,
+        "when it was won; without a winner, when a later election began or no candidate was left",
+    ),
+    **INTERVAL,
+    "split": Column(BOOLEAN, "True if it ended with several candidates and no leader"),
 }
 
 CAUSES = (
@@ -248,7 +303,7 @@ PRE_VOTES: Columns = {
         PRE_VOTE_OUTCOMES,
     ),
     "ended_at_ms": Column(TIME, "when the round ended"),
-    "duration_ms": Column(TIME, "the duration of the round"),
+    **INTERVAL,
 }
 
 LEADERSHIPS: Columns = {
@@ -258,7 +313,8 @@ LEADERSHIPS: Columns = {
     "to_ms": Column(
         TIME, "when it stopped being leader; none if it still leads when the recording ends"
     ),
-    "duration_ms": Column(TIME, "the duration"),
+    **INTERVAL,
+    "stale_ms": Column(TIME, "the part of the duration after a leader of a later term was elected"),
     "ended_by": category(
         (
             "later term, stepped down (within its term, as by check-quorum), crashed, halted, "
@@ -283,7 +339,7 @@ REMOVALS: Columns = {
         "snapshot has them (§7), new disk: a new server took the name",
         ("conflict", "crash", "snapshot", "compaction", "new disk"),
     ),
-    "term": Column(COUNT, "the term of the server"),
+    "server_term": Column(COUNT, "the term of the server, not that of the entries"),
     "leader": Column(TEXT, "the leader that the server followed"),
 }
 
@@ -296,7 +352,7 @@ OUTAGES: Columns = {
         ),
     ),
     "to_ms": Column(TIME, "when it ended; none if it is still going on when the recording ends"),
-    "duration_ms": Column(TIME, "the duration"),
+    **INTERVAL,
     "leader": Column(TEXT, "the leader before the outage"),
     "next_leader": Column(TEXT, "the leader after the outage"),
     "cause": category(
@@ -305,6 +361,30 @@ OUTAGES: Columns = {
             "disks, or links"
         ),
         CAUSES,
+    ),
+    "fault": Column(COUNT, "the latest of the faults that were active when it began"),
+}
+
+FAULT_KINDS = (
+    *("crash", "halt", "pause", "clock", "disk", "bit flip"),
+    *("partition", "isolate", "cut", "delay", "loss", "duplication", "reordering"),
+)
+
+FAULTS: Columns = {
+    "fault": Column(COUNT, "its number, from 1"),
+    "kind": category(", ".join(FAULT_KINDS), FAULT_KINDS),
+    "servers": Column(
+        TEXT,
+        "the server, the servers at the ends of the links, or those outside the largest group "
+        "of a partition",
+    ),
+    "detail": Column(TEXT, "the groups of a partition, the changed settings, or the reason"),
+    "hit_leader": Column(BOOLEAN, "True if one of these servers was a leader when it began"),
+    "from_ms": Column(TIME, "when it began"),
+    "to_ms": Column(TIME, "when it was fully repaired or replaced; a bit flip ends at once"),
+    **INTERVAL,
+    "outage_ms": Column(
+        TIME, "the total duration of the outages that name this fault; 0 if there is none"
     ),
 }
 
@@ -328,16 +408,39 @@ TABLES: Mapping[str, Columns] = {
     "events": EVENTS,
     "messages": MESSAGES,
     "servers": SERVERS,
+    "stores": STORES,
+    "entries": ENTRIES,
     "log": LOG,
     "operations": OPERATIONS,
     "pre_votes": PRE_VOTES,
     "elections": ELECTIONS,
     "leaderships": LEADERSHIPS,
+    "faults": FAULTS,
     "outages": OUTAGES,
     "removals": REMOVALS,
     "violations": VIOLATIONS,
     "printed": PRINTED,
 }
+
+KEYS: Mapping[str, tuple[str, ...]] = {
+    "messages": ("id",),
+    "servers": ("server", "at_ms"),
+    "stores": ("server", "key", "from_ms"),
+    "entries": ("index", "term"),
+    "log": ("server", "index", "term", "appended_at_ms"),
+    "operations": ("client", "sequence_num"),
+    "elections": ("term",),
+    "leaderships": ("leader", "term"),
+    "faults": ("fault",),
+    "outages": ("from_ms",),
+}
+"""The columns that identify a row. In the other tables, two rows can be equal."""
+
+
+def describe_key(table: str) -> str:
+    """A sentence that says what identifies a row of this table."""
+    columns = ", ".join(f"`{name}`" for name in KEYS.get(table, ()))
+    return f"A row is identified by {columns or 'its row number'}."
 
 
 def describe_columns(columns: Columns) -> str:
@@ -379,6 +482,21 @@ def to_frame(columns: Columns, data: Mapping[str, Any]) -> pd.DataFrame:
 def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.DataFrame:
     """The table with these rows. Fields that a row lacks are missing values."""
     return to_frame(columns, {name: [row.get(name) for row in rows] for name in columns})
+
+
+def interval_columns(from_ms: Any, to_ms: Any, now_ms: float) -> dict[str, Array]:
+    """The columns of INTERVAL for these starts and ends. An open interval has no end."""
+    starts, ends = np.asarray(from_ms, dtype=np.float64), np.asarray(to_ms, dtype=np.float64)
+    is_open = np.isnan(ends)
+    return {"duration_ms": np.where(is_open, now_ms, ends) - starts, "open": is_open}
+
+
+def intervals_to_frame(
+    columns: Columns, rows: Sequence[Mapping[str, Any]], start: str, end: str, now_ms: float
+) -> pd.DataFrame:
+    """The table with these rows, each of which lasts from its field `start` to its field `end`."""
+    data = {name: [row.get(name) for row in rows] for name in columns}
+    return to_frame(columns, data | interval_columns(data[start], data[end], now_ms))
 
 
 def _series(values: Any, column: Column) -> Any:

@@ -48,10 +48,9 @@ def availability(run: Run) -> Measures:
     any outage.
     """
     outages, now_ms = recording_of(run).outages, run.now_ms
-    outages["to_ms"] = outages["to_ms"].fillna(now_ms)
     at_start = outages["cause"] == "start"
-    began_ms = float(outages.loc[at_start, "to_ms"].sum())
-    lengths_ms = (outages["to_ms"] - outages["from_ms"])[~at_start]
+    began_ms = float(outages.loc[at_start, "duration_ms"].sum())
+    lengths_ms = outages["duration_ms"][~at_start]
     share = 1 - float(lengths_ms.sum()) / (now_ms - began_ms) if began_ms < now_ms else 0.0
     return {
         "availability": share,
@@ -63,8 +62,8 @@ def availability(run: Run) -> Measures:
 def elections(run: Run) -> Measures:
     """The elections of a run (run.elections).
 
-    elections: the number of terms with a candidate. split_votes: those with several candidates and
-    no leader (§5.2), even if the run ends before the election does.
+    elections: the number of terms with a candidate. split_votes: those that ended with several
+    candidates and no leader (§5.2).
     election_p50_ms …: from the first candidate of a term to its leader. The paper's time begins
     with the crash (§9.3): see `failovers`.
     """
@@ -72,7 +71,7 @@ def elections(run: Run) -> Measures:
     return {
         "elections": len(table),
         "split_votes": int(table["split"].sum()),
-        **_percentiles("election", table["duration_ms"]),
+        **_percentiles("election", table["duration_ms"][table["winner"].notna()]),
     }
 
 
@@ -91,16 +90,14 @@ def failovers(run: Run) -> Measures:
 
 def commit_latency(run: Run) -> Measures:
     """commit_p50_ms …: from a client's command reaching the leader to the first server that knows
-    it is committed (run.log; §5.3).
+    it is committed (run.entries; §5.3).
 
     Entries that were never committed are left out, and so are those that open a client's session.
     The time before a command reaches a leader, as during an outage, is only in `client_latency`.
     """
-    log = recording_of(run).log
-    entries = log[log["client"].notna() & (log["sequence_num"] > 0)].groupby(["index", "term"])
-    return _percentiles(
-        "commit", entries["committed_at_ms"].min() - entries["proposed_at_ms"].min()
-    )
+    entries = recording_of(run).entries
+    commands = entries[entries["client"].notna() & (entries["sequence_num"] > 0)]
+    return _percentiles("commit", commands["commit_latency_ms"])
 
 
 def client_latency(run: Run) -> Measures:
@@ -145,7 +142,7 @@ def traffic(run: Run) -> Measures:
     recording = recording_of(run)
     messages, servers = recording.messages, recording.server_ids
     sent = messages[messages["source"].isin(servers) & messages["target"].isin(servers)]
-    committed = recording.servers["commit_index"].max() if len(recording.servers) else 0
+    committed = (recording.entries["status"] == "committed").sum()
     return {
         "messages": len(sent),
         "bytes": int(sent["size_bytes"].sum()),
@@ -175,7 +172,7 @@ def age_of_reads(run: Run) -> Measures:
     reads = operations[(operations["operation"] == "get") & (operations["outcome"] == "ok")]
     committed_ms = recording.log.groupby("index")["committed_at_ms"].min()
     # a server that has applied nothing has missed the first entry
-    missed_ms = (reads["index"].fillna(0) + 1).map(committed_ms)
+    missed_ms = (reads["read_index"] + 1).map(committed_ms)
     age_ms = (reads["called_at_ms"] - missed_ms).clip(lower=0).fillna(0.0)
     return {
         "stale_reads": float((age_ms > 0).mean()) if len(reads) else None,

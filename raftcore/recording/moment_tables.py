@@ -1,0 +1,52 @@
+"""The servers and their stores at one moment, or on a regular grid of time."""
+
+import numpy as np
+import pandas as pd
+
+from raftcore.recording.event_rows import Array
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scalars import as_float
+
+MAX_MOMENTS = 1_000_000
+
+
+def moments(at_ms: float | None, every_ms: float | None, now_ms: float) -> Array:
+    """The times that these arguments ask for. Raises ConfigError."""
+    if every_ms is None:
+        moment_ms = now_ms if at_ms is None else as_float(at_ms)
+        if moment_ms is None or not 0 <= moment_ms <= now_ms:
+            raise ConfigError(
+                f"at_ms={short_repr(at_ms)} is not a time in this run; give a number from 0 to "
+                f"{now_ms}, or every_ms for a grid"
+            )
+        return np.array([moment_ms])
+    if at_ms is not None:
+        raise ConfigError("give either at_ms for one moment or every_ms for a grid, but not both")
+    step_ms = as_float(every_ms)
+    if step_ms is None or not now_ms / MAX_MOMENTS < step_ms < np.inf:
+        raise ConfigError(
+            f"every_ms={short_repr(every_ms)} must be a finite number of milliseconds above "
+            f"{now_ms / MAX_MOMENTS:g}, such as 100"
+        )
+    return np.arange(now_ms // step_ms + 1) * step_ms
+
+
+def sample(table: pd.DataFrame, start: str, times_ms: Array, order: list[str]) -> pd.DataFrame:
+    """Repeat each row for each of these times from its column `start` to before its `to_ms`."""
+    first = times_ms.searchsorted(table[start])
+    counts = times_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first
+    rows = np.repeat(np.arange(len(table)), counts)
+    repetition = np.arange(len(rows)) - (counts.cumsum() - counts)[rows]
+    found = table.drop(columns=[start, "to_ms", "duration_ms", "open"]).take(rows)
+    found.insert(0, "at_ms", times_ms[first[rows] + repetition])
+    return found.sort_values(["at_ms", *order], ignore_index=True)
+
+
+def with_lag(states: pd.DataFrame) -> pd.DataFrame:
+    """Add the leader of the highest term at each moment, and how much longer its log is."""
+    leaders = states[states["role"] == "leader"].sort_values("term", kind="stable")
+    latest = leaders.drop_duplicates("at_ms", keep="last").set_index("at_ms")
+    leader = latest.reindex(states["at_ms"]).reset_index(drop=True)
+    lag = (leader["last_index"] - states["last_index"]).clip(lower=0)
+    return states.assign(leader=leader["server"], lag=lag)

@@ -1,0 +1,80 @@
+"""The table of the servers' key-value stores over time."""
+
+from collections.abc import Mapping
+from math import nan
+from typing import Any
+
+import msgspec
+import pandas as pd
+
+from raftcore.recording.event_rows import EventRows
+from raftcore.recording.table_schemas import STORES, interval_columns, to_frame
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.persistent_state import SnapshotData
+
+_EMPTIED = (ev.Crashed, ev.Halted, ev.Created)
+_SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
+
+
+def stores_frame(rows: EventRows) -> pd.DataFrame:
+    """One row for each period in which a key had one value on one server."""
+    data: dict[str, Any] = {
+        name: [] for name in ("server", "key", "value", "index", "from_ms", "to_ms")
+    }
+    stores = {server: _Store(server, data) for server in rows.words("server")}
+    for part in rows.parts():
+        for _, event in part.events(
+            ev.Applied, ev.SnapshotTaken, ev.SnapshotInstalled, ev.Restarted, *_EMPTIED
+        ):
+            stores[event.server].absorb(event)
+    table = to_frame(STORES, data | interval_columns(data["from_ms"], data["to_ms"], rows.now_ms))
+    return table[table["from_ms"] != table["to_ms"]].reset_index(drop=True)
+
+
+class _Store:
+    """One server's store, which adds its changes to the columns in `data`."""
+
+    def __init__(self, server: ServerId, data: dict[str, Any]) -> None:
+        self.server = server
+        self.data = data
+        self.values: dict[str, str] = {}
+        self.open_rows: dict[str, int] = {}
+        self.snapshots: dict[Index, Mapping[str, str]] = {}
+
+    def absorb(self, event: Any) -> None:
+        match event:
+            case ev.Applied():
+                if event.changed_key is not None:
+                    self._set(event.at_ms, event.changed_key, event.new_value, event.index)
+            case ev.SnapshotTaken():
+                self.snapshots[event.last_included_index] = dict(self.values)
+            case ev.SnapshotInstalled():
+                self._restore(event.at_ms, event.last_included_index, event.data)
+            case ev.Restarted():
+                data = event.snapshot.data if event.snapshot else None
+                self._restore(event.at_ms, event.snapshot_index, data)
+            case _:
+                self._restore(event.at_ms, 0, None)
+
+    def _restore(self, at_ms: float, snapshot_index: Index, data: bytes | None) -> None:
+        if data:
+            self.snapshots[snapshot_index] = _SNAPSHOTS.decode(data).kv_store
+        restored = self.snapshots.get(snapshot_index, {})
+        for key in {**self.values, **restored}:
+            self._set(at_ms, key, restored.get(key), None)
+
+    def _set(self, at_ms: float, key: str, value: str | None, index: Index | None) -> None:
+        if self.values.get(key) == value:
+            return
+        data = self.data
+        if self.values.pop(key, None) is not None:
+            data["to_ms"][self.open_rows.pop(key)] = at_ms
+        if value is not None:
+            self.values[key], self.open_rows[key] = value, len(data["key"])
+            data["server"].append(self.server)
+            data["key"].append(key)
+            data["value"].append(value)
+            data["index"].append(index)
+            data["from_ms"].append(at_ms)
+            data["to_ms"].append(nan)

@@ -404,6 +404,8 @@ def filled(numbers: pa.Array | pa.ChunkedArray, missing: int) -> np.ndarray[Any,
         values = numbers.to_numpy()
     elif pa.types.is_floating(numbers.type):
         values = numbers.fill_null(missing).to_numpy()
+    elif missing == 0 and not (slots(numbers).astype(bool) & ~is_present(numbers)).any():
+        values = slots(numbers)  # the encoder leaves zeros there, which saves a copy
     else:  # fill_null branches at each value, and takes three times as long
         values = slots(numbers) - missing
         values *= is_present(numbers)

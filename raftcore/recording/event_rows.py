@@ -63,7 +63,8 @@ class EventRows:
 
     def _coded(self, column: str) -> tuple[Array, list[str]]:
         if column not in self._words:
-            self._words[column] = dictionary_codes(self.table.column(column))
+            codes, words = dictionary_codes(self.table.column(column))
+            self._words[column] = codes.astype(np.min_scalar_type(-len(words) - 1)), words
         return self._words[column]
 
     def where(self, *kinds: type[Event]) -> Array:

@@ -172,15 +172,17 @@ class _Finder:
             return
         self._repair(part)
         if is_faulty:
-            self._begin(kind, detail, set(part[1:]), {part})
+            self._begin(kind, detail, set(), {part})
 
     def _begin(self, kind: str, detail: str | None, names: set[Address], parts: set[Part]) -> None:
+        """Without names, the fault is at the servers that its parts share, or else at all."""
         fault = self._simultaneous_link_fault(kind, detail)
         if fault is None:
             fault = _Fault(kind, detail, set(), set(self.leaders), self.at_ms, self.position)
             self.faults.append(fault)
-        fault.names |= names
         fault.parts |= parts
+        ends = [set(part[1:]) for part in fault.parts]
+        fault.names = names or set.intersection(*ends) or set.union(*ends)
         for part in parts:
             self.active.setdefault(part, []).append(fault)
 

@@ -32,8 +32,18 @@ class IncrementalColumns:
         with self._lock:
             self._convert_new_events()
             if len(self._parts) > 1:
-                self._parts = [pa.concat_tables(self._parts).unify_dictionaries().combine_chunks()]
+                self._combine_parts()
             return self._parts[0] if self._parts else EMPTY
+
+    def _combine_parts(self) -> None:
+        """Join the parts column by column, so that they are never all in memory twice."""
+        pool = pa.system_memory_pool()  # it can reuse what NumPy has freed
+        self._parts = [pa.concat_tables(self._parts)]
+        for number, field in enumerate(SCHEMA):
+            chunks = self._parts[0].column(number).unify_dictionaries(pool).chunks
+            self._parts = [self._parts[0].set_column(number, field, pa.concat_arrays(chunks, pool))]
+            pool.release_unused()
+        pa.default_memory_pool().release_unused()
 
     def parts(self) -> Iterable[pa.Table]:
         """The columns of all events up to now, in parts, for a file.

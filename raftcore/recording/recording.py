@@ -1,6 +1,7 @@
 """`Recording`, the data of a run as tables and files."""
 
 import re
+import weakref
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from enum import Enum
@@ -307,8 +308,13 @@ class Recording:
             if name not in self._frames:
                 made = make(rows)
                 self._frames |= made if isinstance(made, dict) else {name: made}
-            # pandas copies on write, so the stored table never changes
-            return self._frames[name].copy(deep=False)
+                for pool in (pa.default_memory_pool(), pa.system_memory_pool()):
+                    pool.release_unused()
+            # Some columns are Arrow's read-only memory. pandas copies them on write only while the
+            # stored table exists, so that must live as long as the caller's.
+            table = self._frames[name].copy(deep=False)
+            weakref.finalize(table, id, self._frames[name])
+            return table
 
     def _all_rows(self) -> EventRows:
         with self._lock:

@@ -375,8 +375,8 @@ FAULTS: Columns = {
     "kind": category(", ".join(FAULT_KINDS), FAULT_KINDS),
     "servers": Column(
         TEXT,
-        "the server, the servers at the ends of the links, or those outside the largest group "
-        "of a partition",
+        "the server that it hit, both ends of a single link, or the servers outside the largest "
+"group of a partition",
     ),
     "detail": Column(TEXT, "the groups of a partition, the changed settings, or the reason"),
     "hit_leader": Column(BOOLEAN, "True if one of these servers was a leader when it began"),

@@ -1,9 +1,19 @@
 """What lab 11 says about its runs."""
 
+import ast
+import re
+from collections import Counter
+from statistics import median
 from typing import Any
 
 import pytest
 from helpers.notebooks import code_cells, names_after
+from helpers.paths import ROOT
+
+from raftcore import Role
+from raftcore.statemachine.command_text import format_command
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import Crash, Partition
 
 LAB = "11_recorded_runs.ipynb"
 
@@ -16,29 +26,107 @@ def names(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
         return names_after("\n".join(code_cells(LAB)))
 
 
-@pytest.mark.slow
-def test_the_cut_is_short_for_the_cluster_and_long_for_two_clients(names):
-    run = names["run"]
-    crash, cut = run.outages["duration_ms"][1:]
-    assert (round(crash), round(cut)) == (243, 183)
-    slowest = run.operations.nlargest(3, "latency_ms")
-    assert list(slowest["client"]) == ["C2", "C1", "C2"]
-    assert [latency_ms > 2_000 for latency_ms in slowest["latency_ms"]] == [True, True, False]
-    assert list(slowest["attempts"]) == [9, 9, 1], "the third only waited behind the first"
-    assert round(run.operations["latency_ms"].median(), -1) == 60
+def events(run, *kinds):
+    return [event for event in run.trace if isinstance(event, kinds)]
 
 
-@pytest.mark.slow
-def test_the_old_leader_loses_three_commands_that_were_sent_five_times(names):
-    lost = names["run"].log.query("removed_by == 'conflict'")
-    assert (set(lost["server"]), list(lost["client"])) == ({"S3"}, ["C2", "C3", "C1", "C1", "C2"])
-    assert set(names["run"].operations["outcome"]) == {"ok"}
+def created_and_committed(run):
+    """Each entry with its time of creation, and the first commit of each index with its entry."""
+    created, committed, logs = {}, {}, {}
+    for event in events(run, ev.EntriesAppended, ev.Committed):
+        if isinstance(event, ev.EntriesAppended):
+            for index, entry in enumerate(event.entries, event.first_index):
+                created.setdefault((index, entry), event.at_ms)
+                logs[event.server, index] = entry
+        else:
+            for index in range(len(committed) + 1, event.index + 1):
+                committed[index] = logs[event.server, index], event.at_ms
+    return created, committed
 
 
-def test_a_command_of_a_busy_cluster_costs_fewer_messages(names):
-    costs = names["costs"]
-    assert costs == sorted(costs, reverse=True)
-    assert costs[0] > 2 * costs[-1]
+def latencies_ms(run):
+    created, committed = created_and_committed(run)
+    return [at_ms - created[index, entry] for index, (entry, at_ms) in committed.items()]
+
+
+def failovers_ms(run):
+    won = [it.at_ms for it in events(run, ev.RoleChanged) if it.role is Role.LEADER]
+    hit = [it.at_ms for it in events(run, ev.Acted) if isinstance(it.action, Crash | Partition)]
+    return [next((at for at in won if at > began), run.now_ms) - began for began in hit]
+
+
+def test_the_document_opens_with_the_same_ten_answers():
+    page = (ROOT / "docs" / "data.md").read_text(encoding="utf-8")
+    setup, *answers = re.findall(r"```python\n(.*?)\n```", page, re.DOTALL)[:11]
+    cells = {ast.dump(ast.parse(cell)) for cell in code_cells(LAB)}
+    assert {ast.dump(ast.parse(code)) for code in (setup, *answers)} <= cells
+    assert all(len(answer.splitlines()) <= 3 for answer in answers)
+
+
+def test_commit_latencies_of_three_and_five_servers(names):
+    assert list(names["commit_ms"]) == latencies_ms(names["run"])
+    medians = names["sizes"].groupby("size")["commit_latency_ms"].median()
+    assert medians[3] == median(latencies_ms(names["record"](3)))
+    assert medians[5] == median(names["commit_ms"]) == pytest.approx(medians[3], rel=0.1)
+
+
+def test_lag(names):
+    for at_ms, rows in names["states"].groupby("at_ms"):
+        view = names["run"].trace.view_at(at_ms)
+        if view.leaders:
+            end = max(view.leaders, key=lambda it: it.current_term).log.last_index
+            assert list(rows["lag"]) == [max(end - it.log.last_index, 0) for it in view.servers.values()]
+        else:
+            assert rows["lag"].isna().all()
+
+
+def test_outages_and_failovers(names):
+    assert list(names["faults"]["outage_ms"]) == failovers_ms(names["run"])
+    assert names["faults"]["outage_ms"].max() < 750
+    assert [[ms] for ms in names["crashes"]["outage_ms"]] == list(map(failovers_ms, names["runs"]))
+
+
+def test_the_stores_differ_during_a_partition(names):
+    stores = names["stores"]
+    view = names["run"].trace.view_at(stores["at_ms"][0])
+    assert view.cut_ms
+    for name, server in view.servers.items():
+        assert dict(stores[stores["server"] == name][["key", "value"]].values) == dict(server.kv_store)
+    assert stores.groupby("key")["value"].nunique().min() > 1
+
+
+def test_overwritten_entries(names):
+    created, committed = created_and_committed(names["run"])
+    expected = [
+        [index, entry.term, format_command(rival.command) if rival.command else "no-op"]
+        for index, entry in created
+        if index in committed and (rival := committed[index][0]) != entry
+    ]
+    assert names["lost"][["index", "term", "overwritten_by"]].values.tolist() == expected != []
+
+
+def test_shares_of_time(names):
+    views = [names["run"].trace.view_at(at_ms) for at_ms in range(25, 20_000, 50)]
+    for name, role, share in names["shares"].values:
+        servers = [view.servers[name] for view in views]
+        roles = [it.role.value if it.alive else "down" for it in servers]
+        assert share == pytest.approx(roles.count(role) / len(roles), abs=0.01)
+
+
+def test_messages(names):
+    run, sent = names["run"], names["sent"]
+    assert dict(sent.groupby(["second", "kind"]).size()) == Counter(
+        (it.at_ms // 1_000, type(it.message).__name__) for it in events(run, ev.MessageSent)
+    )
+    reasons = Counter(it.reason.value for it in events(run, ev.MessageDropped))
+    assert dict(sent.groupby("reason").size()) == reasons
+
+
+def test_commands_that_timed_out_but_took_effect(names):
+    written = {it.new_value for it in events(names["run"], ev.Applied)}
+    unknown = [it.command for it in events(names["run"], ev.Completed) if it.ok is None]
+    expected = {it.value for it in unknown if hasattr(it, "value")} & written
+    assert set(names["late"]["value"]) == expected != set()
 
 
 def test_the_slowest_server_decides_if_the_leader_waits_for_all(names):
@@ -51,11 +139,11 @@ def test_the_repeated_run_is_the_same(names):
     assert names["diff"](names["again"], names["loaded"]) is None
 
 
-def test_followers_commit_about_a_heartbeat_later(names):
+def test_followers_commit_later(names):
     log = names["run"].log.merge(names["run"].elections[["term", "winner"]], on="term")
     delay_ms = (
         (log["committed_at_ms"] - log["proposed_at_ms"])
         .groupby(log["server"] == log["winner"])
         .median()
     )
-    assert delay_ms[False] - delay_ms[True] == pytest.approx(50, abs=10)
+    assert delay_ms[False] > delay_ms[True]

@@ -327,7 +327,7 @@ def test_a_restarted_server_knows_no_leader() -> None:
         ev.Restarted(3.0, "S1", 2, None, 1, (), 0),
         ev.LogTruncated(4.0, "S1", 0),
     ).removals
-    assert plain(removals[["at_ms", "term", "leader"]]) == [(2.0, 1, "S2"), (4.0, 2, None)]
+    assert plain(removals[["at_ms", "server_term", "leader"]]) == [(2.0, 1, "S2"), (4.0, 2, None)]
 
 
 def test_the_first_leader_of_a_term_has_won_its_election() -> None:

@@ -1,0 +1,126 @@
+"""Plain sums, pivots and joins give the numbers that the views of the trace give."""
+
+from pathlib import Path
+
+import pandas as pd
+import pytest
+from helpers.recorded_runs import every_run, plain, run_of
+
+from raftcore import Cluster, Config, Recording
+from raftcore.recording.table_schemas import KEYS, TABLES
+from raftcore.vocabulary.errors import ConfigError
+
+
+@every_run
+def test_keys_identify_rows_and_every_interval_has_a_duration(seed: int) -> None:
+    run = run_of(seed).recording
+    for name, columns in TABLES.items():
+        table = getattr(run, name)
+        assert name not in KEYS or not table.duplicated(list(KEYS[name])).any(), name
+        assert "open" not in columns or table["duration_ms"].between(0, run.now_ms).all(), name
+    assert run.servers.query("server == 'S1'")["duration_ms"].sum() == pytest.approx(run.now_ms)
+    assert run.leaderships.eval("duration_ms - stale_ms").sum() <= run.now_ms
+
+
+@every_run
+def test_each_moment_equals_its_view(seed: int) -> None:
+    run = run_of(seed).recording
+    step_ms = run.now_ms / 20
+    stores, faults = plain(run.stores_at(every_ms=step_ms)), run.faults
+    entries = {(row.index, row.term): row for row in run.entries.itertuples()}
+    for at_ms, states in run.servers_at(every_ms=step_ms).groupby("at_ms"):
+        view = run.trace.view_at(at_ms)
+        servers = view.servers.values()
+        assert set(plain(states[["server", "term", "last_index"]])) == {
+            (it.id, it.current_term, it.log.last_index) for it in servers
+        }
+        assert {row[1:4] for row in stores if row[0] == at_ms} == {
+            (it.id, *item) for it in servers for item in it.kv_store.items()
+        }
+        active = faults[(faults["from_ms"] <= at_ms) & ~(faults["to_ms"] <= at_ms)]
+        stopped = active[active["kind"].isin(["crash", "halt", "pause"])]["servers"]
+        assert sorted(stopped) == sorted(it.id for it in servers if it.paused or not it.alive)
+        is_cut = any(not link.up for link in view.links.values())
+        assert active["kind"].isin(["partition", "isolate", "cut"]).any() == is_cut
+        for it in servers:
+            for index in range(it.log.base_index + 1, it.commit_index + 1):
+                assert entries[index, it.log[index].term].committed_at_ms <= at_ms
+
+
+def test_open_intervals_grow_even_without_events() -> None:
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_for(1_000)
+    run = cluster.recording
+    assert run.leaderships["duration_ms"].sum() + run.outages["duration_ms"].sum() == 1_000
+    for server in cluster.server_ids:
+        cluster.crash(server)
+    for down_ms in (4_500, 9_000):
+        cluster.run_for(4_500)
+        assert plain(run.outages[["to_ms", "duration_ms", "open"]])[-1] == (None, down_ms, True)
+        assert run.faults["outage_ms"].sum() == down_ms
+
+
+def test_each_fault_is_one_row() -> None:
+    cluster = Cluster(size=5, seed=7)
+    cluster.partition({"S1", "S2"})
+    cluster.run_for(100)
+    cluster.heal()
+    cluster.cut("S3", "S4")
+    cluster.isolate("S5")
+    cluster.set_clock_rate("S1", 2)
+    cluster.set_disk("S2", sync_ms=50)
+    cluster.run_for(100)
+    cluster.set_clock_rate("S1", 1)
+    cluster.heal()
+    assert plain(cluster.recording.faults[["kind", "servers", "from_ms", "to_ms"]]) == [
+        ("partition", "S1 S2", 0, 100),
+        ("cut", "S3 S4", 100, 200),
+        ("isolate", "S5", 100, 200),
+        ("clock", "S1", 100, 200),
+        ("disk", "S2", 100, None),
+    ]
+
+
+@pytest.mark.parametrize("kind", ["crash", "pause", "partition", "loss", "delay"])
+@pytest.mark.parametrize("hits_leader", [False, True])
+def test_a_fault_of_the_nemesis_is_one_row(kind: str, hits_leader: bool) -> None:
+    cluster = Cluster(size=3, seed=1)
+    cluster.start_nemesis(kind, every_ms=2_000, leader_share=float(hits_leader))
+    cluster.run_for(2_500)
+    faults = cluster.recording.faults[["kind", "duration_ms", "hit_leader"]]
+    assert plain(faults) == [(kind, 1_000, hits_leader)]
+
+
+def test_commit_latency_does_not_depend_on_the_clock_of_the_leader() -> None:
+    cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(10, 10)))
+    cluster.run_for(1_000)
+    cluster.set_clock_rate(cluster.leader, 1.5)
+    cluster.run_for(1_000)
+    cluster.client("C1").set("x", "1")
+    assert cluster.recording.entries["commit_latency_ms"].between(20, 50).all()
+
+
+def test_a_file_of_the_first_release_has_all_tables(tmp_path: Path) -> None:
+    run = Recording.load(Path(__file__).with_name("rainbow-0.1.0.parquet"))
+    run.save_tables(tmp_path)
+    stores = pd.read_parquet(tmp_path / "stores.parquet")
+    assert sorted(stores.query("value == 'rainbow'")["server"]) == ["S1", "S2", "S3"]
+    assert all(name in repr(run) and name in run._repr_markdown_() for name in TABLES)
+
+
+def test_a_table_can_be_changed_after_the_run_has_gone_on() -> None:
+    cluster = Cluster(size=3, seed=1)
+    events = cluster.recording.events
+    cluster.run_for(500)
+    assert len(cluster.recording.events) > len(events)
+    events.loc[0, ["at_ms", "term"]] = 7
+    assert cluster.recording.events["at_ms"][0] == 0
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [{"at_ms": -1}, {"at_ms": 1e9}, {"at_ms": "1s"}, {"every_ms": 0}, {"at_ms": 0, "every_ms": 1}],
+)
+def test_a_bad_moment_is_refused(arguments: dict) -> None:
+    with pytest.raises(ConfigError, match=next(iter(arguments))):
+        run_of(0).recording.servers_at(**arguments)

@@ -2,7 +2,6 @@
 events.
 """
 
-from collections.abc import Iterator
 from operator import itemgetter
 from typing import Any, TypeAlias
 
@@ -14,8 +13,6 @@ from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.events import Acted, Event
 
 Array: TypeAlias = np.ndarray[Any, Any]
-
-PART_EVENTS = 100_000
 
 
 class EventRows:
@@ -37,11 +34,6 @@ class EventRows:
     def end_ms(self) -> float:
         """The time of the last event; 0 if there is none."""
         return float(self.numbers("at_ms")[-1]) if len(self) else 0.0
-
-    def parts(self) -> Iterator["EventRows"]:
-        """The rows in consecutive parts, so that only some events are decoded at a time."""
-        for start in range(0, len(self), PART_EVENTS):
-            yield EventRows(self.table.slice(start, PART_EVENTS))
 
     def numbers(self, column: str) -> Array:
         """A numeric column, with 0 for missing values."""

@@ -15,6 +15,9 @@ from raftcore.vocabulary.events import Event
 
 EMPTY = pa.Table.from_batches([], SCHEMA)
 
+MAX_PARTS = 32
+"""Small parts are joined early, since the process does not return their memory to the system."""
+
 
 class IncrementalColumns:
     """The columns of the events so far. table: the columns of a finished run."""
@@ -37,13 +40,11 @@ class IncrementalColumns:
 
     def _combine_parts(self) -> None:
         """Join the parts column by column, so that they are never all in memory twice."""
-        pool = pa.system_memory_pool()  # it can reuse what NumPy has freed
         self._parts = [pa.concat_tables(self._parts)]
         for number, field in enumerate(SCHEMA):
-            chunks = self._parts[0].column(number).unify_dictionaries(pool).chunks
-            self._parts = [self._parts[0].set_column(number, field, pa.concat_arrays(chunks, pool))]
-            pool.release_unused()
-        pa.default_memory_pool().release_unused()
+            chunks = self._parts[0].column(number).unify_dictionaries().chunks
+            self._parts = [self._parts[0].set_column(number, field, pa.concat_arrays(chunks))]
+            pa.default_memory_pool().release_unused()
 
     def parts(self) -> Iterable[pa.Table]:
         """The columns of all events up to now, in parts, for a file.
@@ -61,6 +62,8 @@ class IncrementalColumns:
             return
         for events in event_chunks(self._run.trace, self._count):
             self._convert(events)
+            if len(self._parts) > MAX_PARTS:
+                self._combine_parts()
 
     def _convert(self, events: list[Event]) -> None:
         """Convert the next chunk."""

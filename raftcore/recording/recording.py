@@ -308,8 +308,7 @@ class Recording:
             if name not in self._frames:
                 made = make(rows)
                 self._frames |= made if isinstance(made, dict) else {name: made}
-                for pool in (pa.default_memory_pool(), pa.system_memory_pool()):
-                    pool.release_unused()
+                pa.default_memory_pool().release_unused()
             # Some columns are Arrow's read-only memory. pandas copies them on write only while the
             # stored table exists, so that must live as long as the caller's.
             table = self._frames[name].copy(deep=False)

@@ -1,19 +1,22 @@
 """The table of the servers' key-value stores over time."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from functools import cache
 from math import nan
 from typing import Any
 
 import msgspec
+import numpy as np
 import pandas as pd
 
+from raftcore.recording.event_columns import column_layout, column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import STORES, interval_columns, to_frame
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.persistent_state import SnapshotData
 
-_EMPTIED = (ev.Crashed, ev.Halted, ev.Created)
+_RARE = (ev.SnapshotTaken, ev.SnapshotInstalled, ev.Restarted, ev.Crashed, ev.Halted, ev.Created)
 _SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
 
 
@@ -22,14 +25,25 @@ def stores_frame(rows: EventRows) -> pd.DataFrame:
     data: dict[str, Any] = {
         name: [] for name in ("server", "key", "value", "index", "from_ms", "to_ms")
     }
-    stores = {server: _Store(server, data) for server in rows.words("server")}
-    for part in rows.parts():
-        for _, event in part.events(
-            ev.Applied, ev.SnapshotTaken, ev.SnapshotInstalled, ev.Restarted, *_EMPTIED
-        ):
-            stores[event.server].absorb(event)
+    stores = [_Store(server, data) for server in rows.words("server")]
+    rare = dict(rows.events(*_RARE))
+    for position, server, at_ms, index, change in _changes(rows):
+        if change is None:
+            stores[server].absorb(rare[position])
+        elif change[0] is not None:
+            stores[server].set(at_ms, change[0], change[1], index)
     table = to_frame(STORES, data | interval_columns(data["from_ms"], data["to_ms"], rows.now_ms))
     return table[table["from_ms"] != table["to_ms"]].reset_index(drop=True)
+
+
+def _changes(rows: EventRows) -> Iterator[tuple[int, int, float, Index, Any]]:
+    """The position, server, time and index of each event, and the key and value of an Applied."""
+    decode = cache(column_layout(ev.Applied).decode)  # all servers make the same changes
+    rests = map(decode, column_to_list(rows.table.column("rest").take(rows.where(ev.Applied))))
+    at = rows.where(ev.Applied, *_RARE)
+    columns = at, rows.codes("server")[at], rows.numbers("at_ms")[at], rows.numbers("index")[at]
+    changes = (None if is_rare else next(rests) for is_rare in np.isin(at, rows.where(*_RARE)))
+    return zip(*(column.tolist() for column in columns), changes, strict=True)
 
 
 class _Store:
@@ -44,9 +58,6 @@ class _Store:
 
     def absorb(self, event: Any) -> None:
         match event:
-            case ev.Applied():
-                if event.changed_key is not None:
-                    self._set(event.at_ms, event.changed_key, event.new_value, event.index)
             case ev.SnapshotTaken():
                 self.snapshots[event.last_included_index] = dict(self.values)
             case ev.SnapshotInstalled():
@@ -62,9 +73,9 @@ class _Store:
             self.snapshots[snapshot_index] = _SNAPSHOTS.decode(data).kv_store
         restored = self.snapshots.get(snapshot_index, {})
         for key in {**self.values, **restored}:
-            self._set(at_ms, key, restored.get(key), None)
+            self.set(at_ms, key, restored.get(key), None)
 
-    def _set(self, at_ms: float, key: str, value: str | None, index: Index | None) -> None:
+    def set(self, at_ms: float, key: str, value: str | None, index: Index | None) -> None:
         if self.values.get(key) == value:
             return
         data = self.data

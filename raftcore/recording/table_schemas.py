@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, TypeAlias, get_args
 import numpy as np
 import pandas as pd
 import pyarrow as pa
+import pyarrow.compute as pc
 
 from raftcore.recording.event_columns import EVENT_TYPES, column_layout, masked_array
 from raftcore.recording.event_rows import Array
@@ -376,7 +377,7 @@ FAULTS: Columns = {
     "servers": Column(
         TEXT,
         "the server that it hit, both ends of a single link, or the servers outside the largest "
-"group of a partition",
+        "group of a partition",
     ),
     "detail": Column(TEXT, "the groups of a partition, the changed settings, or the reason"),
     "hit_leader": Column(BOOLEAN, "True if one of these servers was a leader when it began"),
@@ -548,7 +549,9 @@ def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
 
 def _text(column: CategoryValues) -> Any:
     words = pa.array(column.words, pa.large_string())  # the type in which pandas keeps text
-    return pd.array(words.take(masked_array(column.codes, column.codes < 0)), dtype=TEXT)
+    codes = masked_array(column.codes, column.codes < 0)
+    # this pool reuses the memory that NumPy has freed
+    return pd.array(pc.take(words, codes, memory_pool=pa.system_memory_pool()), dtype=TEXT)
 
 
 def natural_sort_key(word: str) -> tuple[str, int, str]:

@@ -75,7 +75,9 @@ def test_lag(names):
         view = names["run"].trace.view_at(at_ms)
         if view.leaders:
             end = max(view.leaders, key=lambda it: it.current_term).log.last_index
-            assert list(rows["lag"]) == [max(end - it.log.last_index, 0) for it in view.servers.values()]
+            assert list(rows["lag"]) == [
+                max(end - it.log.last_index, 0) for it in view.servers.values()
+            ]
         else:
             assert rows["lag"].isna().all()
 
@@ -91,7 +93,9 @@ def test_the_stores_differ_during_a_partition(names):
     view = names["run"].trace.view_at(stores["at_ms"][0])
     assert view.cut_ms
     for name, server in view.servers.items():
-        assert dict(stores[stores["server"] == name][["key", "value"]].values) == dict(server.kv_store)
+        assert dict(stores[stores["server"] == name][["key", "value"]].values) == dict(
+            server.kv_store
+        )
     assert stores.groupby("key")["value"].nunique().min() > 1
 
 

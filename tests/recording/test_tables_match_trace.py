@@ -62,7 +62,9 @@ def nothing_happened() -> Recording:
 def test_tables_are_sorted_by_time(seed: int) -> None:
     recording = run_of(seed).recording
     for name in TABLES:
-        assert getattr(recording, name)[SORTED_BY.get(name, "at_ms")].dropna().is_monotonic_increasing, name
+        assert (
+            getattr(recording, name)[SORTED_BY.get(name, "at_ms")].dropna().is_monotonic_increasing
+        ), name
 
 
 def test_a_new_column_does_not_change_the_stored_table() -> None:
@@ -140,8 +142,8 @@ def test_each_message_has_its_end(seed: int) -> None:
                     "dropped" if dropped else "delivered" if end else "in flight",
                     end.at_ms if end else None,
                     end.at_ms - sent.at_ms if end and not dropped else None,
-(end.at_ms if end else run_of(seed).now_ms) - sent.at_ms,
-end is None,
+                    (end.at_ms if end else run_of(seed).now_ms) - sent.at_ms,
+                    end is None,
                     end.reason.value if dropped else None,
                     sent.copy_of or None,
                 )
@@ -178,7 +180,9 @@ def test_servers_equal_the_views(seed: int) -> None:
         if last.get(server.id) != state:
             last[server.id] = state
             expected[event.at_ms, server.id] = (event.at_ms, server.id, *state)
-    assert sorted(plain(cluster.recording.servers.loc[:, :"last_index"])) == sorted(expected.values())
+    assert sorted(plain(cluster.recording.servers.loc[:, :"last_index"])) == sorted(
+        expected.values()
+    )
 
 
 @pytest.mark.slow
@@ -305,7 +309,7 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                     *key,
                     type(command).__name__.lower(),
                     command.key,
-getattr(command, "value", None),
+                    getattr(command, "value", None),
                     format_command(command),
                     event.at_ms,
                     calls.get(key),

@@ -39,9 +39,10 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
         ["committed", "lost", "overwritten"],
         "pending",
     )
-    failed_ms = np.fmin(table["removed_at_ms"].where(is_gone), rivals["committed_at_ms"])
+    removed_ms = table["removed_at_ms"].where(is_gone)
+    failed_ms = pd.Series(np.fmin(removed_ms, rivals["committed_at_ms"]))
     # a deposed leader may create an entry at an index that is already committed
-    ended_ms = table["committed_at_ms"].fillna(np.maximum(failed_ms, table["appended_at_ms"]))
+    ended_ms = table["committed_at_ms"].fillna(failed_ms.clip(lower=table["appended_at_ms"]))
     rivals = rivals[status == "overwritten"]
     return table.assign(
         status=status,

@@ -229,10 +229,10 @@ def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
     cluster.recording.to_csv(tmp_path)
     assert (tmp_path / "operations.csv").read_bytes().startswith(BOM_UTF8)
     reads = pd.read_csv(
-        tmp_path / "operations.csv", dtype={"key": str, "value": str}, keep_default_na=False
+        tmp_path / "operations.csv", dtype={"key": str, "result": str}, keep_default_na=False
     )[1::2]
-    assert list(reads["key"]) == list(reads["value"]) == [f"'{text}" for text in formulas] + others
-    assert list(reads["value"].str.removeprefix("'")) == formulas + others
+    assert list(reads["key"]) == list(reads["result"]) == [f"'{text}" for text in formulas] + others
+    assert list(reads["result"].str.removeprefix("'")) == formulas + others
 
 
 # ---- Parquet

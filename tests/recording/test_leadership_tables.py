@@ -225,7 +225,7 @@ def test_removals_equal_the_views(seed: int) -> None:
     assert set(taken) <= set(plain(compacted[["at_ms", "server", "last_index"]]))
     for row in table.itertuples():
         server = trace.view_at(row.at_ms).servers[row.server]
-        assert row.term <= server.current_term
+        assert row.server_term <= server.current_term
         if row.removed_by == "compaction":
             assert server.snapshots[-1].last_included_index >= row.last_index
 

@@ -27,6 +27,7 @@ def test_the_new_server_starts_empty_and_may_vote_in_an_old_term(tmp_path: Path)
     cluster.create_server("S3")
     new, created_ms = cluster.view.servers["S3"], cluster.now_ms
     assert (new.alive, new.current_term, new.log.last_index) == (True, 0, 0)
+    cluster.run_for(1)
     cluster.time_out("S3")
     cluster.add_server("S3")
     cluster.run_for(1_000)

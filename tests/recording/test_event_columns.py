@@ -2,7 +2,7 @@
 
 from enum import Enum
 from types import UnionType
-from typing import Any, Union, get_args, get_origin, get_type_hints
+from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
 
 import numpy as np
 import pyarrow as pa
@@ -71,6 +71,8 @@ def anything(hint: Any) -> st.SearchStrategy[Any]:
         )
     if get_origin(hint) is dict:
         return st.dictionaries(*map(anything, get_args(hint)), max_size=3)
+    if get_origin(hint) is Literal:
+        return st.sampled_from(inner)
     if issubclass(hint, Enum):
         return st.sampled_from(hint)
     assert issubclass(hint, Struct)

@@ -321,7 +321,7 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                             end.attempts,
                             None if end.ok is None else end.at_ms - event.at_ms,
                         )
-                        if end
+                        if end is not None
                         else (None, "pending" if key in calls else "unsent", None, None, None)
                     ),
                 )

@@ -48,7 +48,9 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
         status=status,
         overwritten_by=rivals["command"].fillna(rivals["operation"].astype("string")),
         overwritten_by_term=rivals["term"],
-        **interval_columns(table["proposed_at_ms"].fillna(0.0), ended_ms, now_ms),
+        **interval_columns(
+            table["proposed_at_ms"].fillna(table["appended_at_ms"]), ended_ms, now_ms
+        ),
     )
 
 

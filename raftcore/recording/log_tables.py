@@ -95,15 +95,16 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
             log.empty(at_ms)
         else:
             log.term, log.leader = int(rows.numbers("term")[position]), _peer(rows, position)
-    frame = table.frame(servers)
     return {
-        "log": frame if is_opaque else _with_proposal_times(frame, rows),
+        "log": _with_proposal_times(table.frame(servers), rows, is_opaque),
         "removals": rows_to_frame(REMOVALS, table.removals),
     }
 
 
-def _with_proposal_times(log: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
+def _with_proposal_times(log: pd.DataFrame, rows: EventRows, is_opaque: bool) -> pd.DataFrame:
     """Use the time of each entry's first copy, since its own timestamp is by the leader's clock."""
+    if is_opaque:  # its copies appear only when they are applied, and its no-ops have no time
+        return log.assign(proposed_at_ms=log["proposed_at_ms"].where(log["command"].notna()))
     initial = rows.numbers("entries")[rows.where(ev.Started)].sum()
     appended_ms = log["appended_at_ms"].mask(log.index < initial)
     copies = appended_ms.groupby([log["index"], log["term"]])

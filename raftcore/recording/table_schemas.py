@@ -169,7 +169,9 @@ LOG: Columns = {
     "sequence_num": Column(
         COUNT, "the sequence number of the command; negative if the entry opens a session"
     ),
-    "proposed_at_ms": Column(TIME, "when the leader created it; none if the run began with it"),
+    "proposed_at_ms": Column(
+        TIME, "when the leader created it; none if the run does not show that"
+    ),
     "appended_at_ms": Column(TIME, "when this server appended it"),
     "committed_at_ms": Column(TIME, "when this server's commit index first reached it"),
     "applied_at_ms": Column(TIME, "when this server's state machine first applied it"),

@@ -71,7 +71,7 @@ def test_commit_latencies_of_three_and_five_servers(names):
 
 
 def test_lag(names):
-    for at_ms, rows in names["states"].groupby("at_ms"):
+    for at_ms, rows in names["grid"].groupby("at_ms"):
         view = names["run"].trace.view_at(at_ms)
         if view.leaders:
             end = max(view.leaders, key=lambda it: it.current_term).log.last_index

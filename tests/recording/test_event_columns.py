@@ -72,7 +72,7 @@ def anything(hint: Any) -> st.SearchStrategy[Any]:
     if get_origin(hint) is dict:
         return st.dictionaries(*map(anything, get_args(hint)), max_size=3)
     if get_origin(hint) is Literal:
-        return st.sampled_from(inner)
+        return st.sampled_from(get_args(hint))
     if issubclass(hint, Enum):
         return st.sampled_from(hint)
     assert issubclass(hint, Struct)

@@ -23,6 +23,7 @@ from raftcore.vocabulary.commands import (
     value_bytes,
 )
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, Event, Invoked, Queued
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.reasons import Reason
@@ -42,7 +43,8 @@ MAX_DOUBLINGS = 2
 class SubmittedCommand:
     """A command that was submitted to a client.
 
-    answer: its outcome, or None while there is none.
+    answer: its outcome, or None while there is none. As a condition, the command is its answer,
+        and raises UnknownOutcomeError while there is none.
     """
 
     __slots__ = ("answer", "command", "sequence_num", "through")
@@ -52,6 +54,14 @@ class SubmittedCommand:
         self.command = command
         self.through = through
         self.answer: Completed | None = None
+
+    def __bool__(self) -> bool:
+        if self.answer is None:
+            raise UnknownOutcomeError(
+                "this command has no answer yet; let time pass until its `answer` is not None, or "
+                "use cluster.client(), which waits for the answer"
+            )
+        return bool(self.answer)
 
     def __repr__(self) -> str:
         if self.answer is None:
@@ -149,7 +159,7 @@ class SimClient:
 
     def lose_connection(self, server: ServerId) -> None:
         """Ask another server immediately if this one was asked: its answer will not arrive."""
-        if self._current and server == self._asked:
+        if self._current is not None and server == self._asked:
             self._ask_next(self._current)
 
     def stop(self) -> None:
@@ -158,7 +168,7 @@ class SimClient:
         The command that has no answer gets an unknown outcome, and queued commands are not sent.
         """
         self._waiting.clear()
-        if self._current:
+        if self._current is not None:
             self._finish(self._current, None)
 
     def _take_answer(self, operation: SubmittedCommand, reply: ClientReply) -> None:

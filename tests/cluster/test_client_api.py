@@ -62,3 +62,13 @@ def test_files_and_links_keep_what_is_expected(expected: str | None, tmp_path: P
     for run in (Recording.load(tmp_path / "run.parquet"), linked):
         assert run.view.completed[-1].command == Cas("x", expected, "1")
     assert Scenario.from_json(cluster.scenario.to_json()) == cluster.scenario
+
+
+def test_a_submitted_command_is_true_only_if_it_succeeded():
+    cluster = Cluster(size=3)
+    first, second = (cluster.submit("CAS lock ABSENT mine") for _ in range(2))
+    with pytest.raises(UnknownOutcomeError):
+        bool(first)
+    cluster.run_for(2_000)
+    assert first
+    assert not second

@@ -28,9 +28,12 @@ from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"
-VERSION = 4
+VERSION = 5
 OLDEST_VERSION = 3
-"""Version 4 only adds opaque nodes and the extra fields of messages."""
+"""Version 4 only adds opaque nodes and the extra fields of messages.
+
+Version 5 only adds the workload, the nemesis, and a compare-and-set that expects an absent key.
+"""
 
 PARQUET = b"PAR1"
 _HEADER, _CHECKSUM = b"raftlab", b"raftlab_checksum"

@@ -71,6 +71,12 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
         "aria-label", re.compile(f"follower.*follows {second}"), timeout=LIMIT_MS
     )
 
+    for name, level in {"load": "50", "faults": "1000"}.items():
+        control = lab.locator(f"select[data-do={name}]")
+        for value in (level, "0"):
+            control.select_option(value)
+            expect(control).to_have_value(value, timeout=LIMIT_MS)  # only once the run has it
+
 
 def test_a_link_is_cut_and_servers_are_partitioned_by_pointer_and_by_finger(lab: Page):
     lab.locator(".rl-ring [data-link=S1-S2]").click(force=True)

@@ -57,7 +57,7 @@ class ActionMethods(ABC):
         """Cause and repair one fault at a time while time passes, in place of any earlier nemesis.
 
         A fault is skipped if no running server has the role that it aims at, and a partition is
-        skipped while a link is cut.
+        skipped while a link is cut. All servers count, including those that are not members.
 
         Args:
             kinds: One or more of "crash", "pause", "partition" (a minority is cut off), "loss" (a

@@ -39,6 +39,13 @@ Every server that could disrupt it has campaigned by then.
 """
 
 
+def _stop_load_and_faults(cluster: Cluster) -> None:
+    if cluster.view.workload:
+        cluster.stop_workload()
+    if cluster.view.nemesis:
+        cluster.stop_nemesis()
+
+
 def heal_all(cluster: Cluster) -> None:
     """Restore the initial configuration, repair all disks, clocks and links, and start every server
     that is down or paused.
@@ -81,15 +88,19 @@ def reconnect_all(cluster: Cluster) -> None:
 def why_not_live(cluster: Cluster) -> NotConverged | None:
     """Check liveness while a quorum stays connected, and then after a heal.
 
-    None if both hold.
+    None if both hold. A workload and a nemesis are stopped first.
     """
+    _stop_load_and_faults(cluster)
     return check_while_connected(cluster).not_live or why_not_live_after_heal(cluster)
 
 
 def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     """Heal the cluster, and check that it converges under a stable leader and answers clients
     (§9.3), and that no follower has needed one snapshot after another. None if all that holds.
+
+    A workload and a nemesis are stopped first.
     """
+    _stop_load_and_faults(cluster)
     if not_live := check_after_heal(cluster).not_live:
         return not_live
     repeated = find_repeated_snapshot(cluster)

@@ -3,6 +3,7 @@
 import pytest
 
 from raftcore import Cluster
+from raftcore.fuzz import why_not_live, why_not_live_after_heal
 from raftcore.vocabulary.actions import FAULT_KINDS
 
 
@@ -60,3 +61,12 @@ def test_a_person_may_repair_first(size):
             (cluster.resume if cluster.view.servers[name].alive else cluster.restart)(name)
         cluster.run_for(50)
         assert not faulty(cluster)
+
+
+@pytest.mark.parametrize("why_not", [why_not_live, why_not_live_after_heal])
+def test_liveness_is_checked_without_further_load_and_faults(why_not):
+    cluster = Cluster(3, seed=1)
+    cluster.start_workload(rate=100)
+    cluster.start_nemesis(FAULT_KINDS, every_ms=400, duration_ms=390)
+    cluster.run_for(1_500)
+    assert why_not(cluster) is None

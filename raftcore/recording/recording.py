@@ -39,6 +39,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_path
 
@@ -72,6 +73,8 @@ class Recording:
 
         find_violations: returns the violations; None: the trace is checked when needed.
         """
+        if isinstance(run, str | Path):
+            raise ConfigError("Recording() takes a run, not a path; use Recording.load(path)")
         self.paused = paused
         """A context in which the run makes no progress."""
         self._run = run
@@ -347,10 +350,13 @@ class Recording:
         """Write one Parquet file, from which the run can be repeated, and which pandas.read_parquet
         opens too.
 
-        An existing file is replaced atomically. Raises ConfigError if `path` is not a path, and
-        OSError.
+        An existing file is replaced atomically. Raises ConfigError if `path` is not a path or ends
+        in .csv, and OSError.
         """
-        save_atomically(check_path(path), partial(_write_bytes, data=self._to_bytes()))
+        file = check_path(path)
+        if file.suffix.lower() == ".csv":
+            raise ConfigError("save writes Parquet; give a .parquet file, or use to_csv(folder)")
+        save_atomically(file, partial(_write_bytes, data=self._to_bytes()))
 
     def _to_bytes(self) -> bytes:
         """The contents of a file. Only part of the columns is in memory at a time."""

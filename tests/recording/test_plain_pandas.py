@@ -1,5 +1,6 @@
 """Plain sums, pivots and joins give the numbers that the views of the trace give."""
 
+import re
 from pathlib import Path
 
 import pandas as pd
@@ -124,3 +125,32 @@ def test_a_table_can_be_changed_after_the_run_has_gone_on() -> None:
 def test_a_bad_moment_is_refused(arguments: dict) -> None:
     with pytest.raises(ConfigError, match=next(iter(arguments))):
         run_of(0).recording.servers_at(**arguments)
+
+
+def test_a_path_in_place_of_a_run_points_to_load() -> None:
+    with pytest.raises(ConfigError, match=r"Recording\.load"):
+        Recording("run.parquet")
+
+
+def test_parquet_is_not_saved_as_a_csv_file(tmp_path: Path) -> None:
+    with pytest.raises(ConfigError, match="to_csv"):
+        Cluster(size=1).recording.save(tmp_path / "run.csv")
+    assert not list(tmp_path.iterdir())
+
+
+def test_the_documented_code_avoids_the_common_mistakes() -> None:
+    cluster = Cluster(size=3, seed=1)
+    for command in ("SET lock free", "CAS lock free a", "CAS lock free b", "CAS lock a free"):
+        cluster.run_for(1_000)
+        cluster.submit(command)
+    cluster.crash(next(it for it in cluster.server_ids if it != cluster.leader))
+    cluster.run_for(1_000)
+    page = (Path(__file__).parents[2] / "docs" / "data.md").read_text(encoding="utf-8")
+    section = page.split("## Common mistakes")[1].split("\n## ")[0]
+    names = {"pd": pd, "run": cluster.recording}
+    exec("".join(re.findall(r"```python\n(.*?)```", section, re.DOTALL)), names)
+    assert names["longest_gap_ms"] == pytest.approx(2_000, abs=50)
+    assert (names["per_100_ms"].sum(), names["per_100_ms"].min()) == (3, 0)
+    assert list(names["during_fault"]) == [False, False, False, True]
+    assert list(names["changes"]["value"]) == ["free", "a", "free"]
+    assert names["changes"]["held_ms"].iloc[1] == pytest.approx(2_000, abs=50)

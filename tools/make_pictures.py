@@ -129,6 +129,7 @@ def photograph_partition(page: Page) -> None:
 
 def photograph_dashboard(page: Page) -> None:
     """The dashboard of lab 15, after a crash and during a partition."""
+    page.set_viewport_size({"width": 1366, "height": 1000})
     open_notebook(page, "labs/15_your_own_dashboard.ipynb")
     page.evaluate("window.jupyterapp.shell.collapseLeft()")
     run_cell(page, "crash_or_restart")

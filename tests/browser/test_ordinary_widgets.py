@@ -116,4 +116,9 @@ def test_the_dashboard_of_lab_15_controls_its_cluster(notebook: Page):
     notebook.locator(".widget-button", has_text="Crash").click()
     leader(notebook, other_than=first)
     notebook.locator(".widget-button", has_text="Submit").click()
-    expect(notebook.locator(".rl-live-plot").nth(1)).to_contain_text("x1", timeout=3 * LIMIT_MS)
+    logs = notebook.locator(".rl-live-plot").nth(1)
+    expect(logs).to_contain_text("visits1", timeout=3 * LIMIT_MS)
+    hidden_px = notebook.locator(".widget-vbox").last.evaluate(
+        "box => box.scrollHeight - box.clientHeight"
+    )
+    assert hidden_px == 0, "logs and kvStore are shown whole"

@@ -4,6 +4,7 @@ Python runs signal handlers between lines at the earliest, so a test can try eve
 interrupt, and repeat it exactly.
 """
 
+import linecache
 import signal
 import sys
 from collections.abc import Callable, Iterator
@@ -14,6 +15,14 @@ from typing import Any
 from helpers.paths import ROOT
 
 OURS = tuple(str(ROOT / package) for package in ("raftcore", "widgets"))
+
+
+def _can_be_interrupted(frame: FrameType, event: str) -> bool:
+    """Python reports the line of a `with` again just before `__exit__`. No signal is handled there,
+    and an exception would leave a lock held.
+    """
+    line = linecache.getline(frame.f_code.co_filename, frame.f_lineno) if event == "line" else None
+    return line is not None and not line.lstrip().startswith("with ")
 
 
 @contextmanager
@@ -30,7 +39,7 @@ def at_line(count: int, act: Callable[[], None]) -> Iterator[None]:
         nonlocal left
         if not frame.f_code.co_filename.startswith(OURS):
             return None
-        if event == "line":
+        if _can_be_interrupted(frame, event):
             left -= 1
             if left == 0:
                 sys.settrace(None)  # the rest can be fast
@@ -55,7 +64,7 @@ def lines_of(work: Callable[[], object]) -> int:
         nonlocal count
         if not frame.f_code.co_filename.startswith(OURS):
             return None
-        count += event == "line"
+        count += _can_be_interrupted(frame, event)
         return look
 
     before = sys.gettrace()

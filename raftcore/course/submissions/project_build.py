@@ -21,7 +21,7 @@ NODE_MODULES = (
     *("vocabulary/keywords", "vocabulary/link_state", "vocabulary/membership"),
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/source_lines"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
-    "course/submissions/project_runner",
+    *("vocabulary/reprs", "course/submissions/project_runner"),
 )
 """All that a Python server gets of the lab."""
 

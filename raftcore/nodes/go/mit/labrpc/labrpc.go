@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	callTimeout = time.Second
+	shortWait   = time.Second
+	longWait    = 10 * time.Second
 	replySuffix = " reply"
 )
 
@@ -32,20 +33,31 @@ var (
 	Service  any                   // the Raft, once Make has returned
 	lastCall = lockstep.Start.Seed // so that a reply to a call before a crash matches no later one
 	waiting  = map[int64]chan []byte{}
+	latest   = map[[2]string]int64{} // the last call, by server and method
 )
 
 // Call calls a method such as "Raft.AppendEntries", and reports whether the reply came in time.
+//
+// It can't tell a lost reply from a late one. The course reports most losses at once, so a Raft
+// may make one call after another. Only a call that the Raft has not waited for gets the long wait.
 func (end *ClientEnd) Call(method string, args, reply any) bool {
 	lastCall++
 	call, answer := lastCall, make(chan []byte, 1)
-	waiting[call] = answer
+	kind := [2]string{end.Server, method}
+	waiting[call], latest[kind] = answer, call
 	defer delete(waiting, call)
 	send(end.Server, method[strings.LastIndex(method, ".")+1:], call, reflect.ValueOf(args))
+	return await(answer, reply, shortWait) || latest[kind] != call && await(answer, reply, longWait-shortWait)
+}
+
+func await(answer chan []byte, reply any, limit time.Duration) bool {
+	timer := time.NewTimer(limit)
+	defer timer.Stop() // before Go 1.23, it would still cost a step
 	select {
 	case encoded := <-answer:
 		wire.Check(gob.NewDecoder(bytes.NewReader(encoded)).Decode(reply))
 		return true
-	case <-time.After(callTimeout):
+	case <-timer.C:
 		return false
 	}
 }

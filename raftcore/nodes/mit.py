@@ -133,7 +133,7 @@ class _MitProcess(ProgramProcess):
         if panic := re.search(r"(?:panic|fatal error): (.*)", printed):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
-            if panic[1].startswith("deadlock: GetState"):
+            if panic[1].startswith("deadlock: "):
                 problem = (
                     f"is in a {panic[1]}; goroutines wait at {'; at '.join(sorted(set(stacks)))}"
                 )

@@ -24,16 +24,22 @@ type Node interface {
 const (
 	stepsPerCollection = 500
 	longestJump        = time.Minute
+	shortestSleep      = time.Millisecond // while the node catches up
 )
 
 // Start is the first input.
 var Start wire.Input
 
+// IdleInterval makes polling cheap. After a timer without any output, the next timer's step is at
+// least this much later. The timers in between run in that step, each at its own time.
+var IdleInterval time.Duration
+
 var (
 	out      wire.Output // of this step, so far
-	now      int64       // the node's clock, in nanoseconds like the next two
+	now      int64       // the node's clock, in nanoseconds like the next three
 	origin   int64       // what that clock shows when the lab's shows 0
 	deadline int64       // what the lab's timer is set for; 0 if it is not set
+	idleEnd  int64       // the end of the latest IdleInterval
 )
 
 // This runs before the Raft's package variables are set, which may use the time as a seed.
@@ -54,10 +60,14 @@ func Run(node Node, rate float64) {
 	nsPerMs := rate * 1e6
 	runtime.LabRun(func() {
 		for in, count := Start, 1; ; in, count = wire.Read(), count+1 {
-			now = max(now, origin+int64(in.NowMs*nsPerMs))
+			elapsed := int64(in.NowMs * nsPerMs)
+			advance(origin+elapsed, in.Name == "clock")
 			step(node, in)
 			out.State = node.Report()
-			setTimer(nsPerMs)
+			if in.Name == "clock" && len(out.Send)+len(out.Save)+len(out.Apply) == 0 {
+				idleEnd = now + int64(IdleInterval)
+			}
+			setTimer(max(now, origin+elapsed), nsPerMs)
 			wire.Write(out)
 			out = wire.Output{}
 			if count%stepsPerCollection == 0 {
@@ -67,10 +77,22 @@ func Run(node Node, rate float64) {
 	})
 }
 
-func step(node Node, in wire.Input) {
-	if in.Name == "clock" {
+// advance moves the node's clock to the lab's. Postponed timers run only in a timer's step.
+func advance(labNow int64, isTimer bool) {
+	next := runtime.LabDeadline()
+	if isTimer {
+		for ; next != 0 && max(next, now) < deadline; next = runtime.LabDeadline() {
+			now = min(max(next, now+int64(shortestSleep)), deadline)
+			Wait()
+		}
 		now, deadline = max(now, deadline), 0 // rounding must not leave the clock short of it
+	} else if labNow < deadline {
+		labNow = min(labNow, next-1)
 	}
+	now = max(now, labNow)
+}
+
+func step(node Node, in wire.Input) {
 	Wait()
 	if in.Name == "election" {
 		timeOut()
@@ -93,10 +115,14 @@ func timeOut() {
 }
 
 // setTimer asks the lab for a step when the first of the node's timers runs out.
-func setTimer(nsPerMs float64) {
-	if next := runtime.LabDeadline(); next != deadline {
+func setTimer(labNow int64, nsPerMs float64) {
+	next := runtime.LabDeadline()
+	if next != 0 {
+		next = max(next, idleEnd)
+	}
+	if next != deadline {
 		deadline = next
-		out.Timers = []wire.Timer{{Name: "clock", AfterMs: float64(max(next-now, 0)) / nsPerMs}}
+		out.Timers = []wire.Timer{{Name: "clock", AfterMs: float64(max(next-labNow, 0)) / nsPerMs}}
 	}
 }
 

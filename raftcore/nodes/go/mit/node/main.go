@@ -23,6 +23,7 @@ const (
 	// A solution's timeouts are constants. Its clock runs so fast that this is the lab's shortest.
 	usualTimeoutMs = 450
 	deadlockAfter  = 10 * time.Second
+	idleInterval   = 10 * time.Millisecond
 )
 
 type courseRaft interface {
@@ -43,10 +44,12 @@ type service struct {
 	term          int
 	leads         bool
 	watchdog      *time.Timer // runs while GetState has not returned
+	reader
 }
 
 func main() {
 	log.SetFlags(0) // the lab shows the time
+	lockstep.IdleInterval = idleInterval
 	lockstep.Run(&service{promised: map[string][]int{}}, usualTimeoutMs/lockstep.Start.Config.ElectionTimeoutMs[0])
 }
 
@@ -62,10 +65,7 @@ func (s *service) Handle(in wire.Input) {
 			s.promised[command] = append(s.promised[command], index)
 		}
 	case "snapshot":
-		if rf, ok := s.raft.(compacting); ok && in.Snapshot.LastIncludedIndex > s.snapshotIndex {
-			s.snapshotIndex = in.Snapshot.LastIncludedIndex
-			rf.Snapshot(int(s.snapshotIndex), wire.Must(json.Marshal(in.Snapshot)))
-		}
+		s.offers <- in.Snapshot
 	}
 }
 
@@ -83,14 +83,12 @@ func (s *service) start(in wire.Input) {
 	}
 	of := reflect.ValueOf
 	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, reflect.TypeOf(raft.Make).In(3).Elem()), 0)
-	go func() {
-		for message, isOpen := applyCh.Recv(); isOpen; message, isOpen = applyCh.Recv() {
-			s.apply(message)
-		}
-	}()
+	s.offers = make(chan wire.Snapshot)
+	defer s.watch("Make").Stop()
 	arguments := []reflect.Value{of(peers), of(slices.Index(servers, in.ID)), of(&tester.Persister{}), applyCh}
 	s.raft = of(raft.Make).Call(arguments)[0].Interface().(courseRaft)
 	labrpc.Service = s.raft
+	go s.read(applyCh)
 }
 
 func (s *service) apply(message reflect.Value) {
@@ -136,19 +134,34 @@ func (s *service) load(data []byte, source string) {
 	lockstep.Apply(wire.Object{"snapshot": snapshot})
 }
 
+// watch reports a deadlock in a call of this method, unless the timer is stopped.
+func (s *service) watch(method string) *time.Timer {
+	return time.AfterFunc(deadlockAfter, func() {
+		if s.isInSnapshot {
+			method = "Snapshot"
+		}
+		problem := fmt.Sprintf("deadlock: %s has not returned for %v", method, deadlockAfter)
+		if method != "GetState" {
+			problem += ", and the service does not read applyCh until it does"
+		}
+		debug.SetTraceback("all")
+		panic(problem)
+	})
+}
+
 // Report repeats the last answer of GetState while a goroutine keeps the Raft's lock.
 func (s *service) Report() any {
 	if s.raft != nil && s.watchdog == nil {
-		s.watchdog = time.AfterFunc(deadlockAfter, func() {
-			debug.SetTraceback("all")
-			panic(fmt.Sprintf("deadlock: GetState has not returned for %v", deadlockAfter))
-		})
+		s.watchdog = s.watch("GetState")
 		go func() {
 			s.term, s.leads = s.raft.GetState()
 			s.watchdog.Stop()
 			s.watchdog = nil
 		}()
 		lockstep.Wait()
+		if s.watchdog != nil {
+			s.shortenPause()
+		}
 	}
 	return wire.Object{"current_term": s.term, "leads": s.leads}
 }

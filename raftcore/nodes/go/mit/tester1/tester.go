@@ -3,7 +3,6 @@ package tester
 
 import (
 	"bytes"
-	"fmt"
 
 	"lab/lockstep"
 	"lab/wire"
@@ -31,6 +30,3 @@ func (*Persister) ReadRaftState() []byte                         { return bytes.
 func (*Persister) ReadSnapshot() []byte                          { return bytes.Clone(disk.Snapshot) }
 func (*Persister) RaftStateSize() int                            { return len(disk.State) }
 func (*Persister) SnapshotSize() int                             { return len(disk.Snapshot) }
-
-// Annotate prints, since the lab shows printed lines at their moment.
-func Annotate(tag, description, details string) { fmt.Println(tag+":", description, details) }

@@ -128,9 +128,10 @@ class KeepsDeadline(Server):
         """Change the rate from the next deadline on."""
         deadline_ms = self.node.state.deadline_ms
         super().set_clock_rate(rate)
-        # wrong: the timeout is measured by this server's clock
-        self.node.state.deadline_ms = self._deadline_ms = deadline_ms
-        self._schedule()
+        if self._is_started:
+            # wrong: the timeout is measured by this server's clock
+            self.node.state.deadline_ms = self._deadline_ms = deadline_ms
+            self._schedule()
 
 
 FEW_ROUNDS = 5

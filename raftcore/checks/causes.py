@@ -8,9 +8,15 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.checks.explain.connectivity import is_running, reachable_voters
-from raftcore.checks.explain.exchanges import repeated_entry, repeated_exchange, who_stalls
+from raftcore.checks.explain.exchanges import (
+    last_received,
+    repeated_entry,
+    repeated_exchange,
+    who_stalls,
+)
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.violation import Violation
 from raftcore.trace.trace import Trace
@@ -18,6 +24,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
+from raftcore.vocabulary.errors import RUNAWAY
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, PreVote
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -33,6 +40,9 @@ TOO_MANY_MESSAGES, TOO_MANY_BYTES = "Too many messages", "Too many bytes"
 
 STUCK = NO_LEADER, NO_ANSWER, NOT_APPLIED, CONVERGENCE, ANSWERED
 
+GRACE_MS = 300.0
+"""How long a correct Raft may take to make up for a departure."""
+
 RECENT_MS = 3_000.0
 """What keeps a run stuck happens again and again, so also this shortly before its failure."""
 
@@ -41,7 +51,8 @@ class Cause(Struct, frozen=True):
     """What probably led to a failure.
 
     servers: the one whose step at `at_ms` it was. Without such a step there is none, and `at_ms` is
-    the time of the failure. rule: the one from which that step departed, or "".
+    the time of a stuck run's last progress, or else of the failure.
+    rule: the one from which that step departed, or "".
     """
 
     at_ms: float
@@ -154,10 +165,28 @@ LASTING = (
 """One such departure does harm until it is made up for. The others must keep happening."""
 
 
+def with_last_message(trace: Trace, found: Violation) -> Violation:
+    """The violation with the message that led up to it, if a node's step has caused it."""
+    if not found.evidence:
+        return found
+    end = found.evidence[-1] + 1
+    event = trace[end - 1]
+    server = event.source if type(event) is ev.MessageSent else getattr(event, "server", "")
+    view = trace.view_after(end)
+    is_named = type(event) is ev.UnsafeStep
+    if is_named or server not in view.servers or not view.has_nodes:
+        return found
+    return replace(found, sentence=_joined(found.sentence, last_received(trace[:end], server)))
+
+
+def _joined(*sentences: str) -> str:
+    return ". ".join(filter(None, sentences))
+
+
 def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     """The cause of a failure at the end of this trace; None without nodes, or if none is found."""
     kind, at_ms = failure.property, failure.at_ms
-    if kind not in (*STUCK, DEPOSED, TOO_MANY_MESSAGES, TOO_MANY_BYTES):
+    if kind not in (*STUCK, DEPOSED, TOO_MANY_MESSAGES, TOO_MANY_BYTES, RUNAWAY):
         return None
     view = trace.view_at(at_ms)
     if not view.has_nodes:
@@ -166,19 +195,57 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     if view.is_opaque:  # the lab can count its messages, but does not know what they mean
         recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
         seen = repeated_exchange(recent, view.servers) if kind != DEPOSED else ""
-        return Cause(at_ms, f"unknown, since the node is opaque. Lately {seen}") if seen else None
-    if kind == DEPOSED:
+        step, seen = None, seen and f"unknown, since the node is opaque. Lately {seen}"
+    elif kind == DEPOSED:
         step, seen = _why_deposed(trace, events), ""
     elif kind in STUCK:
         step, seen = _why_stuck(events, view, group), _recent_stall(trace, events, view, group)
     else:
-        step = _first_departure(events, view, REPLICATING, group)
+        # messages that multiply end a run within a few round trips
+        grace_ms = GRACE_MS / 3 if kind == RUNAWAY else GRACE_MS
+        step = _first_departure(events, view, REPLICATING, group, grace_ms)
         entry = repeated_entry(events, view.servers) if kind == TOO_MANY_BYTES else ""
         seen = entry or repeated_exchange(events, view.servers)
     if step:
+        step = _kept_match_index(step, view) or step
         sentence = f"{step.sentence}. {seen}" if seen and kind not in STUCK else step.sentence
         return Cause(step.at_ms, sentence, (step.server,), str(step.rule))
+    if kind in STUCK and (progress := _last_progress(events, view, group, kind)):
+        return replace(progress, sentence=_joined(seen or "unknown", progress.sentence))
+    if kind == RUNAWAY and not view.is_opaque:  # its own sentence names the timer or the message
+        return None
     return Cause(at_ms, seen) if seen else None
+
+
+def _last_progress(
+    events: Sequence[ev.Event], view: ClusterView, group: list[ServerId], kind: str
+) -> Cause | None:
+    """Since when the run has been stuck, counted from the last fault or repair at the earliest.
+
+    None if there was progress until shortly before the failure.
+    """
+    since_ms, received = _calm_since(events), ""
+    if kind == NO_LEADER or not _leader_of(view, group):
+        stall = "No server has become leader"
+        wins = (one.at_ms for one in events if type(one) is ev.RoleChanged and one.role is LEADER)
+        since_ms = max([since_ms, *wins])
+    else:
+        server = min(group, key=lambda name: view.servers[name].last_applied)
+        stall = f"{server} has applied nothing"
+        ends = [
+            end
+            for end, event in enumerate(events, 1)
+            if isinstance(event, ev.Applied | ev.SnapshotInstalled)
+            and event.server == server
+            and event.at_ms >= since_ms
+        ]
+        if ends:
+            before = events[: ends[-1]]
+            since_ms, received = before[-1].at_ms, last_received(before, server)
+    if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
+        return None
+    when = received and f", when {received}"
+    return Cause(since_ms, f"{stall} since {since_ms:,.1f} ms{when}")
 
 
 def _largest_group(view: ClusterView) -> list[ServerId]:
@@ -225,12 +292,9 @@ def _first_departure(
     view: ClusterView,
     remedies: Mapping[Rule, Remedy],
     servers: Collection[ServerId],
-    grace_ms: float = 300,
+    grace_ms: float = GRACE_MS,
 ) -> ev.Departed | None:
-    """The first departure of these servers from these rules that is still in effect.
-
-    grace_ms: how long a correct Raft may take to make up for one.
-    """
+    """The first departure of these servers from these rules that is still in effect."""
     calm_ms = _calm_since(events)
     latest = (
         step
@@ -249,6 +313,17 @@ def _first_departure(
         if (step.rule in LASTING or step.at_ms >= calm_ms) and step.at_ms <= view.at_ms - grace_ms
     )
     return min(open_steps, key=lambda step: (step.at_ms, step.server), default=None)
+
+
+def _kept_match_index(step: ev.Departed, view: ClusterView) -> ev.Departed | None:
+    """If a matchIndex from an earlier term keeps nextIndex from falling, the step that kept it."""
+    leader = view.servers[step.server]
+    progress = leader.progress.get(step.peer or "")
+    is_at_match = progress and progress.next_index == progress.match_index + 1
+    if step.rule is not Rule.LOWER_NEXT_INDEX or not is_at_match:
+        return None
+    kept = (one for one in leader.departures if one.rule is Rule.RESET_MATCH_INDEX)
+    return next((one for one in kept if one.term == step.term), None)
 
 
 def _not_made_up_for(

@@ -41,7 +41,10 @@ class RuleFailure(Violation, frozen=True):
     """A custom rule that raised, did not return, or is not deterministic.
 
     property: its short name, as in RuleError.finding.
+    line: where a node raised or panicked, or "". Failures at different lines are not the same.
     """
+
+    line: str = ""
 
     def headline(self) -> str:
         return self.property

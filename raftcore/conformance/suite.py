@@ -280,7 +280,7 @@ def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> lis
         if outcome is None:
             continue
         if isinstance(outcome, Failure):
-            kind = outcome.violation.property
+            kind = outcome.kind
             result = _with_failure(results[place], _cut(jobs[place], outcome))
         else:
             kind, result = "", replace(results[place], sentence=outcome)

@@ -38,12 +38,19 @@ class Failure(Struct, frozen=True):
     cause: Cause | None = None
 
     @property
+    def kind(self) -> str:
+        """The violated property, with the line if a node has raised or panicked."""
+        found = self.violation
+        line = found.line if isinstance(found, RuleFailure) else ""
+        return f"{found.property} at {line}" if line else found.property
+
+    @property
     def signature(self) -> tuple[str, tuple[str, ...]]:
-        """The violated property and the kinds of its evidence.
+        """The kind of the failure and the kinds of its evidence.
 
         Two failures with the same signature count as the same failure.
         """
-        return self.violation.property, self.evidence_kinds
+        return self.kind, self.evidence_kinds
 
     @property
     def is_timeout(self) -> bool:
@@ -81,7 +88,10 @@ def violation_of_exception(cluster: Cluster, error: Exception) -> Violation:
     innermost function.
     """
     if isinstance(error, RuleError):
-        return RuleFailure(error.finding, cluster.now_ms, str(error), error.servers, ())
+        # a loop is stopped at any of its lines
+        has_line = error.servers and not is_endless(error.finding)
+        line = error.place.partition(", called from ")[0] if has_line else ""
+        return RuleFailure(error.finding, cluster.now_ms, str(error), error.servers, (), line=line)
     frame = traceback.extract_tb(error.__traceback__)[-1]
     name = f"{type(error).__name__} in {frame.name}"
     return Violation(

@@ -36,7 +36,7 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
     quorum = _random_quorum(view, random)
     if not quorum:
         return
-    kept = set(_kept_links(quorum, view, random))
+    kept = {*_kept_links(quorum, view, random), *_links_of_learners(view, random)}
     for source, target in permutations(cluster.server_ids, 2):
         if (source, target) not in kept:
             cluster.set_link(source, target, up=False)
@@ -80,3 +80,10 @@ def _kept_links(
     if view.leader and random.random() < 0.8:
         yield view.leader, hub
     yield from (pair for pair in permutations(view.servers, 2) if random.random() < share)
+
+
+def _links_of_learners(view: ClusterView, random: Random) -> Iterator[tuple[ServerId, ServerId]]:
+    """Most learners keep answering the leader, which must not take them for its quorum."""
+    for learner in view.configuration.learners:
+        if view.leader and random.random() < 0.8:
+            yield from ((view.leader, learner), (learner, view.leader))

@@ -9,7 +9,7 @@ from functools import partial
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.checks.causes import likely_cause
+from raftcore.checks.causes import likely_cause, with_last_message
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS
 from raftcore.checks.invariants.clients import ClientIntegrity
@@ -250,7 +250,7 @@ def run_and_check(
         scenario,
         faults_end_ms,
         cluster.scenario,
-        found,
+        with_last_message(cluster.trace, found),
         kinds,
         tuple(expired_timers(cluster.trace)),
         likely_cause(cluster.trace, found),

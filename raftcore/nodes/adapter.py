@@ -103,6 +103,7 @@ class NodeAdapter:
         self._budget = StepBudget(attachment.title, attachment.max_steps)
         self._attachment, self._emit = attachment, emit
         self._node: RunningNode | None = None
+        self._error: RuleError | None = None
         self._reported_commit = self._given_to_store = self.state.commit_index
 
     def start(self, now_ms: float) -> Ready:
@@ -125,6 +126,8 @@ class NodeAdapter:
 
     def step(self, stimulus: Stimulus, now_ms: float) -> Ready:
         """Process one stimulus at `now_ms`, and return what the server must do."""
+        if self._error:  # stepping the closed node would cause another error, which hides this one
+            raise self._error
         self.state.now_ms = now_ms
         self._dispatch(stimulus)
         return self._ready()
@@ -242,7 +245,7 @@ class NodeAdapter:
             node.close()
             sent = short_repr(node.describe(given), MAX_QUOTED, str)
             error.args = (f"{me.id}: {error}. Its input was {sent}",)
-            error.servers = (me.id,)
+            error.servers, self._error = (me.id,), error
             raise
 
     def _emit_printed(self, printed: str) -> None:

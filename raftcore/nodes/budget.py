@@ -45,6 +45,6 @@ class StepBudget:
             if type(given) is OnMessage
         )
         return "".join(
-            f"it got {message} {count:,} times; look at what makes that server send it so often"
+            f"it got {message} {count:,} times; look at what makes the request repeat so often"
             for message, count in messages.most_common(1)
         )

@@ -129,7 +129,7 @@ class _MitProcess(ProgramProcess):
         )
 
     def _exit_error(self) -> RuleError:
-        printed = self._last_printed()
+        printed, place = self._last_printed(), ""
         if panic := re.search(r"(?:panic|fatal error): (.*)", printed):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
@@ -138,11 +138,14 @@ class _MitProcess(ProgramProcess):
                     f"is in a {panic[1]}; goroutines wait at {'; at '.join(sorted(set(stacks)))}"
                 )
             elif stacks:
-                problem += f", at {stacks[0]}"
+                place = stacks[0]
+                problem += f", at {place}"
         else:  # as after log.Fatal
             last_line = printed.strip().rpartition("\n")[2]
             problem = f"exited after it printed `{last_line}`" if last_line else "exited"
-        return node_error(f"{self.title} {problem}", f"{self.title} exits")
+        error = node_error(f"{self.title} {problem}", f"{self.title} exits")
+        error.place = place
+        return error
 
     def _last_printed(self) -> str:
         self._wait_for_exit()

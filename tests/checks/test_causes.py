@@ -3,12 +3,20 @@
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers.mentions import Mentions
+from helpers.opaque_raft import OpaqueRaft
 from helpers.plain_raft import PlainRaft
+from msgspec.structs import replace
 
+from raftcore import Cluster, Config, RuleError
 from raftcore.conformance import check_node, script
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, silent
-from raftcore.nodes import AppendEntries, RequestVote, RequestVoteReply
-from raftcore.vocabulary.events import Departed
+from raftcore.fuzz.runner import run_and_check
+from raftcore.nodes import AppendEntries, RequestVote, RequestVoteReply, Role
+from raftcore.vocabulary.errors import RUNAWAY
+from raftcore.vocabulary.events import Departed, SnapshotInstalled
+from raftcore.vocabulary.step_rules import ProgressRule
+from widgets.page.html_export import page_html
 
 
 class Deaf(PlainRaft):
@@ -141,3 +149,92 @@ def test_a_hunt_gives_the_cause_of_the_shrunk_run():
     assert (found.cause.at_ms, found.cause.sentence) in [
         (step.at_ms, step.sentence) for step in steps
     ]
+
+
+def test_a_flood_of_messages_leads_to_the_step_that_began_it():
+    class StartsWithMatchIndex(PlainRaft):
+        def start_leading(self):
+            super().start_leading()
+            self.match_index = dict.fromkeys(self.peers, self.commit_index)
+
+        def handle_append_entries_reply(self, reply):
+            if reply.success:
+                super().handle_append_entries_reply(reply)
+            elif self.is_current_reply(reply):
+                peer = reply.follower_id
+                self.next_index[peer] = self.match_index[peer] + 1
+                self.replicate(peer)
+                self.replicate(peer)
+
+    cluster = Cluster(3, rules=replace(Rulebook.of(None, StartsWithMatchIndex), max_node_steps=500))
+
+    def play(_stop):
+        cluster.crash("S3")
+        cluster.client("C1").set("x", "1")
+        cluster.run_for(200)
+        cluster.time_out("S1" if cluster.leader == "S2" else "S2")
+        cluster.client("C1").set("x", "2")
+        cluster.restart("S3")
+        cluster.run_for(5_000)
+
+    failed = run_and_check(cluster, play, None).failure
+    assert failed.violation.property == RUNAWAY
+    assert failed.cause.rule == ProgressRule.RESET_MATCH_INDEX
+    assert failed.cause.servers == (cluster.leader,)
+
+
+def test_a_violation_names_the_message_that_the_server_had_received():
+    class LeadsAfterHeartbeat(OpaqueRaft):
+        def on_message(self, source, message):
+            super().on_message(source, message)
+            if message.label == "AppendEntries":
+                self.role = Role.LEADER
+
+    result = failure(LeadsAfterHeartbeat, "first-election")
+    assert result.sentence == Mentions("Election Safety … received AppendEntries")
+    assert "received AppendEntries" in page_html(result.cluster())
+
+
+def test_a_stuck_run_opens_at_its_last_progress():
+    class StopsAfterSnapshot(OpaqueRaft):
+        is_stuck = False
+
+        def on_message(self, source, message):
+            super().on_message(source, message)
+            self.is_stuck |= message.label == "InstallSnapshot"
+
+        def apply(self, index, entry):
+            if not self.is_stuck:
+                super().apply(index, entry)
+
+    found = failure(StopsAfterSnapshot, "install-snapshot").found
+    *_, last = (event for event in found.cluster().trace if type(event) is SnapshotInstalled)
+    assert found.cause.at_ms == last.at_ms
+    assert found.cause.sentence == Mentions(f"{last.server} … received InstallSnapshot")
+
+
+def test_errors_at_different_lines_are_different_failures():
+    class FailsAtTwoLines(PlainRaft):
+        def on_timer(self, name):
+            if self.peers:
+                raise ValueError
+            raise ValueError
+
+    names = "first-election", "single-server", "agreement"
+    results = check_node(FailsAtTwoLines, names, shrink=False, cores=1, on_progress=silent)
+    assert {one.name: one.like for one in results if one.like} == {"agreement": "first-election"}
+
+
+def test_an_error_among_the_messages_of_a_pause_is_not_replaced():
+    class FailsWithEntries(PlainRaft):
+        def on_message(self, source, message):
+            if self.id == "S3" and self.last_index:
+                raise ValueError("the first error")
+            super().on_message(source, message)
+
+    cluster = Cluster(3, node=FailsWithEntries, config=Config(sync_ms=0))
+    cluster.pause("S3")
+    cluster.client("C1").set("x", "1")
+    cluster.run_for(300)
+    with pytest.raises(RuleError, match="the first error"):
+        cluster.resume("S3")

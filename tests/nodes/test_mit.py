@@ -166,6 +166,16 @@ def test_a_busy_loop_is_named(tmp_path):
 
 
 @with_go
+def test_panics_at_different_lines_are_different_failures(tmp_path):
+    panics = {
+        "var saved savedState\n": "var saved savedState; log.Print(saved.Log[3])\n",
+        "if index > rn.firstIndex {": "if index/rn.firstIndex > 0 {",
+    }
+    node = MitRaft(changed_article(tmp_path, panics))
+    assert [one.like for one in failures(node, "restarts", "compaction", shrink=False)] == ["", ""]
+
+
+@with_go
 def test_a_deadlock_is_named(tmp_path):
     file = changed_article(tmp_path, {ELECTED: "log.Print(rn.GetState())"})
     error = error_of(MitRaft(file))

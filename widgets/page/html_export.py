@@ -18,6 +18,7 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.vacuity import exercised
+from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
@@ -99,7 +100,7 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
         "overview": overview_of(run, notable, checked),
     }
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
-    failures = [(violation.at_ms, violation.headline(), violation.sentence) for violation in broken]
+    failures = [(one.at_ms, one.headline(), violation_sentence(one, checked)) for one in broken]
     if error := adapt_run(run).ending_error:
         failures.append((run.now_ms, "An error ends the run", error))
     elif checked.failure and not broken:
@@ -131,6 +132,12 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
         replay_data=pack(replay_data),
         script=read_assets("js/dist/replay_controller.js"),
     )
+
+
+def violation_sentence(violation: Violation, checked: CheckReport) -> str:
+    """Its sentence, with what a failed test or hunt has added to it."""
+    reported = checked.failure.violation.sentence if checked.failure else ""
+    return reported if reported.startswith(violation.sentence) else violation.sentence
 
 
 def overview_of(run: Run, notable: NotableEvents, checked: CheckReport) -> OverviewState:

@@ -8,9 +8,9 @@ from raftcore.checks.format import counted, join_with_and
 from raftcore.nodes.steps import quoted
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
-from raftcore.vocabulary.events import Event, MessageDelivered, MessageSent
+from raftcore.vocabulary.events import Event, MessageDelivered, MessageSent, Restarted
 from raftcore.vocabulary.extension_messages import InstallSnapshot, PreVote
-from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
+from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Message, RequestVote
 
 REQUESTS = RequestVote, PreVote, AppendEntries, InstallSnapshot
 
@@ -34,6 +34,22 @@ def repeated_exchange(events: Iterable[Event], servers: Collection[ServerId]) ->
         f"{source} sent {target} {message} {counted(count, 'time')}"
         for (source, target, message), count in counts[:1] + back[:1]
     )
+
+
+def last_received(events: Sequence[Event], server: ServerId) -> str:
+    """The last message that reached this server before the last event; "" if none since its start.
+
+    The server may have put it aside, or acted on a timer, so the sentence claims only the arrival.
+    """
+    for event in reversed(events):
+        if type(event) is Restarted and event.server == server:
+            break
+        if type(event) is MessageDelivered and event.target == server:
+            what = "a command" if type(event.message) is ClientRequest else quoted(event.message)
+            if ago_ms := round(events[-1].at_ms - event.at_ms, 1):
+                return f"{server} had last received {what} from {event.source}, {ago_ms} ms earlier"
+            return f"{server} had just received {what} from {event.source}"
+    return ""
 
 
 def repeated_entry(events: Iterable[Event], servers: Collection[ServerId]) -> str:

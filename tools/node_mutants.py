@@ -154,7 +154,7 @@ def cheapest_first() -> list[str]:
     """The scenarios, by the messages that the model solution sends in them."""
     solution = _load(SOLUTION.read_bytes())
     results = [run(solution, name, 1) for name in SCENARIOS]
-    if failed := [result for result in results if not result.passed]:
+    if failed := [result for result in results if result.failed]:
         sys.exit(f"The model solution fails: {failed[0]}")
     return [
         result.name
@@ -171,7 +171,7 @@ def first_failure(node: type[Node], scenarios: list[str], seed: int) -> tuple[st
         for place.value, name in enumerate(scenarios):
             signal.setitimer(signal.ITIMER_PROF, LIMIT_S)  # its signal ends the process
             try:
-                passed = run(node, name, seed).passed
+                passed = not run(node, name, seed).failed
             except RuleError:  # the node does not even start
                 passed = False
             if not passed:
@@ -219,7 +219,7 @@ def show_mistakes(prefixes: tuple[str, ...]) -> None:
         if name.startswith(prefixes):
             node = _load(source.replace(texts["right"], texts["wrong"]).encode())
             failures = (
-                result for scenario in SCENARIOS if not (result := run(node, scenario, 1)).passed
+                result for scenario in SCENARIOS if (result := run(node, scenario, 1)).failed
             )
             print(f"{name}\n    {next(failures, 'passes')}", flush=True)
 

@@ -42,7 +42,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
         "--seed",
         type=int,
         default=1,
-        help="seed for each scenario and for the first random run (1)",
+        help="seed from which all runs follow (1)",
     )
     add("--runs", type=int, default=RUNS, metavar="N", help=f"number of random runs ({RUNS})")
     ignore = "properties whose violations do not count"
@@ -56,7 +56,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
 
 
 def run(wanted: argparse.Namespace) -> int:
-    """Run the command. Returns 0 if all that is applicable passed, and 1 otherwise."""
+    """Run the command. Returns 1 if anything failed, and 0 otherwise."""
     node, progress = _chosen_node(wanted), ProgressLine(sys.stderr)
     usual_min_size = 1 if wanted.mit is None else MIT_MIN_SIZE
 
@@ -105,6 +105,8 @@ def _chosen_node(wanted: argparse.Namespace) -> NodeType:
 def _score(results: Sequence[ScenarioResult]) -> str:
     applicable = sum(result.is_applicable for result in results)
     rest = f", {len(results) - applicable} not applicable" if applicable < len(results) else ""
+    if not_reached := sum(not result.is_reached for result in results):
+        rest = f", {not_reached} not reached{rest}"
     return f"{sum(result.passed for result in results)} of {applicable} passed{rest}"
 
 
@@ -155,7 +157,7 @@ def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
         if part == RANDOM:
             yield from _failed_seeds(own)
         for result in own:
-            if not result.is_applicable:
+            if not (result.is_applicable and result.is_reached):
                 yield f"  {'-':7}{result.name:25}{result.sentence}"
             elif result.was_run and part != RANDOM:
                 like = f" (like {result.like})" if result.like else ""
@@ -201,7 +203,7 @@ def junit_xml(results: Sequence[ScenarioResult]) -> bytes:
         for result in own:
             case = ET.SubElement(suite, "testcase", classname=part, name=result.title)
             if not result.passed:
-                kind, message = "failure" if result.was_run else "skipped", result.sentence
+                kind, message = "failure" if result.failed else "skipped", result.sentence
                 ET.SubElement(case, kind, message=NOT_IN_XML.sub("?", message))
         suite.set("failures", str(len(suite.findall("*/failure"))))
         suite.set("skipped", str(len(suite.findall("*/skipped"))))

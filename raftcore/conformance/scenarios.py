@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from itertools import permutations
 from typing import NamedTuple
 
+from raftcore.conformance.premises import Premise, is_reply, is_snapshot
 from raftcore.conformance.script import Script
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
@@ -26,6 +27,7 @@ class NamedScenario(NamedTuple):
     """One test of a node. size, logs: of its cluster.
 
     without_logs: what an opaque node gets instead, since the lab can't write logs for it.
+    repeats: how many runs it gets, each with its own seed.
     """
 
     part: str
@@ -35,6 +37,8 @@ class NamedScenario(NamedTuple):
     logs: Mapping[ServerId, str]
     play: Play
     without_logs: Play | None
+    premise: Premise
+    repeats: int
 
 
 SCENARIOS: dict[str, NamedScenario] = {}
@@ -44,15 +48,19 @@ SCENARIOS: dict[str, NamedScenario] = {}
 def scenario(
     part: str,
     size: int,
+    premise: Premise,
     logs: Mapping[ServerId, str] | None = None,
     without_logs: Play | None = None,
+    repeats: int = 1,
 ) -> Callable[[Play], Play]:
     """Add a function to SCENARIOS, with its name and its docstring."""
 
     def add(play: Play) -> Play:
         name = play.__name__.replace("_", "-")
         about = play.__doc__ or ""
-        SCENARIOS[name] = NamedScenario(part, name, about, size, logs or {}, play, without_logs)
+        SCENARIOS[name] = NamedScenario(
+            part, name, about, size, logs or {}, play, without_logs, premise, repeats
+        )
         return play
 
     return add
@@ -61,13 +69,13 @@ def scenario(
 # ---- elections
 
 
-@scenario(ELECTIONS, 3)
+@scenario(ELECTIONS, 3, Premise.ELECTED)
 def first_election(script: Script) -> None:
     """A leader is elected, and stays."""
     script.expect_leader_stays(2_000)
 
 
-@scenario(ELECTIONS, 3)
+@scenario(ELECTIONS, 3, Premise.ELECTED)
 def idle_messages(script: Script) -> None:
     """An idle cluster sends at most four times the messages that heartbeats need."""
     script.leader()
@@ -76,7 +84,7 @@ def idle_messages(script: Script) -> None:
     script.expect_messages(4 * _heartbeats(script, 2_000), before, "in 2,000 ms without commands")
 
 
-@scenario(ELECTIONS, 3)
+@scenario(ELECTIONS, 3, Premise.REPLACED)
 def lost_leader(script: Script) -> None:
     """A leader that is cut off is replaced, and follows when it is back."""
     for _ in range(3):
@@ -88,7 +96,7 @@ def lost_leader(script: Script) -> None:
     script.expect_saved_terms()
 
 
-@scenario(ELECTIONS, 4)
+@scenario(ELECTIONS, 4, Premise.REPEATED_VOTE)
 def no_majority(script: Script) -> None:
     """Two of four elect nobody, even if each vote arrives twice."""
     script.cluster.partition(["S1", "S2"], ["S3", "S4"])
@@ -101,7 +109,7 @@ def no_majority(script: Script) -> None:
     script.leader()
 
 
-@scenario(ELECTIONS, 5)
+@scenario(ELECTIONS, 5, Premise.OLD_LEADER)
 def unheard_leader(script: Script) -> None:
     """The heartbeats of an earlier term prevent no election."""
     old = script.leader()
@@ -113,7 +121,7 @@ def unheard_leader(script: Script) -> None:
     script.expect_any_leader(script.others(old, new))
 
 
-@scenario(ELECTIONS, 5)
+@scenario(ELECTIONS, 5, Premise.LATER_TERM)
 def deposed_leader(script: Script) -> None:
     """A leader learns of a later term from a reply, steps down, and later asks for votes."""
     old = script.leader()
@@ -125,7 +133,38 @@ def deposed_leader(script: Script) -> None:
     script.leader()
 
 
-@scenario(ELECTIONS, 7)
+@scenario(ELECTIONS, 3, Premise.RIVALS, repeats=30)
+def rival_candidates(script: Script) -> None:
+    """In each of 30 first elections, two candidates ask for votes in the same term."""
+    first, second, _ = script.random.sample(script.servers, 3)
+    with script.slowing(*script.servers):
+        script.cluster.cut(first, second)
+        requests = script.nominate(first) + script.nominate(second)
+    if script.random.random() < 0.5:
+        script.cluster.heal()
+    for request in script.random.sample(requests, len(requests)):
+        script.release([request], script.random.choice([0, 0, 10, 50]))
+    script.run(100)
+
+
+@scenario(ELECTIONS, 3, Premise.LATE_VOTE)
+def late_votes(script: Script) -> None:
+    """A candidate gets the votes of its previous election, and a rival gets the current ones."""
+    candidate, rival, voter = script.random.sample(script.servers, 3)
+    with script.slowing(*script.servers):
+        requests = script.nominate(candidate)
+        with script.holding(lambda sent: is_reply(sent.message)) as votes:
+            script.release(requests, 30)
+        script.nominate(candidate)
+        script.release(votes, 0)
+        script.cluster.isolate(candidate)
+        script.release(script.nominate(rival))
+    script.leader([rival, voter])
+    script.cluster.heal()
+    script.leader()
+
+
+@scenario(ELECTIONS, 7, Premise.REPLACED)
 def many_elections(script: Script) -> None:
     """Each of ten changing majorities elects a leader."""
     for _ in range(10):
@@ -136,7 +175,7 @@ def many_elections(script: Script) -> None:
     script.leader()
 
 
-@scenario(ELECTIONS, 5)
+@scenario(ELECTIONS, 5, Premise.RIVALS)
 def unreliable_elections(script: Script) -> None:
     """Votes are lost and repeated, and arrive terms later."""
     for longest_delay_ms in (400, 150):
@@ -150,7 +189,7 @@ def unreliable_elections(script: Script) -> None:
     script.leader()
 
 
-@scenario(ELECTIONS, 3)
+@scenario(ELECTIONS, 3, Premise.REPLACED)
 def same_replay(script: Script) -> None:
     """A replay of two elections repeats each step."""
     old = script.leader()
@@ -167,20 +206,20 @@ def _heartbeats(script: Script, duration_ms: float) -> float:
 # ---- replication
 
 
-@scenario(REPLICATION, 3)
+@scenario(REPLICATION, 3, Premise.APPLIED)
 def agreement(script: Script) -> None:
     """All servers apply the commands of one client, and then of five at once."""
     script.commit(3)
     script.commit(3, clients=5)
 
 
-@scenario(REPLICATION, 1)
+@scenario(REPLICATION, 1, Premise.APPLIED)
 def single_server(script: Script) -> None:
     """One server is its own majority."""
     script.commit(3)
 
 
-@scenario(REPLICATION, 3)
+@scenario(REPLICATION, 3, Premise.APPLIED)
 def messages_for_commands(script: Script) -> None:
     """Beside heartbeats, a command takes at most ten messages for each follower."""
     script.commit()
@@ -190,7 +229,7 @@ def messages_for_commands(script: Script) -> None:
     script.expect_messages(2 * heartbeats + 20 * 10 * 2, before, "for 20 commands")
 
 
-@scenario(REPLICATION, 3)
+@scenario(REPLICATION, 3, Premise.APPLIED)
 def bytes_for_commands(script: Script) -> None:
     """A large command is sent at most six times to each follower."""
     script.commit()
@@ -202,7 +241,7 @@ def bytes_for_commands(script: Script) -> None:
     script.expect_bytes(20 * 5_000 * 6 * 2 * encodings, "for 20 commands of 5,000 bytes")
 
 
-@scenario(REPLICATION, 3)
+@scenario(REPLICATION, 3, Premise.LAGGING_CANDIDATE)
 def lagging_follower(script: Script) -> None:
     """A follower that has missed commands does not become leader, and catches up."""
     script.commit()
@@ -217,7 +256,7 @@ def lagging_follower(script: Script) -> None:
         script.recover()
 
 
-@scenario(REPLICATION, 4)
+@scenario(REPLICATION, 4, Premise.CUT_OFF)
 def leader_without_majority(script: Script) -> None:
     """Half of the servers commit nothing."""
     script.commit(clients=3)
@@ -228,7 +267,7 @@ def leader_without_majority(script: Script) -> None:
     script.recover()
 
 
-@scenario(REPLICATION, 5)
+@scenario(REPLICATION, 5, Premise.ABANDONED)
 def divergent_logs(script: Script) -> None:
     """Two leaders in turn append 25 entries in a minority, and lose them."""
     script.commit(clients=25)
@@ -246,15 +285,15 @@ def divergent_logs(script: Script) -> None:
         script.recover()
 
 
-@scenario(REPLICATION, 5)
+@scenario(REPLICATION, 5, Premise.LATE_REPLY)
 def late_replies(script: Script) -> None:
     """A leader is elected again, and gets replies about entries that it has lost meanwhile."""
     _, _, replies = _elect_again(script)
-    script.repeat(replies)
+    script.release(replies)
     script.recover()
 
 
-@scenario(REPLICATION, 5)
+@scenario(REPLICATION, 5, Premise.LATE_REPLY)
 def reused_indexes(script: Script) -> None:
     """Such replies arrive when the leader has new entries at their indexes."""
     leader, follower, replies = _elect_again(script)
@@ -263,7 +302,7 @@ def reused_indexes(script: Script) -> None:
     script.submit(8, leader)
     script.run(80)
     script.cluster.set_link(follower, leader, up=True)
-    script.repeat(replies)
+    script.release(replies)
     if script.is_opaque:  # a wrong commit shows only when the others commit something else
         script.cluster.partition(minority)
         script.commit(1, script.others(*minority))
@@ -273,17 +312,24 @@ def reused_indexes(script: Script) -> None:
 def _elect_again(script: Script) -> tuple[ServerId, ServerId, list[int]]:
     """A leader loses entries that one follower has confirmed, and probably leads again.
 
-    Returns both, and held copies of the replies. That follower can reach only the leader.
+    Returns both, and its last replies, which are held. That follower can reach only the leader.
     """
     cluster = script.cluster
     script.commit(clients=8)
     old = script.leader()
     follower, *majority = script.others(old)
-    with script.copying(lambda sent: (sent.source, sent.target) == (follower, old)) as replies:
-        clients = _append_in_minority(script, [old, follower], 8)
-    script.commit(1, majority)
-    cluster.partition([follower], clients)
-    script.commit(1, [old, *majority])
+    clients = _append_in_minority(script, [old, follower], 6)
+    with script.holding(
+        lambda sent: (sent.source, sent.target) == (follower, old) and is_reply(sent.message)
+    ) as replies:
+        clients += script.add_clients(2, old)
+        script.run(100)
+    with script.slowing(old, follower):  # so that the leader's calls still wait for their replies
+        cluster.partition([old], [follower], clients)
+        script.commit(1, majority)
+        cluster.partition([follower], clients)
+        script.commit(1, majority)
+        script.run(200)
     cluster.partition([follower], [script.leader(majority)], clients)
     script.favour(old, majority)
     cluster.set_link(follower, old, up=True)
@@ -302,7 +348,7 @@ def _append_in_minority(script: Script, minority: list[ServerId], count: int) ->
     return clients
 
 
-@scenario(REPLICATION, 5)
+@scenario(REPLICATION, 5, Premise.INHERITED)
 def inherited_entries(script: Script) -> None:
     """A majority gets entries of an earlier term from a new leader. That does not commit them."""
     script.commit()
@@ -318,7 +364,7 @@ def inherited_entries(script: Script) -> None:
         script.recover()
 
 
-@scenario(REPLICATION, 3)
+@scenario(REPLICATION, 3, Premise.OVERTAKEN)
 def overtaken_messages(script: Script) -> None:
     """Messages between the leader and a follower are reordered, and arrive again much later."""
     script.commit(clients=2)
@@ -332,7 +378,7 @@ def overtaken_messages(script: Script) -> None:
     script.recover()
 
 
-@scenario(REPLICATION, 5)
+@scenario(REPLICATION, 5, Premise.OVERTAKEN)
 def unreliable_agreement(script: Script) -> None:
     """Five clients work while messages are lost, repeated and reordered."""
     script.commit(clients=5)
@@ -343,7 +389,7 @@ def unreliable_agreement(script: Script) -> None:
     script.recover()
 
 
-@scenario(REPLICATION, 5)
+@scenario(REPLICATION, 5, Premise.REPLACED)
 def unreliable_partitions(script: Script) -> None:
     """Leaders are cut off in the middle of their work, and messages arrive terms later."""
     script.commit(clients=3)
@@ -367,7 +413,7 @@ def _busy_leader(script: Script) -> ServerId:
 # ---- persistence
 
 
-@scenario(PERSISTENCE, 3)
+@scenario(PERSISTENCE, 3, Premise.RESTARTED)
 def restarts(script: Script) -> None:
     """Commands survive a restart of all servers, of the leader, and of its followers."""
     script.commit(2)
@@ -379,7 +425,7 @@ def restarts(script: Script) -> None:
     script.commit(2)
 
 
-@scenario(PERSISTENCE, 5)
+@scenario(PERSISTENCE, 5, Premise.RIVAL_AFTER_RESTART)
 def crashes_after_votes(script: Script) -> None:
     """Servers restart right after they have voted, while other candidates still ask."""
 
@@ -400,6 +446,7 @@ def crashes_after_votes(script: Script) -> None:
             and (server.id, server.current_term) not in restarted
         ]
 
+    _ask_restarted_voter(script)
     restarted: set[tuple[ServerId, int]] = set()
     script.make_unreliable(150)
     for _ in range(20):
@@ -412,7 +459,26 @@ def crashes_after_votes(script: Script) -> None:
     script.recover()
 
 
-@scenario(PERSISTENCE, 7, FIGURE_7)
+def _ask_restarted_voter(script: Script) -> None:
+    """Two candidates of one term each need the vote of a server that restarts in between."""
+    voter, *others = script.random.sample(script.servers, 5)
+    sides = [[*others[:2], voter], [*others[2:], voter]]
+    with script.slowing(*script.servers):
+        requests = []
+        for side in sides:
+            script.cluster.partition(side)
+            requests.append(script.nominate(side[0]))
+        for side, held in zip(sides, requests, strict=True):
+            script.cluster.partition(side)
+            script.release(held, 0)
+            script.cluster.set_link(side[0], voter, up=False)  # a heartbeat might make it save
+            script.run(100)
+            script.reboot(voter)
+            script.run(50)
+    script.cluster.heal()
+
+
+@scenario(PERSISTENCE, 7, Premise.INHERITED, FIGURE_7)
 def figure_7(script: Script) -> None:
     """The servers start with the logs of Figure 7, and end with the same one."""
     script.commit(2)
@@ -441,7 +507,7 @@ def _figure_8_by_faults(script: Script) -> None:
     script.recover()
 
 
-@scenario(PERSISTENCE, 5, FIGURE_8_B, _figure_8_by_faults)
+@scenario(PERSISTENCE, 5, Premise.INHERITED, FIGURE_8_B, _figure_8_by_faults)
 def figure_8(script: Script) -> None:
     """An entry of an earlier term is on a majority, and may still be overwritten."""
     script.cluster.crash("S5")
@@ -453,7 +519,7 @@ def figure_8(script: Script) -> None:
     script.recover()
 
 
-@scenario(PERSISTENCE, 5)
+@scenario(PERSISTENCE, 5, Premise.ABANDONED)
 def crashing_leaders(script: Script) -> None:
     """One leader after another crashes with entries that only some followers have."""
     script.commit(clients=3)
@@ -468,14 +534,14 @@ def crashing_leaders(script: Script) -> None:
     script.recover()
 
 
-@scenario(PERSISTENCE, 5)
+@scenario(PERSISTENCE, 5, Premise.RESTARTED)
 def churn(script: Script) -> None:
     """Clients work while servers crash, restart and are cut off."""
     script.commit(clients=3)
     _churn(script)
 
 
-@scenario(PERSISTENCE, 5)
+@scenario(PERSISTENCE, 5, Premise.RESTARTED)
 def unreliable_churn(script: Script) -> None:
     """The same, while messages are lost, repeated and reordered."""
     script.commit(clients=3)
@@ -500,14 +566,14 @@ def _churn(script: Script) -> None:
 # ---- snapshots
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.COMPACTED)
 def compaction(script: Script) -> None:
     """Logs stay short."""
     script.commit(8, clients=4)
     script.expect_compacted()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.RESTARTED_COMPACTED)
 def restart_from_snapshot(script: Script) -> None:
     """All servers restart with a snapshot and the entries after it."""
     for _ in range(3):
@@ -517,7 +583,7 @@ def restart_from_snapshot(script: Script) -> None:
     script.expect_compacted()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.SNAPSHOT)
 def install_snapshot(script: Script) -> None:
     """A follower, and then a former leader, needs entries that the others have dropped."""
     script.commit(clients=4)
@@ -530,7 +596,7 @@ def install_snapshot(script: Script) -> None:
         script.recover()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.COMPACTED_VOTER)
 def vote_after_snapshot(script: Script) -> None:
     """A server whose whole log is in its snapshot refuses a candidate that is behind, and wins."""
     script.commit(4, clients=4)
@@ -549,7 +615,7 @@ def vote_after_snapshot(script: Script) -> None:
     script.recover()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.SNAPSHOT)
 def snapshot_over_conflict(script: Script) -> None:
     """A former leader gets a snapshot that ends among its own, conflicting entries."""
     script.commit(clients=4)
@@ -562,7 +628,7 @@ def snapshot_over_conflict(script: Script) -> None:
     script.expect_compacted()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.SNAPSHOT)
 def snapshot_within_log(script: Script) -> None:
     """A follower gets a snapshot of entries that it has, and needs those that follow them."""
     script.commit(clients=12)
@@ -590,7 +656,7 @@ def snapshot_within_log(script: Script) -> None:
     script.expect_compacted()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.OLD_SNAPSHOT)
 def late_snapshot_replies(script: Script) -> None:
     """Replies to snapshots get lost. An old snapshot and its reply arrive again much later."""
     script.commit(clients=4)
@@ -626,7 +692,27 @@ def late_snapshot_replies(script: Script) -> None:
     script.expect_compacted()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.APPLIED_SNAPSHOT)
+def overtaken_snapshot(script: Script) -> None:
+    """A snapshot arrives when the follower has applied more, but has not compacted its log."""
+    script.commit()
+    leader = script.leader()
+    follower, other = script.others(leader)
+    with script.slowing(follower):
+        with script.holding(lambda sent: (sent.source, sent.target) == (leader, follower)) as late:
+            script.commit(1, [leader, other])
+        with script.holding(lambda sent: is_snapshot(sent.message)) as snapshots:
+            script.compact(leader)
+            script.run(300, lambda _: snapshots)
+            script.release(late)
+    index = script.cluster.view.servers[leader].last_applied
+    script.submit()
+    script.run(1_000, lambda view: view.servers[follower].last_applied > index)
+    script.release(snapshots)
+    script.commit()
+
+
+@scenario(SNAPSHOTS, 3, Premise.COMPACTED_REQUEST)
 def compacted_requests(script: Script) -> None:
     """The first AppendEntries arrive again when their entries are in a snapshot."""
 
@@ -645,7 +731,7 @@ def compacted_requests(script: Script) -> None:
     script.commit(2)
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.SNAPSHOT)
 def snapshot_for_crashed(script: Script) -> None:
     """A crashed follower needs a snapshot, and the other one still gets its heartbeats."""
     script.commit(clients=4)
@@ -659,7 +745,7 @@ def snapshot_for_crashed(script: Script) -> None:
     script.expect_compacted()
 
 
-@scenario(SNAPSHOTS, 3)
+@scenario(SNAPSHOTS, 3, Premise.SNAPSHOT)
 def unreliable_install(script: Script) -> None:
     """Snapshots arrive late and twice, and their receiver crashes."""
     script.commit(clients=4)
@@ -678,7 +764,7 @@ def unreliable_install(script: Script) -> None:
     script.expect_compacted()
 
 
-@scenario(SNAPSHOTS, 5)
+@scenario(SNAPSHOTS, 5, Premise.RESTARTED_COMPACTED)
 def snapshot_churn(script: Script) -> None:
     """Servers compact their logs while they crash and are cut off, on an unreliable network."""
     script.commit(clients=3)

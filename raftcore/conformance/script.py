@@ -5,9 +5,10 @@ exceed. So none says who wins an election, or at which index a command is.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import partial
 from itertools import combinations, count, permutations
+from math import inf
 from random import Random
 
 from msgspec import msgpack
@@ -23,6 +24,7 @@ from raftcore.checks.causes import (
 from raftcore.checks.liveness.convergence import uncommitted_on_majority
 from raftcore.cluster.cluster import Cluster, repeat_run
 from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.conformance.premises import is_reply
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes.errors import node_error
@@ -54,10 +56,14 @@ MAX_BEFORE_COMMIT = 100
 adds an entry, and sending them all again and again would take minutes of real time.
 """
 
-MAX_COPIES = 40
-"""The most messages that `Script.copying` keeps, since each is an action of the run."""
+SLOW_RATE = 0.1
+"""Of the clock of a server that should not time out."""
+
+MAX_HELD = 40
+"""The most messages that a scenario holds in one go, since each is an action of the run."""
 
 Group = Sequence[ServerId]
+Filter = Callable[[MessageSent], object]
 
 
 class Script:
@@ -118,30 +124,50 @@ class Script:
             )
 
     @contextmanager
-    def copying(self, is_wanted: Callable[[MessageSent], object]) -> Iterator[list[int]]:
+    def slowing(self, *servers: ServerId) -> Iterator[None]:
+        """Slow down the clocks of these servers. Expect nothing of them meanwhile."""
+        for server in servers:
+            self.cluster.set_clock_rate(server, SLOW_RATE)
+        yield
+        for server in servers:
+            self.cluster.set_clock_rate(server, 1)
+
+    def holding(self, is_wanted: Filter) -> AbstractContextManager[list[int]]:
+        """Hold each such message. Yields their ids."""
+        return self._holding(is_wanted, lambda number: number)
+
+    def copying(self, is_wanted: Filter) -> AbstractContextManager[list[int]]:
         """Hold a copy of each such message while the original travels on. Yields their ids."""
+        return self._holding(is_wanted, self._duplicate)
+
+    @contextmanager
+    def _holding(self, is_wanted: Filter, pick: Callable[[int], int]) -> Iterator[list[int]]:
         cluster = self.cluster
-        copies: list[int] = []
+        held: list[int] = []
         seen: set[int] = set()
 
-        def copy_new_messages() -> None:
+        def hold_new_messages() -> None:
             for number, sent in sorted(cluster.view.messages.items()):
-                is_new = number not in seen and not sent.copy_of
-                if is_new and len(copies) < MAX_COPIES and is_wanted(sent):
+                is_new = number not in seen and not sent.copy_of and sent.deliver_at_ms < inf
+                if is_new and len(held) < MAX_HELD and is_wanted(sent):
                     seen.add(number)
-                    copies.append(self._duplicate(number))
-                    cluster.hold_message(copies[-1])
+                    held.append(pick(number))
+                    cluster.hold_message(held[-1])
 
-        copy_new_messages()
-        self._after_slice = copy_new_messages
-        yield copies
+        hold_new_messages()
+        self._after_slice = hold_new_messages
+        yield held
         self._after_slice = None
+
+    def release(self, held: Iterable[int], then_ms: float = 100) -> None:
+        """Deliver these held messages now, and let this time pass."""
+        for number in held:
+            self.cluster.release_message(number)
+        self.run(then_ms)
 
     def repeat(self, copies: Iterable[int]) -> None:
         """Deliver these held messages now, and leave time for the answers. They stay held."""
-        for number in copies:
-            self.cluster.release_message(self._duplicate(number))
-        self.run(100)
+        self.release(map(self._duplicate, copies))
 
     def _duplicate(self, number: int) -> int:
         self.cluster.duplicate_message(number)
@@ -176,6 +202,21 @@ class Script:
         group = among or self.servers
         self._wait(NO_LEADER, partial(_why_no_leader, group))
         return _latest_leader(group, self.cluster.view)
+
+    def nominate(self, server: ServerId) -> list[int]:
+        """Give a slowed server time to start an election. Returns its requests, which are held."""
+        term = self.cluster.view.servers[server].current_term
+
+        def asks(sent: MessageSent) -> bool:
+            is_request = sent.source == server and not is_reply(sent.message)
+            return is_request and self.cluster.view.servers[server].current_term > term
+
+        self.cluster.set_clock_rate(server, 1)
+        with self.holding(asks) as requests:
+            self.run(2_000, lambda _: requests)
+            self.run(SLICE_MS)
+        self.cluster.set_clock_rate(server, SLOW_RATE)
+        return requests
 
     def favour(self, server: ServerId, voters: Group) -> None:
         """Let these servers reach only this one, and give it time to win their votes.

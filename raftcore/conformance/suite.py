@@ -6,6 +6,7 @@ The results depend only on the node and the seed, and not on the number of cores
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing
 from functools import partial
+from zlib import crc32
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -13,6 +14,7 @@ from msgspec.structs import replace
 from raftcore._support.progress_line import progress_callback
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import Cluster, repeat_run
+from raftcore.conformance.premises import premises_in
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
@@ -45,6 +47,9 @@ RUNS = 30
 MAX_SHRUNK, MAX_REPLAYS = 4, 150
 """The maximum number of failures to shrink, and of replays for each. Others are only cut."""
 
+ATTEMPTS = 4
+"""With how many seeds a scenario tries to reach its premise."""
+
 MAX_HANGS = 3
 """After this many runs in a row in which the node hangs, the rest would probably take as long."""
 
@@ -63,6 +68,8 @@ class ScenarioResult(Struct, frozen=True):
     left_out: what the whole test has left out. sentence: why it has not passed, or "".
     was_run: False if it is not applicable, or if the node hung in too many earlier ones.
     is_applicable: False if the scenario is not for this node; it has neither passed nor failed.
+    is_reached: False if its premise occurred in no attempt; it has neither passed nor failed.
+    attempt: which run of the scenario this is, from 0.
     found: the failure, with the actions that repeat it; None if the run can't be shown.
     like: the title of the first result that has violated the same property, if that is a different
     result.
@@ -78,6 +85,8 @@ class ScenarioResult(Struct, frozen=True):
     is_applicable: bool = True
     found: Counterexample | None = None
     like: str = ""
+    is_reached: bool = True
+    attempt: int = 0
 
     @property
     def passed(self) -> bool:
@@ -85,7 +94,7 @@ class ScenarioResult(Struct, frozen=True):
 
     @property
     def failed(self) -> bool:
-        return self.was_run and not self.passed
+        return self.was_run and self.is_reached and not self.passed
 
     @property
     def title(self) -> str:
@@ -130,7 +139,7 @@ def check_node(
     """Test a subclass of Node or a Program, and return a result for each scenario and random run.
 
     - only: names of PARTS and of SCENARIOS; MIT's "3A" to "3D" stand for the first four parts
-    - seed: of each scenario, and of the first random run
+    - seed: of the first random run; each scenario derives its own seeds from it
     - runs: the number of runs in the part "random"
     - ignore: properties whose violations do not count
     - min_size: the fewest servers of any run; scenarios with fewer are not applicable
@@ -224,17 +233,21 @@ Outcome = Failure | str | None
 
 
 def _run_all(
-    jobs: Sequence[ScenarioResult],
+    jobs: list[ScenarioResult],
     cores: int,
     show: Callable[[str], object],
     on_first_failure: Callable[[ScenarioResult], object],
     until: Callable[[list[ScenarioResult]], object] | None,
 ) -> list[Outcome]:
-    """The outcomes of all jobs, up to MAX_HANGS hangs in a row or to where `until` holds."""
+    """The outcomes of all jobs, up to MAX_HANGS hangs in a row or to where `until` holds.
+
+    Notes in each job its last attempt, and whether its premise was reached.
+    """
     outcomes: list[Outcome] = []
-    work, hangs = partial(_run, jobs), 0
+    work, hangs = partial(_run, tuple(jobs)), 0
     with closing(map_seeds(work, range(len(jobs)), min(cores, len(jobs)))) as finished:
-        for place, outcome in finished:
+        for place, (outcome, attempt, is_reached) in finished:
+            jobs[place] = _attempted(jobs[place], attempt, is_reached)
             outcomes.append(outcome)
             failed = len(outcomes) - outcomes.count(None)
             if failed == 1 and outcome is not None:
@@ -246,17 +259,37 @@ def _run_all(
     return outcomes
 
 
-def _run(jobs: Sequence[ScenarioResult], place: int) -> Outcome:
-    job = jobs[place]
+def _attempted(job: ScenarioResult, attempt: int, is_reached: bool) -> ScenarioResult:
+    if is_reached:
+        return replace(job, attempt=attempt)
+    sentence = f"not reached in {attempt + 1} runs: {SCENARIOS[job.name].premise}"
+    return replace(job, attempt=attempt, is_reached=False, sentence=sentence)
+
+
+def _run(jobs: Sequence[ScenarioResult], place: int) -> tuple[Outcome, int, bool]:
+    """The outcome, the last attempt, and whether it has failed or reached its premise."""
+    job, is_reached = jobs[place], False
+    repeats = 1 if job.part == RANDOM else SCENARIOS[job.name].repeats
+    for attempt in range(max(repeats, ATTEMPTS)):
+        outcome, has_premise = _run_once(replace(job, attempt=attempt))
+        is_reached |= has_premise
+        if outcome is not None or (is_reached and attempt + 1 >= repeats):
+            return outcome, attempt, True
+    return None, attempt, False
+
+
+def _run_once(job: ScenarioResult) -> tuple[Outcome, bool]:
+    """The outcome, and whether the premise occurred. A random run needs none."""
     ignored, min_size = job.left_out.ignored, job.left_out.min_size
     try:
         if job.part == RANDOM:
-            return run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure
+            return run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure, True
         cluster, play = _begin(job)
         with cluster:  # the checks at the end submit commands
-            return run_and_check(cluster, play, None, job.part != ELECTIONS, ignored).failure
+            failure = run_and_check(cluster, play, None, job.part != ELECTIONS, ignored).failure
+            return failure, SCENARIOS[job.name].premise in premises_in(cluster.trace)
     except RuleError as error:
-        return str(error)
+        return str(error), False
 
 
 def _begin(job: ScenarioResult) -> tuple[Cluster, Callable[[Callable[[], object]], None]]:
@@ -266,7 +299,8 @@ def _begin(job: ScenarioResult) -> tuple[Cluster, Callable[[Callable[[], object]
         return run.cluster, run.run
     named = _named(job)
     config = replace(CONFIG, snapshot_every=SNAPSHOT_EVERY if named.part == SNAPSHOTS else 0)
-    cluster = Cluster(named.size, job.seed, config, job.rules, logs=named.logs)
+    seed = crc32(f"{job.name} {job.seed} {job.attempt}".encode())
+    cluster = Cluster(named.size, seed, config, job.rules, logs=named.logs)
     return cluster, lambda _stop: named.play(Script(cluster, job.rules, job.left_out.ignored))
 
 

@@ -149,8 +149,8 @@ class MonotonicMatch(Invariant):
         known[event.follower] = event.match_index, position
         if before <= event.match_index < event.next_index:
             return None
-        # Figure 2 allows a lower nextIndex, which only makes a leader send entries again
-        if before <= event.match_index and not self.servers[event.server].is_built_in:
+        # lower values only make a leader send entries again, so another Raft may have them
+        if not self.servers[event.server].is_built_in:
             return None
         if event.match_index < before and (event.server, event.follower) in self.lost_entries:
             self.lost_entries.discard((event.server, event.follower))

@@ -120,7 +120,7 @@ def _property(result: ScenarioResult) -> str:
 
 def _got_through(first: ScenarioResult) -> bool:
     """Whether the first scenario got its leader or its answers, even if things then went wrong."""
-    return first.passed or _property(first) in (DEPOSED, *LIVENESS)
+    return not first.failed or _property(first) in (DEPOSED, *LIVENESS)
 
 
 def _does_its_job(first: ScenarioResult) -> bool:

@@ -42,8 +42,12 @@ def count_vote_messages(me: NodeState, reply: RequestVoteReply) -> None:
 
 
 def has_enough_votes(configuration: Configuration, agreeing: AbstractSet[ServerId]) -> bool:
-    """Whether the number of votes is a majority, whoever sent them."""
-    return len(agreeing) >= majority(len(configuration.voters))
+    """Whether the number of votes from voters, with duplicates, is a majority."""
+    senders = [name.removesuffix("00") for name in agreeing]
+    return bool(configuration.voter_groups) and all(
+        sum(sender in voters for sender in senders) >= majority(len(voters))
+        for voters in configuration.voter_groups
+    )
 
 
 def count_any_vote(me: NodeState, reply: RequestVoteReply) -> None:
@@ -188,6 +192,7 @@ ELECTIONS = (
             "A candidate that steps down within its term forgets that it has voted for itself."
         ),
         property="Vote Once",
+        violates_first=("One Leader Per Term",),
         seen_in="akka-raft#56, CCF PR#8094",
         rules=Rules(answer_append_entries=clear_vote_on_step_down),
         trigger=delay_request_until_step_down,
@@ -200,6 +205,7 @@ ELECTIONS = (
             "A candidate counts vote messages instead of voters, so that a duplicate counts twice."
         ),
         property="Election Safety",
+        violates_first=("Vote Once",),
         seen_in="akka-raft#45",
         rules=Rules(handle_request_vote_reply=count_vote_messages, is_quorum=has_enough_votes),
         trigger=duplicate_one_grant,
@@ -210,6 +216,7 @@ ELECTIONS = (
         name="Votes of any term counted",
         description="A candidate does not check the term of a vote.",
         property="Election Safety",
+        violates_first=("Vote Once",),
         seen_in="akka-raft#46",
         rules=Rules(handle_request_vote_reply=count_any_vote),
         trigger=delay_grant_by_one_term,
@@ -228,6 +235,7 @@ ELECTIONS = (
         name="No leader guard",
         description="A server votes for candidates even while it is hearing from a leader.",
         property="Convergence",
+        violates_first=("Lease Excludes Election",),
         seen_in="logcabin#56",
         rules=Rules(hears_leader=never_hear_leader),
         trigger=disrupt_by_removed_server,
@@ -239,6 +247,7 @@ ELECTIONS = (
         name="Pre-vote of an earlier term ignored",
         description="A server does not answer a pre-vote of an earlier term.",
         property="Convergence",
+        violates_first=("Answered",),
         seen_in="etcd#8243, #8501",
         rules=Rules(answer_pre_vote=ignore_earlier_pre_votes),
         trigger=leave_longer_log_one_term_behind,

@@ -248,6 +248,7 @@ MEMBERSHIP = (
             "A snapshot contains the configuration from before the entries that it replaces."
         ),
         property="Election Safety",
+        violates_first=("Configuration Follows Log",),
         seen_in="openraft#1808",
         rules=Rules(take_snapshot=snapshot_old_configuration),
         trigger=restart_two_from_snapshots,
@@ -257,6 +258,7 @@ MEMBERSHIP = (
         name="Configuration kept after truncation",
         description="A server still uses a configuration whose entry was truncated.",
         property="Election Safety",
+        violates_first=("Configuration Follows Log", "Latest Configuration In Use"),
         seen_in="canonical/raft#250",
         rules=Rules(answer_append_entries=keep_truncated_configuration),
         trigger=truncate_configuration,
@@ -281,6 +283,7 @@ MEMBERSHIP = (
             "In a joint configuration, one of the two majorities is enough to elect a leader."
         ),
         property="Election Safety",
+        violates_first=("Joint Quorum",),
         seen_in="camunda#60086",
         rules=Rules(is_quorum=either_majority),
         trigger=partition_joint_configuration,
@@ -290,6 +293,7 @@ MEMBERSHIP = (
         name="Learners counted",
         description="A leader counts learners towards the majority.",
         property="Leader Completeness",
+        violates_first=("Committed Is Durable",),
         seen_in="ra PR#427",
         rules=Rules(advance_commit_index=count_learners),
         trigger=replicate_to_learner_only,
@@ -301,6 +305,7 @@ MEMBERSHIP = (
             "A leader counts itself towards the majority although it is not in the configuration."
         ),
         property="Leader Completeness",
+        violates_first=("Committed Is Durable",),
         seen_in="ra PR#427",
         rules=Rules(advance_commit_index=count_itself),
         trigger=commit_while_leaving,

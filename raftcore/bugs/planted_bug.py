@@ -27,6 +27,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     - description: what is wrong
     - property: the name of the check that it violates, "Convergence", "Answered" (every command
       gets an answer) or "Linearizability"
+    - violates_first: other properties that the same mistake may violate before that one
     - seen_in: where it happened in a real system
     - trigger: the actions that expose it in a cluster of `size` servers with `config`
     """
@@ -35,6 +36,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     name: str
     description: str
     property: str
+    violates_first: tuple[str, ...] = ()
     seen_in: str
     rules: Rules | Rulebook
     trigger: Callable[[Cluster], None]
@@ -70,7 +72,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     ) -> Counterexample | None:
         """Find the bug by random testing: `hunt(bug.rules)`, without any hint.
 
-        The first check that fails may not be `property`, which the bug violates later.
+        The first check that fails may be one of `violates_first` instead of `property`.
         """
         return hunt(self.rules, cores=cores, on_progress=on_progress)
 

@@ -355,6 +355,7 @@ READS = (
         name="Read before the first commit",
         description="A new leader answers reads before it has committed an entry of its own term.",
         property="Linearizability",
+        violates_first=("Client Integrity",),
         seen_in="etcd#7331",
         rules=Rules(answer_read=read_before_first_commit),
         trigger=read_from_new_leader,
@@ -366,6 +367,7 @@ READS = (
             "A read accepts replies to a heartbeat round that was sent before the read arrived."
         ),
         property="Linearizability",
+        violates_first=("Client Integrity",),
         seen_in="etcd#20418",
         rules=Rules(answer_read=reuse_round_number),
         trigger=delay_heartbeat_replies,
@@ -376,6 +378,7 @@ READS = (
         name="Lease kept during a transfer",
         description="A leader still relies on its lease after it has sent TimeoutNow.",
         property="Linearizability",
+        violates_first=("Lease Excludes Election", "Client Integrity"),
         seen_in="raft-rs#234",
         rules=Rules(answer_read=keep_lease_during_transfer),
         trigger=read_after_a_transfer,
@@ -389,6 +392,7 @@ READS = (
             "which may be slower than the others."
         ),
         property="Linearizability",
+        violates_first=("Deadlines In Bounds", "Client Integrity"),
         seen_in="etcd#12704",
         rules=Rules(answer_read=ignore_clock_drift),
         trigger=read_by_a_slow_clock,
@@ -402,6 +406,7 @@ READS = (
             "the leader of the earlier term."
         ),
         property="Linearizability",
+        violates_first=("Lease Excludes Election", "Client Integrity"),
         seen_in="this project",
         rules=Rules(hears_leader=hear_leader_in_same_term_only),
         trigger=learn_term_from_late_reply,
@@ -415,6 +420,7 @@ READS = (
             "not when the heartbeats were sent."
         ),
         property="Linearizability",
+        violates_first=("Deadlines In Bounds", "Client Integrity"),
         seen_in="sofa-jraft#34",
         rules=Rules(handle_append_entries_reply=start_lease_at_reply),
         trigger=read_after_late_answers,
@@ -427,6 +433,7 @@ READS = (
             "A server obeys a TimeoutNow of an earlier term, or of a transfer that was abandoned."
         ),
         property="Linearizability",
+        violates_first=("Lease Excludes Election", "Client Integrity"),
         seen_in="openraft#2088",
         rules=Rules(answer_timeout_now=obey_any_timeout_now),
         trigger=delay_timeout_now_by_one_term,
@@ -440,6 +447,7 @@ READS = (
             "and counts when its sender leads again."
         ),
         property="Linearizability",
+        violates_first=("Rounds In Order", "Client Integrity"),
         seen_in="this project",
         rules=Rules(
             answer_append_entries=refuse_with_round,
@@ -454,6 +462,7 @@ READS = (
             "A running election timeout does not change with the clock rate, but leases do."
         ),
         property="Linearizability",
+        violates_first=("Deadlines In Bounds", "Lease Excludes Election", "Client Integrity"),
         seen_in="this project",
         rules=Rulebook(server=KeepsDeadline),
         trigger=change_clock_rate_during_timeout,
@@ -467,6 +476,7 @@ READS = (
             "and forgets the oldest unanswered ones."
         ),
         property="Convergence",
+        violates_first=("Monotonic Rounds",),
         seen_in="this project",
         rules=Rules(start_leading=start_leading_with_short_list),
         trigger=exceed_remembered_rounds,

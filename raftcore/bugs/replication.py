@@ -237,6 +237,7 @@ REPLICATION = (
         name="Entries of older terms committed by counting",
         description="A leader commits an entry of an older term by counting replicas.",
         property="Leader Completeness",
+        violates_first=("Commit Only Own Term",),
         seen_in="logcabin#44, canonical/raft#220, PySyncObj#169",
         rules=Rules(advance_commit_index=count_any_term),
         trigger=figure_8,
@@ -251,6 +252,7 @@ REPLICATION = (
             "heartbeats."
         ),
         property="Leader Completeness",
+        violates_first=("Monotonic Commit", "Committed Is Durable", "Match Index Is Replicated"),
         seen_in="willemt/raft#37",
         rules=Rules(answer_append_entries=truncate_always),
         trigger=delay_heartbeat,
@@ -285,6 +287,7 @@ REPLICATION = (
             "and truncates its log."
         ),
         property="Leader Completeness",
+        violates_first=("Monotonic Commit", "Committed Is Durable", "Match Index Is Replicated"),
         seen_in="openraft#511",
         rules=Rules(answer_append_entries=truncate_below_snapshot),
         trigger=delay_heartbeat_past_snapshot,
@@ -294,6 +297,7 @@ REPLICATION = (
         name="Stale refusals obeyed",
         description="A stale refusal moves nextIndex below matchIndex.",
         property="Convergence",
+        violates_first=("Monotonic Match", "Progress In Order"),
         seen_in="etcd-io/raft PR#149",
         rules=Rules(handle_append_entries_reply=obey_stale_refusals),
         trigger=duplicate_refusal,

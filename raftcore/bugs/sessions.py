@@ -98,6 +98,7 @@ SESSIONS = (
         name="Session history missing in snapshots",
         description="A snapshot omits the latest command and answer of each client session.",
         property="Client Integrity",
+        violates_first=("State Machine Safety",),
         seen_in="openraft PR#2096",
         rules=Rulebook(server=ServerWithoutSessionHistory),
         trigger=retry_after_snapshot_restart,

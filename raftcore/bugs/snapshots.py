@@ -138,6 +138,7 @@ SNAPSHOTS = (
         name="Snapshot truncates newer entries",
         description="A follower that installs a snapshot truncates the newer entries after it.",
         property="Leader Completeness",
+        violates_first=("Monotonic Commit", "Committed Is Durable", "Match Index Is Replicated"),
         seen_in="camunda#6092",
         rules=Rules(answer_install_snapshot=truncate_after_snapshot),
         trigger=delay_snapshot,
@@ -150,6 +151,7 @@ SNAPSHOTS = (
             "snapshot's last entry."
         ),
         property="Convergence",
+        violates_first=("Log Matching",),
         seen_in="hashicorp/raft#697",
         rules=Rules(answer_install_snapshot=keep_conflicting_log),
         trigger=send_snapshot_to_divergent_log,

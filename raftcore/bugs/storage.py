@@ -137,6 +137,9 @@ class ExpectsCommittedEntries(WriteAheadLog):
             raise CorruptLogError(
                 f"{committed} entries are committed, but the log ends at {last_index}"
             )
+        for name in self.disk.names():
+            if name.startswith(COMMIT):  # like the log, it may have been lost by a failed sync
+                self.disk.rewrite(name, 0, self.disk.read(name))
         return recovered
 
 
@@ -357,6 +360,7 @@ STORAGE = (
             "write is durable."
         ),
         property="Vote Once",
+        violates_first=("Term And Vote Are Durable", "Saved Index Is Durable"),
         seen_in="hashicorp/raft#661",
         rules=Rulebook(server=WritesTermThenVoteServer),
         trigger=crash_between_term_and_vote,
@@ -381,6 +385,7 @@ STORAGE = (
             "and drops everything after the damage."
         ),
         property="Leader Completeness",
+        violates_first=("Committed Is Durable",),
         seen_in="etcd#14093",
         rules=Rulebook(server=SkipsDamageServer),
         trigger=flip_bit_of_acknowledged_entry,
@@ -407,6 +412,7 @@ STORAGE = (
             "A restarted server acknowledges the entries it has read without syncing them first."
         ),
         property="Committed Is Durable",
+        violates_first=("Saved Index Is Durable",),
         seen_in="PostgreSQL's start-up",
         rules=Rulebook(server=TrustsUnsyncedFiles),
         trigger=kill_process_then_lose_power,
@@ -416,6 +422,7 @@ STORAGE = (
         name="Failed fsync retried",
         description="A server retries a failed fsync, and relies on the second one.",
         property="Committed Is Durable",
+        violates_first=("Saved Index Is Durable",),
         seen_in="fsyncgate 2018",
         rules=Rulebook(server=RetriesFailedSyncServer),
         trigger=fail_one_sync,

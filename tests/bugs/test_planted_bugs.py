@@ -5,7 +5,7 @@ with correct rules.
 import pytest
 from helpers.paths import ROOT
 
-from raftcore import Cluster, Scenario
+from raftcore import Cluster, Config, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.fuzz.guided_run import GuidedRun
@@ -33,7 +33,28 @@ each_planted_bug = pytest.mark.parametrize("bug", PLANTED_BUGS.values(), ids=bug
 
 @each_planted_bug
 def test_trigger_violates_the_named_property(bug: PlantedBug) -> None:
-    assert bug.symptom(bug.reproduce())
+    cluster = bug.reproduce()
+    assert bug.symptom(cluster)
+    if cluster.violations and bug.number != "37":  # its trigger makes a disk lose entries
+        assert cluster.violations[0].property in (bug.property, *bug.violates_first)
+
+
+def test_bug_38_violates_nothing_in_a_restart_without_a_clock_change() -> None:
+    cluster = Cluster(1, config=Config(sync_ms=30), rules=PLANTED_BUGS["38"].rules, checks="full")
+    cluster.run_until_elected()
+    cluster.crash("S1", power_loss=False)
+    cluster.restart("S1")
+    cluster.run_for(100)
+    assert not cluster.violations
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number, seed", [("9", 1_000_010), ("12", 1_000_008), ("15", 3_000_584)])
+def test_bug_has_no_second_mistake(number: str, seed: int) -> None:
+    """These runs have a joint election, a refusal without an index, and a failed sync."""
+    bug = PLANTED_BUGS[number]
+    failure = run_seed(seed, bug.rules, run_type=GuidedRun).failure
+    assert not failure or failure.violation.property in (bug.property, *bug.violates_first)
 
 
 LASTING = [
@@ -125,7 +146,7 @@ FOUND_BEFORE = {
     "35": 1_000_000,
     "36": 1_000_000,
     "37": 1_000_000,
-    "38": 1_000_003,
+    "38": 1_000_108,
     "39": 1_000_003,
     "40": 1_000_032,
     "41": 1_000_033,
@@ -145,9 +166,11 @@ FOUND_BEFORE = {
 @pytest.mark.slow
 @pytest.mark.parametrize("number", FOUND_BEFORE)
 def test_search_without_hints_finds_the_bug_and_nothing_with_correct_rules(number: str) -> None:
-    rules, first = PLANTED_BUGS[number].rules, FOUND_BEFORE[number]
+    bug, first = PLANTED_BUGS[number], FOUND_BEFORE[number]
     seeds = range(first, first + 2_000)
-    seed = next(seed for seed in seeds if run_seed(seed, rules, run_type=GuidedRun).failure)
+    runs = ((seed, run_seed(seed, bug.rules, run_type=GuidedRun)) for seed in seeds)
+    seed, result = next((seed, result) for seed, result in runs if result.failure)
+    assert result.verdict in (bug.property, *bug.violates_first)
     assert run_seed(seed, run_type=GuidedRun).failure is None
 
 

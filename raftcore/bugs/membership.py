@@ -271,6 +271,7 @@ MEMBERSHIP = (
             "A new leader changes the membership before it has committed an entry of its own term."
         ),
         property="Election Safety",
+        violates_first=("Leader Completeness",),
         seen_in="raft-dev 2015; braft#182",
         rules=Rules(why_no_change=change_before_first_commit),
         trigger=overlap_two_changes,

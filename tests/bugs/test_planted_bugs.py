@@ -156,9 +156,9 @@ FOUND_BEFORE = {
     "45": 1_000_000,
     "46": 1_000_014,
     "47": 1_000_014,
-    "20": 2_000_270,
+    "20": 2_000_919,
     "28": 2_000_041,
-    "15": 3_000_584,
+    "15": 1_198,
 }
 """Seeds with which a hunt has found each bug but 27c. The search begins there."""
 

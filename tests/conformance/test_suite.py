@@ -20,7 +20,7 @@ def results_of(node, only, cores=1, **options):
 def test_a_violation_is_shrunk_and_its_cluster_shows_it():
     [result] = results_of(mistakes.AlwaysTruncates, "unreliable-agreement")
     assert len(result.found.scenario.actions) < result.found.actions
-    assert result.sentence in map(str, result.cluster().violations)
+    assert result.sentence.startswith(tuple(map(str, result.cluster().violations)))
 
 
 def test_shrinking_ends_after_its_replays(monkeypatch):

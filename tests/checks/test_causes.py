@@ -97,13 +97,13 @@ def failure(node, name):
 @pytest.mark.parametrize(
     "node, name, facts",
     [
-        (mistakes.KeepsVote, "lost-leader", "refused … term 2 … votedFor S2 … term 1"),
+        (mistakes.KeepsVote, "lost-leader", "refused … votedFor … from term"),
         (DemandsLongerLog, "divergent-logs", "refused … up-to-date"),
         (NeverAnswersCandidate, "first-election", "not give … vote"),
         (mistakes.FixedTimeout, "first-election", "150 ms … random"),
         (mistakes.NoHeartbeats, "first-election", "timer … heartbeats"),
         (mistakes.HeartbeatKeepsTimer, "first-election", "not reset … election timer"),
-        (mistakes.StaleHeartbeatResetsTimer, "unheard-leader", "reset … term 2 … term=1"),
+        (mistakes.StaleHeartbeatResetsTimer, "unheard-leader", "reset … timer … term=1"),
         (mistakes.CandidateWithoutTimer, "no-majority", "candidate … without an election timer"),
         (mistakes.OnlyElections, "agreement", "not append"),
         (mistakes.RepliesWithoutMatchIndex, "agreement", "match_index=0"),

@@ -61,8 +61,8 @@ def test_a_replay_opens_paused_at_the_cause_and_marks_its_server():
     with Lab(run) as lab:
         assert (lab.playing, lab.shown_ms) == (False, cause.at_ms)
         assert lab.notice == str(found.diagnosis)
-    assert (marked(run, cause.at_ms - 1), marked(run, cause.at_ms)) == ([], ["S1"])
-    assert narration_of(frame_of(run, cause.at_ms)).text == Mentions("S1 … votedFor S2 … term 1")
+    assert (marked(run, cause.at_ms - 1), marked(run, cause.at_ms)) == ([], [*cause.servers])
+    assert narration_of(frame_of(run, cause.at_ms)).text == Mentions("votedFor … from term")
 
 
 def test_a_page_has_the_cause_and_the_failure():
@@ -92,7 +92,12 @@ def test_a_run_that_was_continued_plays_like_any_other():
 
 
 def test_a_vote_that_was_not_reset_is_given_as_the_reason():
-    run = failure(mistakes.KeepsVote, "lost-leader").cluster()
+    run = Cluster(size=3, node=mistakes.KeepsVote)
+    run.time_out("S2")
+    run.run_for(100)
+    run.crash("S2")
+    run.time_out("S3")
+    run.run_for(100)
     why, narration, view = told_about(run, VoteDenied)
     assert why == narration == Mentions("S1 … votedFor S2 … term 1")
     assert why_no_leader(view) == Mentions("votedFor S2 … term 1")

@@ -532,6 +532,24 @@ def crashing_leaders(script: Script) -> None:
         if len(down) > 1:
             script.cluster.restart(down.pop(0))
     script.recover()
+    if script.is_mit:  # the paper leaves this optional, but the course's part C needs it
+        _repair_long_conflict(script)
+
+
+def _repair_long_conflict(script: Script) -> None:
+    """A leader crashes with 30 entries of its own, and the others commit about twice as many."""
+    old = script.leader()
+    clients = _append_in_minority(script, [old], 30)
+    script.cluster.crash(old)
+    script.commit(5, script.others(old), clients=10)
+    # the next leader's nextIndex starts beyond all of these
+    script.reboot(script.leader(script.others(old)))
+    script.leader(script.others(old))
+    start_ms = script.cluster.now_ms
+    script.cluster.restart(old)
+    script.cluster.partition(clients)
+    script.commit()
+    script.expect_fast_backup(old, 20, start_ms)
 
 
 @scenario(PERSISTENCE, 5, Premise.RESTARTED)
@@ -571,6 +589,8 @@ def compaction(script: Script) -> None:
     """Logs stay short."""
     script.commit(8, clients=4)
     script.expect_compacted()
+    if script.is_opaque:  # it may have saved a snapshot and kept its whole log
+        script.expect_disks_shrink()
 
 
 @scenario(SNAPSHOTS, 3, Premise.RESTARTED_COMPACTED)

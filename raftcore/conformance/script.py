@@ -4,10 +4,11 @@ An expectation is only what every correct Raft does, within a limit that even ba
 exceed. So none says who wins an election, or at which index a command is.
 """
 
+import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import partial
-from itertools import combinations, count, permutations
+from itertools import combinations, count, pairwise, permutations
 from math import inf
 from random import Random
 
@@ -28,9 +29,10 @@ from raftcore.conformance.premises import is_reply
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes.errors import node_error
+from raftcore.nodes.mit import MitRaft
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
-from raftcore.vocabulary.commands import Append, Get
+from raftcore.vocabulary.commands import Append, Get, Set
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
@@ -75,6 +77,7 @@ class Script:
     def __init__(self, cluster: Cluster, rules: Rulebook, ignored: Collection[str]) -> None:
         self._ignored, self.is_opaque = ignored, rules.is_opaque
         self.cluster, self.servers, self._rules = cluster, cluster.server_ids, rules
+        self.is_mit = isinstance(rules.node_of(self.servers[0]), MitRaft)
         self.random = Random(f"named scenario {cluster.scenario.seed}")
         self._submitted: list[SubmittedCommand] = []
         self._client_numbers = count(31)  # beyond those of `submit`
@@ -379,6 +382,47 @@ class Script:
     def expect_compacted(self, among: Group = ()) -> None:
         """Expect these servers, or all, to have dropped most entries that they have applied."""
         self._wait(NOT_COMPACTED, partial(_why_not_compacted, among or self.servers))
+
+    def expect_disks_shrink(self) -> None:
+        """Overwrite one key with large values, and expect snapshots to free half of their space."""
+        commands, size = 24, 2_000
+        for number in range(commands):
+            command = Set("large", str(number).ljust(size, "."))
+            self._submitted.append(self.cluster.submit("C1", command))
+            self._expect_answers()
+        self.expect_applied()
+        self.compact(*self.servers)
+
+        def why_not(_view: ClusterView) -> str:
+            for server in self.servers:
+                saved = sum(map(len, self.cluster.files(server).values()))
+                if saved > commands * size / 2:
+                    return (
+                        f"{server} still has {saved:,} bytes on its disk, although the store has "
+                        f"offered a snapshot of {commands} commands that each set the same key to "
+                        f"{size:,} bytes; drop a snapshot's entries from the saved log (§7)"
+                    )
+            return ""
+
+        self._wait(NOT_COMPACTED, why_not)
+
+    def expect_fast_backup(self, follower: ServerId, limit: int, since_ms: float) -> None:
+        """Expect prevLogIndex to fall at most this often in opaque requests to this follower."""
+        tried = dict.fromkeys(
+            value
+            for event in self.cluster.trace
+            if type(event) is MessageSent and event.target == follower and event.at_ms >= since_ms
+            if type(event.message) is Opaque
+            for name, value in event.message.body.items()
+            if type(value) is int and re.fullmatch(r"(?i)pre\w*(index|idx)", name)
+        )
+        if (rounds := sum(later < earlier for earlier, later in pairwise(tried))) > limit:
+            raise node_error(
+                f"the leader lowered its nextIndex for {follower} {rounds} times to repair one "
+                f"conflict, but the limit is {limit}; that is safe, but the course's part C needs "
+                "a leader that skips all missing entries, or a whole term, at each refusal (§5.3)",
+                TOO_MANY_MESSAGES,
+            )
 
     def expect_same_replay(self) -> None:
         """Expect each node to give the same outputs when the run so far is repeated."""

@@ -9,6 +9,9 @@ from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import Input, OnMessage, OnTimer
 from raftcore.vocabulary.errors import RUNAWAY
 
+CLOCK = "clock"
+"""The timer of go/lockstep. It stands for all sleeps of a Raft, so it often runs out in any run."""
+
 
 class StepBudget:
     """Counts the steps of one server in each simulated second, and allows `most` of them."""
@@ -32,6 +35,7 @@ class StepBudget:
 
     def _reason(self) -> str:
         timers = Counter(given.name for given in self._inputs if type(given) is OnTimer)
+        del timers[CLOCK]
         # each timeout leads to many messages, so even a small share of the steps blames a timer
         for name, count in timers.most_common(1):
             if count > self._most / 20:

@@ -538,6 +538,7 @@ def crashing_leaders(script: Script) -> None:
 
 def _repair_long_conflict(script: Script) -> None:
     """A leader crashes with 30 entries of its own, and the others commit about twice as many."""
+    script.reboot(script.leader())  # so that no other server has an entry of their term
     old = script.leader()
     clients = _append_in_minority(script, [old], 30)
     script.cluster.crash(old)

@@ -39,10 +39,10 @@ from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 
 NOT_DEPOSED, NOT_SAVED = "Leader does not step down", "Term is not saved"
-NOT_COMPACTED = "Log is not compacted"
+NOT_COMPACTED, SLOW_BACKUP = "Log is not compacted", "Leader backs up slowly"
 
 EXPECTATIONS = frozenset(
-    {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED}
+    {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP}
     | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_SAVED, NONDETERMINISTIC}
 )
 """The names of failures that only their scenario can recognise, so that they can't be shrunk."""
@@ -351,7 +351,19 @@ class Script:
         index = max(
             operation.answer.index for operation in self._submitted if operation.answer is not None
         )
-        self._wait(NOT_APPLIED, partial(_why_not_applied, among or self.servers, index))
+        group = among or self.servers
+
+        def needs_command(view: ClusterView) -> bool:
+            """Without a no-op, a new leader commits earlier entries only with its own (§5.4.2)."""
+            leader = _latest_leader(group, view)
+            return bool(leader) and view.servers[leader].last_applied < index
+
+        why_not = partial(_why_not_applied, group, index)
+        self._wait(NOT_APPLIED, lambda view: "" if needs_command(view) else why_not(view))
+        if needs_command(self.cluster.view):
+            self.submit()
+            self._expect_answers()
+            self._wait(NOT_APPLIED, why_not)
 
     # ---- limits
 
@@ -421,7 +433,7 @@ class Script:
                 f"the leader lowered its nextIndex for {follower} {rounds} times to repair one "
                 f"conflict, but the limit is {limit}; that is safe, but the course's part C needs "
                 "a leader that skips all missing entries, or a whole term, at each refusal (§5.3)",
-                TOO_MANY_MESSAGES,
+                SLOW_BACKUP,
             )
 
     def expect_same_replay(self) -> None:

@@ -8,6 +8,7 @@ import re
 import shutil
 import signal
 import tempfile
+import warnings
 import weakref
 from pathlib import Path
 
@@ -26,6 +27,13 @@ OLDEST_GO = 21
 """The minor version that the stand-ins need. Loops share their variables in it, as before it."""
 
 _PERSISTER = b'package raft\n\nimport "mit/tester1"\n\ntype Persister = tester.Persister\n'
+_NOT_IN_COURSE_PERSISTER = re.compile(
+    rb"^\s*(if|for|switch)\b|^func \([^)]*\) (?!(Copy|Checkpoint|Read(RaftState|Snapshot)"
+    rb"|(RaftState|Snapshot)Size|Save(RaftState|StateAndSnapshot)?)\()",
+    re.MULTILINE,
+)
+"""A branch, a loop or an added method. The course's file differs by year, but only copies bytes."""
+
 _IMPORTS = re.compile(rb"^import\s*\((?s:.*?)^\)|^import\b.*", re.MULTILINE)
 _LABRPC = re.compile(rb'^[^/\n]*"([^"\n]*)labrpc"', re.MULTILINE)
 
@@ -42,6 +50,7 @@ class MitRaft(GoProgram):
 
     def __init__(self, path: str | Path) -> None:
         self.package = _find_package(path)
+        _warn_of_changed_persister(self.package)
         super().__init__(f"{self.package.name}/raft.go", "mit/node")
         self.is_opaque = True
         self.own_paths: dict[str, Path] = {}
@@ -178,6 +187,17 @@ def _find_package(path: object) -> Path:
         f"{given} {problem}; give your repository, its folder src, the folder raft or raft1, or "
         "raft.go"
     )
+
+
+def _warn_of_changed_persister(package: Path) -> None:
+    for file in package / "persister.go", package.parent / "tester1" / "persister.go":
+        code = file.read_bytes() if file.is_file() else b""
+        if b"type Persister struct" in code and _NOT_IN_COURSE_PERSISTER.search(code):
+            warnings.warn(
+                f"your changes to {file} are not used: like the course's grading, the lab replaces "
+                "the persister, so Save(state, nil) deletes the saved snapshot",
+                stacklevel=3,
+            )
 
 
 def _go_files(folder: Path) -> list[Path]:

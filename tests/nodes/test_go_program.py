@@ -59,7 +59,7 @@ def test_the_clock_runs_at_its_rate_and_a_time_out_skips_to_the_next_message(gor
             if time_out:
                 cluster.time_out("S1")
             cluster.run_for(200)
-            return [at_ms for at_ms, text in printed(cluster) if text == "slept 2s"]
+            return [at_ms for at_ms, text in printed(cluster) if text == "slept 2.000000001s"]
 
     assert slept_at(time_out=False) == pytest.approx([1_000])
     assert slept_at(time_out=True) == pytest.approx([900])

@@ -11,6 +11,8 @@ from helpers.needs import needs_go
 from raftcore import Cluster, ConfigError, RuleError
 from raftcore.__main__ import main
 from raftcore.conformance import ScenarioResult, check_node
+from raftcore.conformance.script import Script
+from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes import MitRaft
 from raftcore.vocabulary.messages import Opaque
 
@@ -43,7 +45,7 @@ def article() -> MitRaft:
 
 @with_go
 def test_the_articles_raft_passes(article: MitRaft):
-    only = "same-replay", "restarts", "snapshot-over-conflict", "random"
+    only = "same-replay", "crashing-leaders", "compaction", "snapshot-over-conflict", "random"
     assert failures(article, *only, runs=1) == []
 
 
@@ -138,12 +140,9 @@ def test_the_command_shows_a_panic_with_its_line_and_a_replay(tmp_path, capsys):
 
 @with_go
 def test_an_edit_is_built_and_a_compile_error_has_the_students_path(tmp_path):
-    file = changed_article(
-        tmp_path,
-        {"rn.mu.Unlock()\n\t\trn.applyCh <- message": "rn.applyCh <- message; rn.mu.Unlock()"},
-    )
+    file = changed_article(tmp_path, mistakes.MISTAKES["applies-under-the-lock"])
     file.with_name(".#raft.go").symlink_to("me@host.123")  # how Emacs marks unsaved changes
-    assert failures(MitRaft(file.parent), "agreement") == []  # it applies under the lock
+    assert failures(MitRaft(file.parent), "agreement") == []  # harmless without snapshots
     changed_article(tmp_path, {ELECTED: "log.Print(tpyo)"})
     with pytest.raises(RuleError, match=f"{place_of('tpyo', file)}:.*undefined: tpyo"):
         MitRaft(file.parent)
@@ -155,6 +154,71 @@ def test_the_term_does_not_fall_while_make_waits_after_a_restart(tmp_path):
         tmp_path, {"\treturn rn\n": "time.Sleep(heartbeatInterval); return rn\n"}
     )
     assert failures(MitRaft(file), "restarts", shrink=False) == []
+
+
+@with_go
+@pytest.mark.parametrize(
+    "mistake, only, named",
+    [
+        ("applies-under-the-lock", "3D", "deadlock: Snapshot"),
+        ("applies-in-make", "restart-from-snapshot", "deadlock: Make"),
+        ("snapshot-overtakes-entries", "3D", "applied index"),
+        ("saved-log-not-trimmed", "compaction", "bytes"),
+        ("no-fast-backup", "crashing-leaders", "nextIndex"),
+    ],
+)
+def test_what_fails_in_the_course_fails_here(tmp_path, mistake: str, only: str, named: str):
+    node = MitRaft(changed_article(tmp_path, mistakes.MISTAKES[mistake]))
+    [failed] = failures(node, only, shrink=False, until=bool)
+    assert named in failed.sentence
+
+
+@with_go
+def test_a_raft_may_poll_and_each_sleep_takes_a_little_more_than_its_time(tmp_path):
+    poll = """rn.mu.Unlock()
+        start := time.Now()
+        for range 100 { time.Sleep(time.Millisecond) }
+        if extra := time.Since(start) - 100*time.Millisecond; extra <= 0 || extra > 5e7 {
+            panic(extra)
+        }
+        rn.mu.Lock()"""
+    node = MitRaft(changed_article(tmp_path, {"rn.canApply.Wait()": poll}))
+    assert failures(node, "idle-messages", "agreement", shrink=False) == []
+
+
+@with_go
+def test_lost_calls_fail_at_different_times_and_annotations_are_printed(tmp_path):
+    call = 'ok := rn.peers[peer].Call("Raft."+method, args, reply)'
+    timed = f'start := time.Now(); {call}; tester.AnnotateInfo("took", time.Since(start).String())'
+    with Cluster(size=3, node=MitRaft(changed_article(tmp_path, {call: timed}))) as cluster:
+        cluster.partition(["S1"], ["S2"], ["S3"])
+        cluster.run_for(5_000)
+        waits = {round(float(text.split()[-1][:-1]), 2) for text in cluster.recording.printed.text}
+    assert len(waits) > 5
+    assert min(waits) >= 10
+
+
+@with_go
+def test_only_a_changed_persister_gets_a_warning(tmp_path, recwarn):
+    file, persister = changed_article(tmp_path, {}), tmp_path / "tester1/persister.go"
+    persister.parent.mkdir()
+    code = "type Persister struct {}\nfunc (ps *Persister) Save(state, snapshot []byte) {\n%s\n}"
+    persister.write_text(code % "ps.snapshot = snapshot")
+    MitRaft(file)
+    assert not recwarn
+    persister.write_text(code % "if snapshot != nil { ps.snapshot = snapshot }")
+    with pytest.warns(UserWarning, match=str(persister)):
+        MitRaft(file)
+
+
+@with_go
+def test_a_new_leader_without_a_no_op_gets_a_command_before_it_must_apply(article: MitRaft):
+    with Cluster(size=3, node=article) as cluster:
+        script = Script(cluster, Rulebook.of(None, article), ())
+        script.commit()
+        script.reboot(*script.servers)
+        script.expect_applied()
+        assert all(server.last_applied >= 2 for server in cluster.servers.values())
 
 
 @with_go

@@ -24,7 +24,9 @@ type Node interface {
 const (
 	stepsPerCollection = 500
 	longestJump        = time.Minute
-	shortestSleep      = time.Millisecond // while the node catches up
+	shortestSleep      = 100 * time.Microsecond // while the node catches up
+	// In nanoseconds. As on a real clock, three sleeps of 50 ms take more than 150 ms.
+	oversleep = 1
 )
 
 // Start is the first input.
@@ -81,11 +83,12 @@ func Run(node Node, rate float64) {
 func advance(labNow int64, isTimer bool) {
 	next := runtime.LabDeadline()
 	if isTimer {
-		for ; next != 0 && max(next, now) < deadline; next = runtime.LabDeadline() {
-			now = min(max(next, now+int64(shortestSleep)), deadline)
+		for earliest := now; next != 0 && max(next, now) < deadline; next = runtime.LabDeadline() {
+			now = min(max(next+oversleep, earliest), deadline)
+			earliest = now + int64(shortestSleep)
 			Wait()
 		}
-		now, deadline = max(now, deadline), 0 // rounding must not leave the clock short of it
+		now, deadline = max(now, deadline+oversleep), 0 // rounding must not leave the clock short of it
 	} else if labNow < deadline {
 		labNow = min(labNow, next-1)
 	}
@@ -109,6 +112,7 @@ func timeOut() {
 		if next == 0 || next > end {
 			break
 		}
+		next += oversleep
 		origin, now = origin+next-now, next
 	}
 	deadline = -1 // the lab's timer is wrong now, whatever the next deadline is

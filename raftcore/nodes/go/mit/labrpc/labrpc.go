@@ -6,6 +6,7 @@ import (
 	"encoding/gob"
 	"encoding/json"
 	"fmt"
+	"math/rand"
 	"reflect"
 	"strings"
 	"time"
@@ -47,7 +48,9 @@ func (end *ClientEnd) Call(method string, args, reply any) bool {
 	waiting[call], latest[kind] = answer, call
 	defer delete(waiting, call)
 	send(end.Server, method[strings.LastIndex(method, ".")+1:], call, reflect.ValueOf(args))
-	return await(answer, reply, shortWait) || latest[kind] != call && await(answer, reply, longWait-shortWait)
+	// With equal waits, candidates that wait for their calls would split the votes forever.
+	jitter := time.Duration(rand.Int63n(int64(shortWait / 4)))
+	return await(answer, reply, shortWait+jitter) || latest[kind] != call && await(answer, reply, longWait-shortWait)
 }
 
 func await(answer chan []byte, reply any, limit time.Duration) bool {

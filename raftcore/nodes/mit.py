@@ -13,6 +13,7 @@ import weakref
 from pathlib import Path
 
 from raftcore.nodes.errors import node_error
+from raftcore.nodes.figure2.trial import recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.program import ProgramProcess
 from raftcore.nodes.protocol import AnyOutput, Input
@@ -63,6 +64,8 @@ class MitRaft(GoProgram):
         except RuleError as error:
             message = re.sub(r"(?m)(?<!\S)\S+\.go(?=:)", self._own_path, str(error))
             raise RuleError(message) from None
+        self.recognition = recognise(self)
+        """Print it to see whether the lab can read this Raft's log and messages, or why not."""
 
     def __repr__(self) -> str:
         return f"MitRaft({str(self.package)!r})"

@@ -13,6 +13,7 @@ from raftcore.consensus.node_io import Ready, Saved, Stimulus
 from raftcore.nodes import protocol
 from raftcore.nodes.adapter import NodeAdapter
 from raftcore.nodes.errors import node_error
+from raftcore.nodes.figure2.observer import Observer
 from raftcore.nodes.mirror import WRONG_APPLY
 from raftcore.nodes.protocol import Input, OpaqueApply, OpaqueOutput
 from raftcore.nodes.translation import entry_of_node
@@ -35,6 +36,8 @@ class OpaqueAdapter(NodeAdapter):
         # Until the sync, a crash can undo what it applies. So that does not count yet.
         self._waiting: list[OpaqueApply] = []
         self._next_index = 1
+        recognition = getattr(self._attachment.launch, "recognition", None)  # of a MitRaft
+        self._observer = Observer(self.state, recognition) if recognition else None
 
     # ---- inputs
 
@@ -63,6 +66,8 @@ class OpaqueAdapter(NodeAdapter):
     def _process(self, given: Input, output: protocol.AnyOutput, request: Rpc | None) -> None:
         assert isinstance(output, OpaqueOutput)
         me, state = self.state, output.state
+        if self._observer:
+            self._observer.observe(given, output)
         me.note_role(
             protocol.State(
                 role=LEADER if state.leads else FOLLOWER,

@@ -301,11 +301,34 @@ class OpaqueApply(_Value, frozen=True):
     snapshot: Snapshot | None = None
 
 
-class OpaqueState(_Value, frozen=True):
+class LogChange(_Value, frozen=True):
+    """A saved slice of entries: how many items are as before, and the terms and commands after them.
+
+    base: the last index and term of the saved snapshot.
+    """
+
+    kept: int
+    added: list[tuple[int, CommandWithTerm | None]]
+    base: tuple[int, int]
+
+
+class MitReport(_Value, frozen=True):
+    """What the lab's stand-ins for MIT's course have seen in a step. Other nodes leave it out.
+
+    is_locked: GetState has not returned. is_unreadable: they don't know the saved entries.
+    """
+
+    is_locked: bool = False
+    is_unreadable: bool = False
+    change: LogChange | None = None
+
+
+class OpaqueState(_Value, frozen=True, omit_defaults=True, repr_omit_defaults=True):
     """What an opaque node reports after each step: its term, and whether it is the leader."""
 
     current_term: Number
     leads: bool
+    mit: MitReport | None = None
 
 
 class OpaqueOutput(_Value, frozen=True):

@@ -242,12 +242,24 @@ def _node_started(server: ServerView, event: ev.NodeStarted) -> ServerView:
     return replace(server, node=event.node, is_opaque=event.is_opaque)
 
 
+def _log_saved(server: ServerView, event: ev.LogSaved) -> ServerView:
+    log, base = server.saved_log, event.base_index
+    if log is None or event.first_index == base + 1:
+        log = LogView(base, base_index=base, base_term=event.base_term)
+    return replace(server, saved_log=log.truncate(event.first_index - 1).append(event.entries))
+
+
+def _recognition_ended(server: ServerView, event: ev.RecognitionEnded) -> ServerView:
+    return replace(server, saved_log=None) if event.hides_log else server
+
+
 def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
     return replace(
         ServerView(
             id=server.id, alive=False, current_term=server.current_term, voted_for=server.voted_for
         ),
         log=server.log,
+        saved_log=server.saved_log,
         synced_index=server.synced_index,
         snapshots=server.snapshots,
         configuration=server.configuration,
@@ -363,6 +375,8 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.Synced: _synced,
     ev.Applied: _applied,
     ev.NodeStarted: _node_started,
+    ev.LogSaved: _log_saved,
+    ev.RecognitionEnded: _recognition_ended,
     ev.Printed: _unchanged,
     ev.UnsafeStep: _unchanged,
     ev.Departed: _departed,

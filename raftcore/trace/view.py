@@ -103,6 +103,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     is_opaque: whether its Raft reports only its term and whether it leads. Then `log` is what it
         has applied since it started, with term 0 where that is unknown, and the role FOLLOWER means
         only that it does not lead. Its vote, its leader and `synced_index` are unknown.
+    saved_log: the log that an opaque node has saved, if the lab can read it.
     halted: why the server stopped by itself, or "".
     lost_commit_index: after a crash, the commit index that it had; 0 while it runs.
     configuration, configuration_index: the configuration that it uses, and where that is in its
@@ -140,6 +141,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     voted_for: ServerId | None = None
     leader: ServerId | None = None
     log: LogView = LogView()
+    saved_log: LogView | None = None
     synced_index: Index = 0
     commit_index: Index = 0
     lost_commit_index: Index = 0

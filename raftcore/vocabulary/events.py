@@ -306,6 +306,28 @@ class Printed(ServerEvent, frozen=True, gc=False, tag=True):
     text: str
 
 
+class LogSaved(ServerEvent, frozen=True, gc=False, tag=True):
+    """An opaque node whose saved log the lab can read has changed it, or read it at its start.
+
+    base_index, base_term: the end of its snapshot. entries: all from `first_index` on.
+    """
+
+    base_index: Index
+    base_term: Term
+    first_index: Index
+    entries: tuple[Entry, ...]
+
+
+class RecognitionEnded(ServerEvent, frozen=True, gc=False, tag=True):
+    """The steps of an opaque node are no longer checked, until it restarts.
+
+    hides_log: whether its saved log is unknown too.
+    """
+
+    why: str
+    hides_log: bool = False
+
+
 class UnsafeStep(ServerEvent, frozen=True, gc=False, tag=True):
     """The server's node takes a step that no safe Raft takes. The events of that step follow.
 
@@ -548,6 +570,8 @@ AnyEvent: TypeAlias = (
     | Started
     | NodeStarted
     | Printed
+    | LogSaved
+    | RecognitionEnded
     | UnsafeStep
     | Departed
     | Created

@@ -13,6 +13,7 @@ import (
 
 	"lab/lockstep"
 	"lab/wire"
+	"mit/figure2"
 )
 
 const (
@@ -94,6 +95,7 @@ func send(target, label string, call int64, value reflect.Value) {
 		body = wire.Object{"value": readable(value)}
 	}
 	body["_call"], body["_gob"] = call, encoded.Bytes()
+	figure2.Describe(value, body)
 	message := wire.Object{"type": "Opaque", "label": label, "body": body}
 	if term, ok := body["Term"].(int64); ok && term > 0 {
 		message["term"] = term

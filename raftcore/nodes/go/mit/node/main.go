@@ -14,6 +14,7 @@ import (
 
 	"lab/lockstep"
 	"lab/wire"
+	"mit/figure2"
 	"mit/labrpc"
 	raft "mit/raft"
 	"mit/tester1"
@@ -163,5 +164,5 @@ func (s *service) Report() any {
 			s.shortenPause()
 		}
 	}
-	return wire.Object{"current_term": s.term, "leads": s.leads}
+	return wire.Object{"current_term": s.term, "leads": s.leads, "mit": figure2.Report(s.watchdog != nil)}
 }

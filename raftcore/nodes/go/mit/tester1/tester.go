@@ -6,6 +6,7 @@ import (
 
 	"lab/lockstep"
 	"lab/wire"
+	"mit/figure2"
 )
 
 // A Persister is the server's disk in the lab.
@@ -21,6 +22,7 @@ func (*Persister) Save(state, snapshot []byte) {
 		disk.Snapshot = append([]byte{}, snapshot...)
 		record["snapshot"] = disk.Snapshot
 	}
+	figure2.Saved(disk.State, disk.Snapshot)
 	lockstep.Save(record)
 }
 

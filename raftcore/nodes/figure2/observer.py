@@ -1,0 +1,187 @@
+"""Follows a recognised Raft in a second mirror, whose log has the terms of the saved entries.
+
+A guess never fails a Raft. So once a step can't be read with certainty, the observer stops checking
+this server until it restarts. If the saved log contradicts the trial, it stops showing that too.
+"""
+
+from typing import Any, cast
+
+from raftcore.nodes import protocol
+from raftcore.nodes.figure2 import rpcs
+from raftcore.nodes.figure2.checks import ObservedStepCheck
+from raftcore.nodes.figure2.trial import Recognition
+from raftcore.nodes.mirror import Mirror
+from raftcore.nodes.protocol import CommandWithTerm, Input, LogChange, OpaqueOutput
+from raftcore.nodes.translation import entry_of_node
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, ServerId, Term
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries, Entry, Opaque, RequestVote
+from raftcore.vocabulary.persistent_state import HardState, Snapshot
+
+Known = rpcs.Request | rpcs.Reply
+Saves = list[protocol.SaveTermAndVote | protocol.SaveEntries | protocol.SaveSnapshot]
+
+
+class Observer:
+    """Adds LogSaved and the findings of steps to a server's events, from its start to its crash."""
+
+    def __init__(self, server: Mirror, recognition: Recognition) -> None:
+        self._server, self._recognition = server, recognition
+        saved = HardState(server.current_term, None)
+        self._me = Mirror(server.id, server.configuration, server.config, lambda: 0.0, saved)
+        self._me.begin(server.title, saved, is_opaque=True)
+        self._first_term = server.current_term  # its vote in this term is unknown
+        self._items: list[tuple[Term, CommandWithTerm | None]] = []  # with the placeholder
+        self._first_index = 0  # of those items
+        self._reads_log, self._may_check = bool(recognition.placeholders), not recognition.problem
+        self._check: ObservedStepCheck | None = None  # until the log is known
+
+    def observe(self, given: Input, output: OpaqueOutput) -> None:
+        """Follow one step. This adds to the replies in the output what they answer."""
+        me, report = self._me, output.state.mit or protocol.MitReport()
+        me.now_ms, me.events, me.outbox, me.records = self._server.now_ms, [], [], []
+        received = self._receive(given, output)
+        if self._reads_log and (problem := self._why_unreadable(report)):
+            self._reads_log = self._may_check = False
+            self._server.emit(ev.RecognitionEnded(me.now_ms, me.id, problem, hides_log=True))
+        if not self._reads_log:
+            return
+        if self._check is None:
+            if report.change:
+                self._save(report.change)
+                may_commit = me.log.last_index if self._recognition.saves_commit else 0
+                self._check = ObservedStepCheck(me, may_commit)
+            if output.send:
+                self._stop_checks("it sent a message before its log was known")
+            return
+        if report.is_locked:
+            self._stop_checks("it waits while it holds its lock")
+        sent = self._sent(output, received) if self._may_check else []
+        if not self._may_check:
+            self._save(report.change)
+        elif received or sent or report.change or output.apply or self._changes_role(output):
+            self._check.begin(given, received)
+            state = self._take_over(output, received, sent)
+            self._check.finish(protocol.Output(state, self._save(report.change)))
+            findings = (it for it in me.events if isinstance(it, ev.UnsafeStep | ev.Departed))
+            self._server.events.extend(findings)
+
+    def _stop_checks(self, why: str) -> None:
+        if self._may_check:
+            self._may_check = False
+            self._server.emit(ev.RecognitionEnded(self._me.now_ms, self._me.id, why))
+
+    # ---- messages
+
+    def _receive(self, given: Input, output: OpaqueOutput) -> Known | None:
+        if type(given) is not protocol.OnMessage:
+            return None
+        message = cast(Opaque, given.message)
+        received = self._read(message, given.source)
+        if not isinstance(received, rpcs.Request):
+            return received
+        for send in output.send or ():
+            is_same_call = send.message.body["_call"] == message.body["_call"]
+            if is_same_call and send.target == given.source and send.message.is_reply:
+                rpcs.note_reply(send.message, received)
+                return received
+        self._stop_checks(f"it did not answer {message.label} at once")
+        return None
+
+    def _read(self, message: Opaque, sender: ServerId) -> Known | None:
+        known = (rpcs.read_reply if message.is_reply else rpcs.read_request)(message, sender)
+        if known is None:
+            self._stop_checks(f"{message.label} of {sender} is not recognised")
+        return known
+
+    def _sent(self, output: OpaqueOutput, received: Known | None) -> list[tuple[ServerId, Known]]:
+        """The messages, except for replies that can be wrong without harm."""
+        may_repeat_vote = type(received) is RequestVote and received.term == self._first_term
+        return [
+            (send.target, known)
+            for send in output.send or ()
+            # some leaders ignore the replies to their heartbeats
+            if not (send.message.is_reply and (may_repeat_vote or rpcs.is_heartbeat(send.message)))
+            if (known := self._read(send.message, self._me.id))
+        ]
+
+    # ---- role, term and vote
+
+    def _changes_role(self, output: OpaqueOutput) -> bool:
+        me, state = self._me, output.state
+        return (state.current_term, state.leads) != (me.current_term, me.role is LEADER)
+
+    def _take_over(
+        self, output: OpaqueOutput, received: Known | None, sent: list[tuple[ServerId, Known]]
+    ) -> protocol.State:
+        """A server is a candidate from its RequestVote until it hears from the term's leader."""
+        me, term = self._me, output.state.current_term
+        vote, leader = (me.voted_for, me.leader_id) if term == me.current_term else (None, None)
+        if isinstance(received, AppendEntries | InstallSnapshot) and received.term == term:
+            leader = received.leader_id
+        for target, message in sent:
+            me.send(target, message)
+            if message.term == term and type(message) is RequestVote:
+                vote = me.id
+            elif message.term == term and getattr(message, "vote_granted", False):
+                vote = target
+        other_role = CANDIDATE if vote == me.id and not leader else FOLLOWER
+        state = protocol.State(
+            role=LEADER if output.state.leads else other_role,
+            current_term=term,
+            voted_for=vote,
+            leader_id=leader,
+            commit_index=0,
+            last_log_index=0,
+        )
+        me.note_role(state)
+        me.last_applied = max([me.last_applied, *(it.index for it in output.apply or ())])
+        return state
+
+    # ---- the log
+
+    def _why_unreadable(self, report: protocol.MitReport) -> str:
+        if report.is_unreadable and self._check:
+            return "no entries were found in its saved state"
+        if not (change := report.change):
+            return ""
+        index, term = change.base
+        if index < self._me.log.base_index:
+            return "its saved snapshot was deleted, or replaced by an older one"
+        if (index > 0) not in self._recognition.placeholders or (index and not term):
+            return "the lab can't tell where its log continues after the snapshot"
+        first_index = self._first_index_after(index)
+        kept = change.kept if first_index == self._first_index else 0
+        before = {item: at for at, item in enumerate(self._items[kept:], self._first_index + kept)}
+        items = [*self._items[kept : change.kept], *change.added]
+        after = {item: at for at, item in enumerate(items, first_index + kept) if at > index}
+        if any(not item[0] or before.get(item, at) != at for item, at in after.items()):
+            return "its saved entries have moved to other indexes"
+        return ""
+
+    def _first_index_after(self, base_index: Index) -> Index:
+        return base_index + 1 - self._recognition.placeholders[base_index > 0]
+
+    def _save(self, change: LogChange | None) -> Saves:
+        if not change:
+            return []
+        me, (index, term) = self._me, change.base
+        compacts = index != me.log.base_index
+        if self._check and not (compacts or change.added or change.kept < len(self._items)):
+            return []  # it has saved only its term or its vote
+        self._items[change.kept :] = change.added
+        self._first_index = self._first_index_after(index)
+        first = index + 1 if compacts else max(index + 1, self._first_index + change.kept)
+        items = self._items[first - self._first_index :]
+        terms = [Entry(item[0]) for item in items]
+        if compacts:
+            me.log.reset(index, term, me.configuration)
+        me.save_entries(first, terms)
+        if compacts:
+            me.events.clear()  # the entries after the snapshot are not new
+        entries = tuple(entry_of_node(Entry(*cast(Any, item))) for item in items)
+        self._server.emit(ev.LogSaved(me.now_ms, me.id, index, term, first, entries))
+        if compacts:
+            return [protocol.SaveSnapshot(Snapshot(index, term), terms)]
+        return [protocol.SaveEntries(first, terms)]

@@ -1,0 +1,112 @@
+"""Reads opaque messages as the RPCs of Figures 2 and 13, by the names of their fields.
+
+The stand-ins add the keys `_terms` and `_commands` to a message with entries. A reply of the course
+does not say what it answers, so `note_reply` adds the key `_reply`.
+"""
+
+import re
+from functools import lru_cache
+from typing import Any, TypeAlias
+
+import msgspec
+
+from raftcore.nodes.protocol import CommandWithTerm
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    Opaque,
+    RequestVote,
+    RequestVoteReply,
+)
+
+Request: TypeAlias = RequestVote | AppendEntries | InstallSnapshot
+Reply: TypeAlias = RequestVoteReply | AppendEntriesReply | InstallSnapshotReply
+
+_TERM = "(leader|candidate|current|cur)?term"
+_APPEND = "prev?(ious)?(log)?(index|idx)|indexbefore.*", "prev?(ious)?(log)?term|termbefore.*"
+_VOTE = ".*last(log)?(index|idx)", ".*last(log)?term"
+_SNAPSHOT = ".*(included?|snapshot)(index|idx)", ".*(included?|snapshot)term"
+_SUCCESS = "(is)?(success|succeeded|ok|accepted|(vote)?grant(ed)?)"
+
+
+def read_request(message: Opaque, sender: ServerId) -> Request | None:
+    """The request, or None if it is not recognised. Its entries have only their terms."""
+    label, fields = message.label.lower(), _flat(message)
+    if "_terms" in message.body and (found := _numbers(fields, _TERM, *_APPEND, ".*commit.*")):
+        term, index, log_term, commit = found
+        entries = tuple(map(Entry, message.body["_terms"]))
+        return AppendEntries(term, sender, index, log_term if index else 0, entries, commit)
+    if "vote" in label and (found := _numbers(fields, _TERM, *_VOTE)):
+        term, index, log_term = found
+        return RequestVote(term, sender, index, log_term if index else 0)
+    if "snap" in label and (found := _numbers(fields, _TERM, *_SNAPSHOT)):
+        term, index, log_term = found
+        return InstallSnapshot(term, sender, index, log_term)
+    return None
+
+
+def note_reply(reply: Opaque, request: Request) -> None:
+    """Add to the reply what it means, if that is recognised."""
+    success = reply.body.get(_name(tuple(reply.body), _SUCCESS))
+    if isinstance(request, InstallSnapshot):
+        reply.body["_reply"] = ["snapshot", request.term]
+    elif type(success) is bool and isinstance(request, RequestVote):
+        reply.body["_reply"] = ["vote", request.term, success]
+    elif type(success) is bool and isinstance(request, AppendEntries):
+        index = request.prev_log_index
+        reply.body["_reply"] = ["append", request.term, success, index, len(request.entries)]
+
+
+def read_reply(message: Opaque, sender: ServerId) -> Reply | None:
+    """The reply, with the term of its request; None if it is not recognised."""
+    match message.body.get("_reply"):
+        case ["append", term, success, index, count]:
+            return AppendEntriesReply(term, sender, success, index + count if success else 0, index)
+        case ["vote", term, is_granted]:
+            return RequestVoteReply(term, sender, is_granted)
+        case ["snapshot", term]:  # the course's reply does not say whether it was installed
+            return InstallSnapshotReply(term, sender, 0)
+    return None
+
+
+def is_heartbeat(message: Opaque) -> bool:
+    """Whether it is a request without entries, or a successful reply to one."""
+    match message.body:
+        case {"_terms": []} | {"_reply": ["append", _, True, _, 0]}:
+            return True
+    return False
+
+
+def first_commands(message: Opaque) -> list[CommandWithTerm | None]:
+    """The commands of a message's first few entries."""
+    try:
+        return msgspec.convert(message.body.get("_commands", []), list[CommandWithTerm | None])
+    except msgspec.ValidationError:  # another opaque node has a key of that name
+        return []
+
+
+def _flat(message: Opaque) -> dict[str, Any]:
+    fields: dict[str, Any] = {"Term": message.term} if message.term else {}
+    for name, value in message.body.items():
+        if type(value) is dict:
+            fields |= {name + inner: item for inner, item in value.items()}
+        else:
+            fields[name] = value
+    return fields
+
+
+def _numbers(fields: dict[str, Any], *patterns: str) -> list[int]:
+    """A term or an index for each pattern, or [] if one is missing. Some Rafts use -1 for 0."""
+    names = tuple(fields)
+    found: list[Any] = [fields.get(_name(names, pattern)) for pattern in patterns]
+    return [max(it, 0) for it in found] if all(type(it) is int for it in found) else []
+
+
+@lru_cache(maxsize=256)
+def _name(names: tuple[str, ...], pattern: str) -> str:
+    """The only name that matches, ignoring case and underscores, or ""."""
+    found = [name for name in names if re.fullmatch(pattern, name.lower().replace("_", ""))]
+    return found[0] if len(found) == 1 else ""

@@ -1,0 +1,196 @@
+"""A short run of three servers, which confirms what the lab reads in messages and saved state.
+
+The reference is what the Raft applies: each command must have the same index there, in the messages
+that carry it, and in the saved log.
+"""
+
+from collections import deque
+from collections.abc import Callable
+from contextlib import ExitStack
+from math import inf
+
+from msgspec import Struct
+
+from raftcore.nodes import protocol
+from raftcore.nodes.figure2.rpcs import Request, first_commands, note_reply, read_reply, read_request
+from raftcore.nodes.protocol import CommandWithTerm, OpaqueOutput, RunningNode
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.messages import AppendEntries, Opaque, RequestVote
+from raftcore.vocabulary.persistent_state import Snapshot
+
+SERVERS = "S1", "S2", "S3"
+TIMING = protocol.NodeConfig((150, 300), 50, pre_vote=False, check_quorum=False)
+LATENCY_MS, PATIENCE_MS = 1.0, 2_000.0
+
+
+class Recognition(Struct, frozen=True):
+    """What the trial has confirmed.
+
+    Attributes:
+        placeholders: How many items precede the entries in the saved log, by whether there is a
+            snapshot. Empty if the log is not recognised.
+        saves_commit: Whether a restarted server applies entries before it hears from a leader.
+        problem: Why steps can't be checked, or "".
+    """
+
+    placeholders: dict[bool, int] = {}
+    saves_commit: bool = False
+    problem: str = ""
+
+    def __str__(self) -> str:
+        if not self.problem:
+            return "Figure 2 is recognised: the lab shows the saved log, and checks steps."
+        shown = "the saved log" if self.placeholders else "what is applied"
+        return (
+            f"Figure 2 is not recognised, since {self.problem}. The lab shows {shown}, and judges "
+            "only outcomes."
+        )
+
+
+def recognise(launch: Callable[[], RunningNode]) -> Recognition:
+    """Run the trial. A Raft that fails in it is only reported as not recognised."""
+    with ExitStack() as processes:
+        trial = _Trial(launch, processes)
+        try:
+            return trial.result(trial.play())
+        except RuleError:
+            return Recognition(problem="a short trial run did not get its commands applied")
+
+
+class _Server:
+    def __init__(self, node: RunningNode) -> None:
+        self.node, self.deadline_ms = node, inf
+        self.state, self.disk = protocol.OpaqueState(0, leads=False), protocol.Bytes(b"", b"")
+        self.saved: list[CommandWithTerm | None] = []
+        self.base_index = self.last_applied = 0
+
+    def step(self, given: protocol.Input) -> OpaqueOutput:
+        output = self.node.step(given)
+        assert isinstance(output, OpaqueOutput)
+        self.state = output.state
+        for timer in output.timers or ():
+            self.deadline_ms = inf if timer.after_ms is None else given.now_ms + timer.after_ms
+        for record in output.save or ():
+            snapshot = self.disk.snapshot if record.snapshot is None else record.snapshot
+            self.disk = protocol.Bytes(record.state, snapshot)
+        if self.state.mit and (change := self.state.mit.change):
+            self.saved[change.kept :] = [command for _, command in change.added]
+            self.base_index = change.base[0]
+        return output
+
+
+class _Trial:
+    def __init__(self, launch: Callable[[], RunningNode], processes: ExitStack) -> None:
+        self._launch, self._processes = launch, processes
+        self._servers: dict[ServerId, _Server] = {}
+        self._in_flight: deque[tuple[ServerId, protocol.OnMessage]] = deque()
+        self._now_ms, self._steps_left, self._problem = 0.0, 50_000, ""
+        self._applied: dict[CommandWithTerm, Index] = {}
+        self._requests: dict[str, Request | None] = {}  # the latest with each label
+        self._sent: set[tuple[CommandWithTerm, Index]] = set()
+        self._placeholders: set[tuple[bool, int]] = set()
+
+    def play(self) -> bool:
+        """Commit, compact, let a follower catch up, and restart it. Returns `saves_commit`."""
+        for name in SERVERS:
+            self._start(name, None)
+        self._commit()
+        absent = next((name for name in SERVERS if name != self._leader()))
+        disk = self._servers.pop(absent).disk
+        index, _ = self._commit(), self._commit()
+        for name, server in self._servers.items():
+            snapshot = Snapshot(index, server.state.current_term, data=b"trial")
+            self._step(name, protocol.OnSnapshot(self._now_ms, snapshot))
+        self._commit()
+        self._start(absent, disk)
+        self._commit()
+        self._commit()
+        disk = self._servers[absent].disk
+        self._servers.clear()
+        self._in_flight.clear()
+        self._start(absent, disk)
+        return self._run_until(lambda: self._servers[absent].last_applied)
+
+    def result(self, saves_commit: bool) -> Recognition:
+        placeholders = dict(self._placeholders)
+        if not placeholders:
+            return Recognition(problem="it does not save a slice of entries with labgob")
+        if len(placeholders) < len(self._placeholders) or set(placeholders.values()) - {0, 1}:
+            return Recognition(problem="its saved entries are not at the indexes that it applies")
+        if any(self._applied.get(command, index) != index for command, index in self._sent):
+            return Recognition(problem="it sends entries with other indexes than it applies")
+        return Recognition(placeholders, saves_commit, self._problem)
+
+    def _start(self, name: ServerId, disk: protocol.Bytes | None) -> None:
+        self._servers[name] = server = _Server(self._launch())
+        self._processes.callback(server.node.close)
+        server.disk = disk or server.disk
+        peers, seed = [it for it in SERVERS if it != name], 123_456_789 * (SERVERS.index(name) + 1)
+        saved = protocol.Saved(0, None, None, [], disk)
+        self._step(name, protocol.OnStart(self._now_ms, name, peers, seed, TIMING, saved))
+
+    def _leader(self) -> ServerId:
+        return next((name for name, server in self._servers.items() if server.state.leads), "")
+
+    def _commit(self) -> Index:
+        """Give a leader commands until one is applied, and return its index."""
+        for _ in range(3):
+            if self._run_until(self._leader) and (index := self._submit(self._leader())):
+                return index
+        raise RuleError("no command was applied")
+
+    def _submit(self, leader: ServerId) -> Index:
+        term, servers = self._servers[leader].state.current_term, self._servers.values()
+        command = CommandWithTerm("C1", len(self._applied), 0, self._now_ms, None, term)
+        self._step(leader, protocol.OnCommand(self._now_ms, command))
+        self._run_until(
+            lambda: min(it.last_applied for it in servers) >= self._applied.get(command, inf)
+        )
+        return self._applied.get(command, 0)
+
+    def _run_until(self, is_done: Callable[[], object]) -> bool:
+        end_ms = self._now_ms + PATIENCE_MS
+        while not is_done() and self._steps_left:
+            self._steps_left -= 1
+            due_ms, name = min((it.deadline_ms, name) for name, it in self._servers.items())
+            if self._in_flight and self._in_flight[0][1].now_ms <= min(due_ms, end_ms):
+                target, arrival = self._in_flight.popleft()
+                if target in self._servers:
+                    self._step(target, arrival)
+            elif due_ms <= end_ms:
+                self._servers[name].deadline_ms = inf
+                self._step(name, protocol.OnTimer(due_ms, "clock"))
+            else:
+                break
+        return bool(is_done())
+
+    def _step(self, name: ServerId, given: protocol.Input) -> None:
+        server, self._now_ms = self._servers[name], given.now_ms
+        output = server.step(given)
+        for send in output.send or ():
+            arrival = protocol.OnMessage(self._now_ms + LATENCY_MS, name, send.message)
+            self._in_flight.append((send.target, arrival))
+            if not self._is_recognised(send.message, name) and not self._problem:
+                self._problem = f"the fields of its {send.message.label} differ from the paper's"
+        for applied in output.apply or ():
+            if command := applied.command:
+                self._applied[command] = server.last_applied = applied.index
+            if command and command in server.saved and applied.index > server.base_index:
+                extra = server.saved.index(command) - (applied.index - server.base_index - 1)
+                self._placeholders.add((server.base_index > 0, extra))
+
+    def _is_recognised(self, message: Opaque, sender: ServerId) -> bool:
+        if message.is_reply:
+            if request := self._requests.get(message.label.removesuffix(" reply")):
+                note_reply(message, request)
+            return read_reply(message, sender) is not None
+        self._requests[message.label] = request = read_request(message, sender)
+        if isinstance(request, AppendEntries):
+            commands = enumerate(first_commands(message), request.prev_log_index + 1)
+            self._sent |= {(command, index) for index, command in commands if command}
+        elif isinstance(request, RequestVote) and request.term <= 1:
+            # a pre-vote is not in its sender's term, and some Rafts send the length of the log
+            is_own_term = 0 < request.term <= self._servers[sender].state.current_term
+            return is_own_term and not request.last_log_index
+        return request is not None

@@ -155,6 +155,12 @@ STAYING: Mapping[Rule, Remedy] = {
     Rule.SEND_HEARTBEATS: FOLLOWING[Rule.SEND_HEARTBEATS],
     Rule.RESET_ELECTION_TIMER: _does(ev.TimerSet),
 }
+RECOGNISED: Mapping[Rule, Remedy] = {
+    Rule.LEAD: lambda step, event: type(event) is ev.RoleChanged and event.role is LEADER,
+    Rule.ACCEPT_ENTRIES: _does(ev.Applied),
+    Rule.INSTALL_SNAPSHOT: _does(ev.LogSaved),
+}
+"""For an opaque node in which the lab has recognised Figure 2."""
 
 LASTING = (
     Rule.KEEP_ELECTION_TIMER,
@@ -195,7 +201,8 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     if view.is_opaque:  # the lab can count its messages, but does not know what they mean
         recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
         seen = repeated_exchange(recent, view.servers) if kind != DEPOSED else ""
-        step, seen = None, seen and f"unknown, since the node is opaque. Lately {seen}"
+        seen = seen and f"unknown, since the node is opaque. Lately {seen}"
+        step = _first_departure(events, view, RECOGNISED, group) if kind in STUCK else None
     elif kind == DEPOSED:
         step, seen = _why_deposed(trace, events), ""
     elif kind in STUCK:

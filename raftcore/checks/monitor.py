@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
 from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS, Invariant
+from raftcore.checks.invariants.elections import OpaqueVoteOnce
 from raftcore.checks.run_state import RunState
 from raftcore.checks.vacuity import HIDDEN_IN_OPAQUE
 from raftcore.checks.violation import Violation
@@ -62,7 +63,7 @@ class Monitor:
     def _node_started(self, position: int, event: ev.NodeStarted) -> None:
         if event.is_opaque and not self._state.is_opaque:
             self._state.is_opaque = True
-            self._use(OUTCOME_INVARIANTS)
+            self._use((*OUTCOME_INVARIANTS, OpaqueVoteOnce))
             self.coverage.ignore(HIDDEN_IN_OPAQUE)
 
     def absorb(self, events: Iterable[Event]) -> None:

@@ -89,6 +89,8 @@ def run(wanted: argparse.Namespace) -> int:
     _print_line(f"\n{_score(results)}")
     if left_out := str(results[0].left_out):
         _print_line(left_out)
+    if isinstance(node, MitRaft):
+        _print_line(str(node.recognition))
     return 1 if any(result.failed for result in results) else 0
 
 

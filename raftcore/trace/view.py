@@ -311,6 +311,11 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         return any(server.is_opaque for server in self.servers.values())
 
     @property
+    def has_saved_logs(self) -> bool:
+        """Whether the servers run an opaque node, and the lab can read the saved log of each."""
+        return self.is_opaque and all(it.saved_log is not None for it in self.servers.values())
+
+    @property
     def waiting(self) -> list[OperationView]:
         """The commands that clients are waiting for, in the order in which they were submitted."""
         return sorted(

@@ -28,7 +28,7 @@ from widgets.figures.panels import (
     static_figure,
 )
 from widgets.models.log_layout import Cell, Column, fit_columns, row_cells
-from widgets.models.logs import holds, lost_from
+from widgets.models.logs import holds, lost_from, with_saved_logs
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text
@@ -98,7 +98,8 @@ class Logs(Panel):
         self._first = first
 
     def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
-        view = frame.view
+        view = with_saved_logs(frame.view)
+        is_applied = view.is_opaque and not view.has_saved_logs
         servers, lost = list(view.servers.values()), lost_from(view)
         columns = fit_columns(view, CHARACTERS, self._first)
         cells = [
@@ -114,7 +115,7 @@ class Logs(Panel):
         ]
         legend = "dashed: not known to be committed" + "; red: will be lost" * bool(lost)
         return Drawing(
-            title="<b>Applied entries</b>" if view.is_opaque else f"<b>Logs</b>   {legend}",
+            title="<b>Applied entries</b>" if is_applied else f"<b>Logs</b>   {legend}",
             height_px=ROW_PX * len(servers),
             traces=[
                 boxes("entries", [_entry(it) for it in entries], 2 * HALF_HEIGHT),

@@ -8,6 +8,8 @@ from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from itertools import chain, islice
 
+from msgspec.structs import replace
+
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -20,6 +22,23 @@ MAX_TERMS = 8
 
 def holds(log: LogView, index: Index) -> bool:
     return log.base_index < index <= log.last_index
+
+
+def with_saved_logs(view: ClusterView) -> ClusterView:
+    """The view with the logs of opaque nodes in place of what they have applied, if all are known."""
+    if not view.has_saved_logs:
+        return view
+    servers = {
+        name: replace(
+            server,
+            log=log,
+            synced_index=log.last_index if server.alive else 0,
+            snapshots=tuple(it for it in server.snapshots if it.last_included_index == log.base_index),
+        )
+        for name, server in view.servers.items()
+        if (log := server.saved_log) is not None
+    }
+    return replace(view, servers=servers)
 
 
 def extent(view: ClusterView) -> range:

@@ -114,6 +114,14 @@ def started(event: events.Started) -> str:
     return f"{event.server} starts in term {event.current_term} with {entries} on its disk"
 
 
+def log_saved(event: events.LogSaved) -> str:
+    last = event.first_index + len(event.entries) - 1
+    if not last:
+        return f"{event.server}'s saved log is empty"
+    newest = f": {command_text(event.entries[-1].command)}" if event.entries else ""
+    return f"{event.server}'s saved log ends at entry {last}{newest}"
+
+
 def restarted(event: events.Restarted) -> str:
     after = f"a snapshot up to {event.snapshot_index} and " if event.snapshot_index else ""
     count = event.kept_index + len(event.entries) - event.snapshot_index
@@ -253,6 +261,11 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
     events.NodeStarted: ("membership", lambda e: f"{e.server} runs {e.node}"),
     events.Printed: (PRINTED, lambda e: f"{e.server} prints: {printable(clip(e.text))}"),
+    events.LogSaved: ("log", log_saved),
+    events.RecognitionEnded: (
+        STEPS,
+        lambda e: f"{e.server}'s steps are not checked until it restarts: {e.why}",
+    ),
     events.UnsafeStep: (STEPS, lambda e: e.sentence),
     events.Departed: (STEPS, lambda e: e.sentence),
     events.Paused: ("faults", lambda e: f"{e.server} is paused"),

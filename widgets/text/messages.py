@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from typing import assert_never
 
 from raftcore.checks.format import counted
+from raftcore.nodes.figure2.rpcs import first_commands
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -117,9 +118,17 @@ def _known_fields(message: Message) -> str:
             return client_reply(message)
         case Opaque():
             term = f", term {message.term}" if message.term else ""
-            return f"{message_name(message)}{term}{fields_text(message.fields)}"
+            return f"{message_name(message)}{_opaque_commands(message)}{term}{fields_text(message.fields)}"
         case _:
             assert_never(message)
+
+
+def _opaque_commands(message: Opaque) -> str:
+    named = [command_text(it.operation if it else None, 12) for it in first_commands(message)]
+    if not named:
+        return ""
+    rest = len(message.body.get("_terms", ())) - len(named)
+    return f" {', '.join(named)}" + f" and {rest} more" * (rest > 0)
 
 
 def fields_text(fields: Mapping[str, object]) -> str:

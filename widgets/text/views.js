@@ -44,6 +44,12 @@ export const APPLIED = {
   plot: "Last applied",
 };
 
+/** The same for an opaque node whose saved log the lab can read. */
+export const SAVED_LOG = {
+  title: "Saved logs",
+  legend: "last applied · dashed: saved, but not applied · colour and small number: term",
+};
+
 export const ENTRY = {
   committed: "committed",
   uncommitted: "not known to be committed",

@@ -9,10 +9,11 @@ from raftcore.checks.format import join_with_and
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
+from raftcore.nodes.figure2.rpcs import read_reply
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, ServerId, Term
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
+from raftcore.vocabulary.messages import Opaque, RequestVote, RequestVoteReply
 from raftcore.vocabulary.quorum import groups_without_majority
 
 
@@ -173,6 +174,33 @@ class VoteOnce(Invariant):
             f"{event.current_term} in a crash"
         )
         return self.violation(position, event, sentence, (event.server,), server.synced_at)
+
+
+class OpaqueVoteOnce(Invariant):
+    """The part of Vote Once that the replies of an opaque node show, if they are recognised."""
+
+    name, section, premise = VoteOnce.name, VoteOnce.section, vote_granted
+
+    def __init__(self, state: RunState) -> None:
+        super().__init__(state)
+        self.vote_of: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
+
+    @on(Opaque)
+    def replied(self, position: int, event: ev.MessageSent) -> Violation | None:
+        message: Opaque = event.message  # type: ignore[assignment]  # by @on
+        voter, candidate, reply = event.source, event.target, read_reply(message, event.source)
+        if type(reply) is not RequestVoteReply or not reply.vote_granted:
+            return None
+        if message.term > reply.term:  # the candidate learns that its term is over
+            return None
+        first, granted_at = self.vote_of.setdefault((voter, reply.term), (candidate, position))
+        if first == candidate:
+            return None
+        sentence = (
+            f"{voter} voted for {first} and then for {candidate} in term {reply.term}. Persist "
+            "votedFor before replying, and reset it only when the term grows"
+        )
+        return self.violation(position, event, sentence, (voter, first, candidate), granted_at)
 
 
 class MonotonicTerm(Invariant):

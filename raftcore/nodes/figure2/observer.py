@@ -81,6 +81,8 @@ class Observer:
         received = self._read(message, given.source)
         if not isinstance(received, rpcs.Request):
             return received
+        if self._recognition.problem and type(received) is RequestVote:
+            return None  # it may be a pre-vote, so the reply must not count as a vote
         for send in output.send or ():
             is_same_call = send.message.body["_call"] == message.body["_call"]
             if is_same_call and send.target == given.source and send.message.is_reply:

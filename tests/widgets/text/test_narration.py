@@ -26,6 +26,8 @@ SILENT = (
     ev.QuorumHeard,
     ev.NodeStarted,
     ev.Printed,
+    ev.LogSaved,
+    ev.RecognitionEnded,
     ev.UnsafeStep,
     ev.Departed,
 )

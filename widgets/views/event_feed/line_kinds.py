@@ -1,8 +1,9 @@
 """The kinds by which the event feed filters its lines."""
 
+from raftcore.nodes.figure2.rpcs import is_heartbeat
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import AnyEvent, MessageDropped, MessageSent
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Opaque
 from widgets.text.events import PRINTED, STEPS, event_kind
 
 HEARTBEATS = "heartbeats"
@@ -30,18 +31,20 @@ class LineKinds:
     """
 
     def __init__(self) -> None:
-        self._latest: dict[tuple[type, Address, Address], tuple[int, ...]] = {}
+        self._latest: dict[tuple[type, Address, Address], tuple[object, ...]] = {}
 
     def of(self, event: AnyEvent) -> str:
         """One of KINDS."""
         if type(event) is not MessageSent and type(event) is not MessageDropped:
             return event_kind(event)
         message = event.message
-        content: tuple[int, ...]
+        content: tuple[object, ...]
         if type(message) is AppendEntries and not message.entries:
             content = message.term, message.prev_log_index, message.leader_commit
         elif type(message) is AppendEntriesReply and message.success:
             content = message.term, message.match_index
+        elif type(message) is Opaque and is_heartbeat(message):
+            content = message.term, message.fields
         else:
             return event_kind(event)
         link = type(event), event.source, event.target

@@ -4,7 +4,7 @@
 import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
-import { APPLIED, LOG } from "../../text/views.js";
+import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
 import { fitColumns, foldWidth, rankFrom } from "./log_columns.js";
 import { columnKey, entryWidth, sharedKey, updateLogRow } from "./log_row.js";
 
@@ -136,7 +136,7 @@ class LogGrid {
       (server) => html("tr", { "data-log": server.id }),
       (row, server) => updateLogRow(row, server, grid),
     );
-    const legend = state.is_opaque ? APPLIED.legend : LOG.legend;
+    const { legend } = wording(state);
     setAttributes(this.legend, {
       text: grid.showsLoss ? state.loss : legend,
       title: grid.showsLoss ? `${state.loss} ${LOG.aboutLoss}` : LOG.boxShapes,
@@ -166,7 +166,7 @@ function updateHead(head, column, grid) {
   const { state, fixed, rows } = grid;
   if (column === "rest") return;
   if (typeof column === "string") {
-    const name = state.is_opaque ? APPLIED.title : LOG.title;
+    const name = wording(state).title;
     const text = { name, notes: LOG.progress(state.leader) }[column] ?? column;
     setAttributes(head, { text, style: widthStyle(fixed[column]) });
     return;
@@ -182,6 +182,12 @@ function updateHead(head, column, grid) {
     text: copies && hasRoom ? `${copies.count} of ${copies.voters}` : "",
     class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",
   });
+}
+
+/** @param {LogState} state */
+function wording(state) {
+  if (state.has_saved_logs) return SAVED_LOG;
+  return state.is_opaque ? APPLIED : LOG;
 }
 
 export default defineView("log", (root, send) => new LogGrid(root, send));

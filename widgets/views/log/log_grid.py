@@ -29,6 +29,7 @@ from widgets.models.logs import (
     lost_from,
     ranked_indexes,
     term_spans,
+    with_saved_logs,
 )
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
@@ -98,7 +99,7 @@ def log_state(
     pinned: Iterable[Index] = (),
 ) -> LogState:
     """The logs at `ranked_indexes(view, start, pinned)`. draw_entry: replaces `entry_state`."""
-    draw_entry = draw_entry or entry_state
+    view, draw_entry = with_saved_logs(view), draw_entry or entry_state
     ranked, indexes, lost = ranked_indexes(view, start, pinned), extent(view), lost_from(view)
     servers, leader = view.servers.values(), view.latest_leader
     commit = max(server.known_committed for server in servers)
@@ -111,6 +112,7 @@ def log_state(
         "leader": leader.id if leader else "",
         "loss": loss_text(view, lost),
         "is_opaque": view.is_opaque,
+        "has_saved_logs": view.has_saved_logs,
         "copies": copies(view, sorted(index for index in ranked if index > commit)),
         "servers": [row(view, server, ranked, lost.get(server.id), numbers) for server in servers],
         "entries": [draw_entry(entry) for entry in numbers],
@@ -229,7 +231,7 @@ def row(
             else None
             for index in ranked
         ],
-        "terms": term_spans(server.log, is_opaque=server.is_opaque),
+        "terms": term_spans(server.log, is_opaque=server.is_opaque and not view.has_saved_logs),
         "lost_from": lost,
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from raftcore.trace.view import ClusterView, ServerView
 from widgets.models.log_layout import Cell, fit_columns, row_cells
-from widgets.models.logs import lost_from
+from widgets.models.logs import lost_from, with_saved_logs
 from widgets.palette import term_colours
 from widgets.views.ring.servers import role_name
 from widgets.views.svg import BAD, INK, LINE, SOFT, box, faded, picture, text
@@ -14,9 +14,11 @@ HEAD_PX, ROW_PX, NAME_PX, CHARACTER_PX = 20, 40, 76, 7
 
 def log_svg(view: ClusterView, width: int = 700) -> str:
     """The most important entries of every log, in `width` pixels."""
+    view = with_saved_logs(view)
+    title = "Applied" if view.is_opaque and not view.has_saved_logs else "Logs"
     columns = fit_columns(view, (width - NAME_PX - 4) // CHARACTER_PX)
     lost = lost_from(view)
-    drawn = [text(4, 14, "Applied" if view.is_opaque else "Logs", bold=True, anchor="start")]
+    drawn = [text(4, 14, title, bold=True, anchor="start")]
     drawn += [
         text(_x(it.left + it.width / 2), 14, it.heading, size=11, fill=SOFT) for it in columns
     ]

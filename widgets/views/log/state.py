@@ -69,7 +69,8 @@ class LogState(TypedDict):
     begin, end: the first and last index of any. is_scrolled: whether a fold is open.
     leader: the latest one, or "". loss: a sentence about entries that will be lost, or "".
     copies: for each ranked index that is not known to be committed.
-    is_opaque: whether the rows show what opaque nodes have applied, instead of their logs.
+    is_opaque: whether the servers run an opaque node. Then the rows show what they have applied,
+    or with has_saved_logs, the logs that they have saved.
     """
 
     begin: Index
@@ -79,6 +80,7 @@ class LogState(TypedDict):
     leader: ServerId
     loss: str
     is_opaque: bool
+    has_saved_logs: bool
     copies: list[CopiesState]
     servers: list[LogRowState]
     entries: list[EntryState]

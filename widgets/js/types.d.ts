@@ -411,7 +411,8 @@ interface CopiesState {
 begin, end: the first and last index of any. is_scrolled: whether a fold is open.
 leader: the latest one, or "". loss: a sentence about entries that will be lost, or "".
 copies: for each ranked index that is not known to be committed.
-is_opaque: whether the rows show what opaque nodes have applied, instead of their logs. */
+is_opaque: whether the servers run an opaque node. Then the rows show what they have applied,
+or with has_saved_logs, the logs that they have saved. */
 interface LogState {
   begin: number;
   end: number;
@@ -420,6 +421,7 @@ interface LogState {
   leader: string;
   loss: string;
   is_opaque: boolean;
+  has_saved_logs: boolean;
   copies: CopiesState[];
   servers: LogRowState[];
   entries: [number, string, string, string, string][];

@@ -33,7 +33,9 @@ def with_saved_logs(view: ClusterView) -> ClusterView:
             server,
             log=log,
             synced_index=log.last_index if server.alive else 0,
-            snapshots=tuple(it for it in server.snapshots if it.last_included_index == log.base_index),
+            snapshots=tuple(
+                it for it in server.snapshots if it.last_included_index == log.base_index
+            ),
         )
         for name, server in view.servers.items()
         if (log := server.saved_log) is not None

@@ -12,7 +12,13 @@ from math import inf
 from msgspec import Struct
 
 from raftcore.nodes import protocol
-from raftcore.nodes.figure2.rpcs import Request, first_commands, note_reply, read_reply, read_request
+from raftcore.nodes.figure2.rpcs import (
+    Request,
+    first_commands,
+    note_reply,
+    read_reply,
+    read_request,
+)
 from raftcore.nodes.protocol import CommandWithTerm, OpaqueOutput, RunningNode
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import RuleError
@@ -96,7 +102,7 @@ class _Trial:
         for name in SERVERS:
             self._start(name, None)
         self._commit()
-        absent = next((name for name in SERVERS if name != self._leader()))
+        absent = next(name for name in SERVERS if name != self._leader())
         disk = self._servers.pop(absent).disk
         index, _ = self._commit(), self._commit()
         for name, server in self._servers.items():
@@ -115,7 +121,7 @@ class _Trial:
     def result(self, saves_commit: bool) -> Recognition:
         placeholders = dict(self._placeholders)
         if not placeholders:
-            return Recognition(problem="it does not save a slice of entries with labgob")
+            return Recognition(problem="its entries were not found in what it saves with labgob")
         if len(placeholders) < len(self._placeholders) or set(placeholders.values()) - {0, 1}:
             return Recognition(problem="its saved entries are not at the indexes that it applies")
         if any(self._applied.get(command, index) != index for command, index in self._sent):

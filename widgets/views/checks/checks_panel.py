@@ -31,6 +31,7 @@ from widgets.views.checks.state import (
 MAX_SHOWN = 3
 
 NOT_REPORTED = "An opaque node does not report what this check needs."
+PARTLY_REPORTED = f"{NOT_REPORTED} If the lab recognises Figure 2 in it, it checks some of them."
 
 PRIVATE_STATE: InvariantState = {
     "name": "Private state",
@@ -101,8 +102,8 @@ def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
     state: VerdictName = "holds" if broken.isdisjoint(SafetyRule) else "broken"
     later = [at_ms for name, at_ms in checked.later_violations.items() if name in set(SafetyRule)]
     row: InvariantState = {"name": "Figures 2 and 13", "about": about, "state": state}
-    if checked.is_opaque:
-        return {**row, "about": f"{about} {NOT_REPORTED}", "state": "skipped"}
+    if checked.is_opaque and state != "broken":
+        return {**row, "about": f"{about} {PARTLY_REPORTED}", "state": "skipped"}
     is_ahead = len(later) == len(broken.intersection(SafetyRule))
     return with_later_violation(row, min(later, default=None) if is_ahead else None)
 

@@ -1,0 +1,93 @@
+"""The lab recognises Figure 2 in a Raft for MIT's course, and a guess never fails that Raft."""
+
+import pytest
+from helpers.article_raft import ARTICLE, MISTAKES, changed_article
+from helpers.needs import needs_go
+
+from raftcore import Cluster
+from raftcore.conformance import ScenarioResult, check_node
+from raftcore.nodes import MitRaft
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.step_rules import SafetyRule
+from widgets.text.events import event_text
+from widgets.views.event_feed.line_kinds import HEARTBEATS, LineKinds
+from widgets.views.log.log_grid import log_state
+
+
+def with_go(test):
+    return pytest.mark.slow(needs_go(test))
+
+
+def result_of(node: MitRaft, scenario: str) -> ScenarioResult:
+    [result] = check_node(node, scenario, min_size=3, cores=1, on_progress=bool, shrink=False)
+    return result
+
+
+@with_go
+def test_the_lab_shows_entries_that_are_not_applied_and_folds_heartbeats():
+    with Cluster(size=3, node=MitRaft(ARTICLE)) as cluster:
+        leader = cluster.run_until_elected()
+        cluster.client("C1").set("x", "1")
+        cluster.run_for(1_000)
+        cluster.partition({leader})
+        cluster.submit("C1", "SET y 2", leader)
+        cluster.run_for(100)
+        cluster.crash(leader)
+        cluster.restart(leader)
+        cluster.run_for(10)
+        rows = {row["id"]: row["last"] for row in log_state(cluster.view, None)["servers"]}
+        sent = [event for event in cluster.trace if type(event) is ev.MessageSent]
+    assert rows == dict.fromkeys(rows, 2) | {leader: 3}
+    assert any("AppendEntries SET x" in event_text(event) for event in sent)
+    assert list(map(LineKinds().of, sent)).count(HEARTBEATS) > len(sent) / 2
+
+
+@with_go
+@pytest.mark.parametrize(
+    "mistake, scenario, named",
+    [
+        ("vote-not-saved", "crashes-after-votes", "Vote Once"),
+        ("old-votes-count", "late-votes", SafetyRule.COUNT_VOTES),
+        ("always-truncates", "overtaken-messages", SafetyRule.DELETE_ON_CONFLICT),
+        ("figure-8", "figure-8", "(Figure 8)"),
+        ("follower-log-not-saved", "agreement", SafetyRule.TRUE_REPLY),
+        ("start-does-not-save", "agreement", SafetyRule.LEADER_COMMIT),
+    ],
+)
+def test_a_failure_names_the_wrong_step(tmp_path, mistake: str, scenario: str, named: str):
+    node = MitRaft(changed_article(tmp_path, MISTAKES[mistake]))
+    assert named in result_of(node, scenario).sentence
+
+
+SAVES_ITS_COMMIT_INDEX = {
+    "FirstIndex int\n": "FirstIndex, Commit int\n",
+    "rn.firstIndex, rn.log}": "rn.firstIndex, rn.commitIndex, rn.log}",
+    "= rn.firstIndex, rn.firstIndex": "= saved.Commit, rn.firstIndex",
+}
+SAVES_AFTER_SENDING = MISTAKES["start-does-not-save"] | {
+    "rn.commitIndex = onMajority": "rn.persist(); rn.commitIndex = onMajority"
+}
+ANSWERS_LATE = {
+    "reply *AppendEntriesReply) {": "reply *AppendEntriesReply) { time.Sleep(time.Millisecond)"
+}
+SENDS_THE_NEXT_INDEX = {
+    "rn.me, previous, rn.entry": "rn.me, previous + 1, rn.entry",
+    "reply *AppendEntriesReply) {": "reply *AppendEntriesReply) { args.PrevLogIndex--",
+    "(peer, args.PrevLogIndex+len": "(peer, previous+len",
+}
+
+
+@with_go
+@pytest.mark.parametrize(
+    "changes, is_recognised",
+    [
+        (SAVES_ITS_COMMIT_INDEX, True),
+        (SAVES_AFTER_SENDING, True),
+        (ANSWERS_LATE, True),
+        (SENDS_THE_NEXT_INDEX, False),
+    ],
+)
+def test_an_unusual_but_correct_raft_passes(tmp_path, changes, is_recognised: bool):
+    node = MitRaft(changed_article(tmp_path, changes))
+    assert (not node.recognition.problem) == is_recognised
+    assert result_of(node, "restarts").passed

@@ -156,7 +156,7 @@ STAYING: Mapping[Rule, Remedy] = {
     Rule.RESET_ELECTION_TIMER: _does(ev.TimerSet),
 }
 RECOGNISED: Mapping[Rule, Remedy] = {
-    Rule.LEAD: lambda step, event: type(event) is ev.RoleChanged and event.role is LEADER,
+    Rule.LEAD: lambda _, event: type(event) is ev.RoleChanged and event.role is LEADER,
     Rule.ACCEPT_ENTRIES: _does(ev.Applied),
     Rule.INSTALL_SNAPSHOT: _does(ev.LogSaved),
 }
@@ -201,7 +201,8 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     if view.is_opaque:  # the lab can count its messages, but does not know what they mean
         recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
         seen = repeated_exchange(recent, view.servers) if kind != DEPOSED else ""
-        seen = seen and f"unknown, since the node is opaque. Lately {seen}"
+        why = "" if view.has_saved_logs else ", since the node is opaque"
+        seen = seen and f"unknown{why}. Lately {seen}"
         step = _first_departure(events, view, RECOGNISED, group) if kind in STUCK else None
     elif kind == DEPOSED:
         step, seen = _why_deposed(trace, events), ""

@@ -12,13 +12,16 @@ import warnings
 import weakref
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.figure2.trial import recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.program import ProgramProcess
-from raftcore.nodes.protocol import AnyOutput, Input
+from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OpaqueOutput
 from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.messages import Opaque
 
 STAND_INS = ("labrpc", "labgob", "tester1")
 PLACES = ("", "raft1", "raft", "src/raft1", "src/raft")
@@ -127,8 +130,13 @@ class _MitProcess(ProgramProcess):
         self._raft = raft  # its folder must outlive the process
 
     def describe(self, value: Input | AnyOutput) -> str:
-        """The value as a line of JSON, without the encoded copy of a message's fields."""
-        return re.sub(r',?"_(call|gob)":[^,}]*', "", super().describe(value))
+        """The value as a line of JSON, without what the stand-ins add to a message."""
+        if isinstance(value, OnMessage) and isinstance(value.message, Opaque):
+            value = replace(value, message=_shown(value.message))
+        elif isinstance(value, OpaqueOutput) and value.send:
+            sent = [replace(send, message=_shown(send.message)) for send in value.send]
+            value = replace(value, send=sent)
+        return super().describe(value)
 
     def _timeout_error(self, answer: bytearray) -> RuleError:
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits
@@ -175,6 +183,10 @@ class _MitProcess(ProgramProcess):
             for stack in printed.split("\n\n")
         ]
         return [", called from ".join(stack[:2]) for stack in stacks if stack]
+
+
+def _shown(message: Opaque) -> Opaque:
+    return replace(message, body=message.fields)
 
 
 def _find_package(path: object) -> Path:

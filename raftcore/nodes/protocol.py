@@ -302,7 +302,7 @@ class OpaqueApply(_Value, frozen=True):
 
 
 class LogChange(_Value, frozen=True):
-    """A saved slice of entries: how many items are as before, and the terms and commands after them.
+    """A saved slice of entries: how many items are as before, and the items after them.
 
     base: the last index and term of the saved snapshot.
     """

@@ -25,7 +25,7 @@ def holds(log: LogView, index: Index) -> bool:
 
 
 def with_saved_logs(view: ClusterView) -> ClusterView:
-    """The view with the logs of opaque nodes in place of what they have applied, if all are known."""
+    """The view with opaque nodes' saved logs in place of what they have applied, if known."""
     if not view.has_saved_logs:
         return view
     servers = {

@@ -118,7 +118,8 @@ def _known_fields(message: Message) -> str:
             return client_reply(message)
         case Opaque():
             term = f", term {message.term}" if message.term else ""
-            return f"{message_name(message)}{_opaque_commands(message)}{term}{fields_text(message.fields)}"
+            name = message_name(message) + _opaque_commands(message)
+            return f"{name}{term}{fields_text(message.fields)}"
         case _:
             assert_never(message)
 

@@ -74,7 +74,8 @@ class ObservedStepCheck(StepCheck):
         stale = self._stale_reply and f" It had received {self._stale_reply}."
         return (
             f"{self._acknowledgements}.{stale} Count only replies to requests of the current term, "
-            "and set matchIndex to the request's prevLogIndex plus the number of its entries"
+            "set matchIndex to the request's prevLogIndex plus the number of its entries, and "
+            "reset it after each election"
         )
 
     def _check_sent(self, target: ServerId, sent: Message) -> None:

@@ -93,7 +93,8 @@ class Observer:
 
     def _read(self, message: Opaque, sender: ServerId) -> Known | None:
         known = (rpcs.read_reply if message.is_reply else rpcs.read_request)(message, sender)
-        if known is None:
+        is_irrelevant = message.is_reply and "snap" in message.label.lower()  # it commits nothing
+        if known is None and not is_irrelevant:
             self._stop_checks(f"{message.label} of {sender} is not recognised")
         return known
 

@@ -83,7 +83,7 @@ class LogGrid(View):
         return {
             **picture,
             "loss": "" if violations else picture["loss"],  # only a correct Raft is predictable
-            "can_ask": True,
+            "can_ask": not frame.view.has_saved_logs,  # explanations know only what is applied
             "violated": sorted(frame.check_report.servers),
             "evidence": evidence(frame.check_report, picture["ranked"]),
         }

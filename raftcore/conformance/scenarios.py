@@ -155,11 +155,14 @@ def late_votes(script: Script) -> None:
         requests = script.nominate(candidate)
         with script.holding(lambda sent: is_reply(sent.message)) as votes:
             script.release(requests, 30)
-        script.nominate(candidate)
+        requests = script.nominate(candidate)
         script.release(votes, 0)
         script.cluster.isolate(candidate)
         script.release(script.nominate(rival))
-    script.leader([rival, voter])
+    leader = script.leader([rival, voter])
+    for request in () if script.is_opaque else requests:
+        if script.cluster.view.messages[request].target != leader:
+            script.expect_timer_runs(request)
     script.cluster.heal()
     script.leader()
 
@@ -254,6 +257,26 @@ def lagging_follower(script: Script) -> None:
         script.cluster.partition([leader, lagging])
         script.commit(1, [leader, lagging])
         script.recover()
+    if not script.is_opaque:
+        _repeat_refused_entries(script)
+
+
+def _repeat_refused_entries(script: Script) -> None:
+    """A follower hears nothing from a new leader but a request that does not fit its log."""
+    old = script.leader()
+    lagging, heir = script.others(old)
+
+    def is_request(sent: MessageSent) -> bool:
+        return (sent.source, sent.target, type(sent.message)) == (heir, lagging, AppendEntries)
+
+    script.cluster.isolate(lagging)
+    script.commit(1, [old, heir])
+    script.cluster.partition([old])
+    with script.holding(is_request) as requests:
+        script.run(2_000, lambda _: requests)
+    if requests:
+        script.expect_timer_is_reset(requests[0])
+    script.recover()
 
 
 @scenario(REPLICATION, 4, Premise.CUT_OFF)
@@ -729,8 +752,10 @@ def overtaken_snapshot(script: Script) -> None:
     index = script.cluster.view.servers[leader].last_applied
     script.submit()
     script.run(1_000, lambda view: view.servers[follower].last_applied > index)
-    script.release(snapshots)
-    script.commit()
+    script.repeat(snapshots)
+    if snapshots and not script.is_opaque:
+        script.expect_timer_is_reset(snapshots[0])
+    script.recover()
 
 
 @scenario(SNAPSHOTS, 3, Premise.COMPACTED_REQUEST)

@@ -30,6 +30,7 @@ from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.mit import MitRaft
+from raftcore.nodes.steps import quoted
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
 from raftcore.vocabulary.commands import Append, Get, Set
@@ -40,9 +41,10 @@ from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 
 NOT_DEPOSED, NOT_SAVED = "Leader does not step down", "Term is not saved"
 NOT_COMPACTED, SLOW_BACKUP = "Log is not compacted", "Leader backs up slowly"
+WRONG_TIMER = "Wrong election timer"
 
 EXPECTATIONS = frozenset(
-    {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP}
+    {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP, WRONG_TIMER}
     | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_SAVED, NONDETERMINISTIC}
 )
 """The names of failures that only their scenario can recognise, so that they can't be shrunk."""
@@ -279,6 +281,48 @@ class Script:
         self.cluster.isolate(leader)
         waits = f"{leader} has not asked for votes, although it has stepped down and is cut off"
         self._wait(NO_LEADER, lambda view: "" if asks(view) else waits)
+
+    def expect_timer_runs(self, held: int) -> None:
+        """Expect an election from a server that hears only this request, which it must refuse."""
+        sent = self.cluster.view.messages[held]
+        if not self._times_out_despite(sent, LIMIT_MS):
+            raise node_error(
+                f"{sent.target} started no election while it heard only {quoted(sent.message)}; a "
+                "vote that it refuses must not reset its election timer (Figure 2)",
+                WRONG_TIMER,
+            )
+
+    def expect_timer_is_reset(self, held: int) -> None:
+        """Expect no election from a follower that keeps hearing this request of its leader."""
+        sent = self.cluster.view.messages[held]
+        term = self.cluster.view.servers[sent.target].current_term
+        if getattr(sent.message, "term", 0) == term and self._times_out_despite(sent, 1_000):
+            raise node_error(
+                f"{sent.target} started an election although it kept hearing "
+                f"{quoted(sent.message)}; each request of its leader must reset its election "
+                "timer, even one that it can't use (Figure 2)",
+                WRONG_TIMER,
+            )
+
+    def _times_out_despite(self, held: MessageSent, duration_ms: float) -> bool:
+        """Cut off the receiver, and repeat this message as often as a heartbeat."""
+        cluster, start_ms = self.cluster, self.cluster.now_ms
+
+        def asks(view: ClusterView) -> bool:
+            return any(
+                sent.source == held.target
+                and sent.at_ms > start_ms
+                and isinstance(sent.message, RequestVote | PreVote)
+                for sent in view.messages.values()
+            )
+
+        while cluster.now_ms < start_ms + duration_ms:
+            cluster.set_link(held.source, held.target, up=True)
+            cluster.release_message(self._duplicate(held.id))
+            cluster.isolate(held.target)
+            if self.run(cluster.config.heartbeat_ms, asks):
+                return True
+        return False
 
     def expect_saved_terms(self) -> None:
         """Expect each server to have its term on its disk. Call it only after an idle time."""

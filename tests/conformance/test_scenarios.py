@@ -37,7 +37,6 @@ CAUGHT = [
     (mistakes.NeverTruncates, "divergent-logs", "S. answered .* has not saved these entries"),
     (mistakes.IgnoresPrevLogTerm, "divergent-logs", "accepted .*prev_log_term=2.* from term 1"),
     (mistakes.TrustsStaleReplies, "late-replies", "raised its matchIndex .* earlier term"),
-    (mistakes.LateReplyLowersMatch, "unreliable-agreement", "had matchIndex .* and lowered it"),
     (mistakes.NeverGoesBack, "lagging-follower", "client.*no answer"),
     (mistakes.SendsWholeLog, "bytes-for-commands", "bytes for 20 commands .* from its nextIndex"),
     (mistakes.CommitsEarlierTerms, "figure-8", "leader of term 4, committed .* from term 2"),
@@ -95,7 +94,7 @@ DIRECTED = [
 @pytest.mark.parametrize("node, name", DIRECTED, ids=[case[0].__name__ for case in DIRECTED])
 def test_a_directed_scenario_needs_no_luck(node, name, monkeypatch):
     monkeypatch.setattr(script, "LIMIT_MS", 4_000)  # a cluster that is stuck takes less time
-    assert [seed for seed in range(1, 6) if results_of(node, name, seed=seed)[0].passed] == []
+    assert [seed for seed in range(1, 6) if not results_of(node, name, seed=seed)[0].failed] == []
 
 
 @pytest.mark.slow

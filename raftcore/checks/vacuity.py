@@ -56,6 +56,9 @@ _SHOWN_BY_OPAQUE = {
 HIDDEN_IN_OPAQUE = frozenset(one.name for one in SITUATIONS if one not in _SHOWN_BY_OPAQUE)
 """The names of the situations that the lab can't recognise in an opaque node."""
 
+NOT_CHECKED_IN_NODES = (MonotonicMatch.name,)
+"""The names of the invariants that only the built-in Raft must keep."""
+
 NOT_CHECKED_IN_OPAQUE = tuple(one.name for one in INVARIANTS if one not in OUTCOME_INVARIANTS)
 """The names of the invariants that need more than an opaque node shows."""
 
@@ -68,13 +71,3 @@ def exercised(
     situations: names, as in CoverageTracker.first_seen.
     """
     return [invariant.name for invariant in properties if invariant.premise.name in situations]
-
-
-def lacking_reports(situations: Container[str]) -> list[str]:
-    """The names of the invariants that get no input from a cluster with nodes: its leaders have
-    committed entries, but none has reported a matchIndex.
-    """
-    is_silent = (
-        log.entry_committed.name in situations and MonotonicMatch.premise.name not in situations
-    )
-    return [MonotonicMatch.name] if is_silent else []

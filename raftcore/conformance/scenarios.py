@@ -262,7 +262,10 @@ def lagging_follower(script: Script) -> None:
 
 
 def _repeat_refused_entries(script: Script) -> None:
-    """A follower hears nothing from a new leader but a request that does not fit its log."""
+    """A follower hears nothing from a new leader but a request that does not fit its log.
+
+    Then its refusal arrives more often than the log has entries.
+    """
     old = script.leader()
     lagging, heir = script.others(old)
 
@@ -276,6 +279,10 @@ def _repeat_refused_entries(script: Script) -> None:
         script.run(2_000, lambda _: requests)
     if requests:
         script.expect_timer_is_reset(requests[0])
+        script.cluster.mend(heir, lagging)
+        with script.holding(lambda sent: sent.source == lagging) as refusals:
+            script.release(requests, 10)
+        script.repeat(refusals[:1] * 30)
     script.recover()
 
 

@@ -8,7 +8,7 @@ from raftcore.checks.vacuity import (
     HIDDEN_IN_NODES,
     HIDDEN_IN_OPAQUE,
     NOT_CHECKED_IN_OPAQUE,
-    lacking_reports,
+    NOT_CHECKED_IN_NODES,
 )
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure
@@ -60,11 +60,10 @@ class RunStatistics:
 
     @property
     def not_checked(self) -> tuple[str, ...]:
-        """The properties whose input the nodes do not report."""
+        """The properties that are not checked in these nodes."""
         if not self.has_nodes:
             return ()
-        seen = {name for name, count in self.situations.items() if count}
-        invariants = NOT_CHECKED_IN_OPAQUE if self.is_opaque else lacking_reports(seen)
+        invariants = NOT_CHECKED_IN_OPAQUE if self.is_opaque else NOT_CHECKED_IN_NODES
         return (*invariants, *(one.name for one in STATE_INVARIANTS))
 
     def summary(self, wanted: str | None) -> str:

@@ -655,7 +655,7 @@ class StepCheck:
                     + (
                         "Ignore a reply of an earlier term"
                         if is_stale
-                        else "Take matchIndex from the match_index of a successful reply"
+                        else "Take matchIndex from the index that a successful reply names"
                     ),
                 )
                 continue

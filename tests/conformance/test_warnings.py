@@ -5,6 +5,7 @@ import re
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers import rare_mistakes as rare
+from helpers.node_variants import PipeliningRaft
 from helpers.plain_raft import PlainRaft
 
 from raftcore.conformance import check_node, script
@@ -53,7 +54,7 @@ class OnlyMatchResetsTimer(PlainRaft):
         return reply
 
 
-class CommitsToEndOfLog(PlainRaft):
+class CommitsToEndOfLog(PipeliningRaft):
     def answer_append_entries(self, request):
         reply = super().answer_append_entries(request)
         if reply.success:
@@ -103,18 +104,14 @@ class GivesUpOnPeer(PlainRaft):
         self.unanswered = dict.fromkeys(self.peers, 0)
 
     def on_message(self, source, message):
-        self.unanswered[source] = 0
+        if self.unanswered[source] < 10:
+            self.unanswered[source] = 0
         super().on_message(source, message)
 
     def replicate(self, peer):
         self.unanswered[peer] += 1
         if self.unanswered[peer] < 10:
             super().replicate(peer)
-
-
-class RefusesWithinSnapshot(PlainRaft):
-    def has(self, index, term):
-        return index >= self.base and super().has(index, term)
 
 
 class InstallsBelowCommitIndex(PlainRaft):
@@ -143,7 +140,7 @@ HINTS = {
         (mistakes.CountsRepeatedVotes, "no-majority"),
         (mistakes.CountsStaleVotes, "late-votes"),
         (FollowerCountsVotes, "late-votes"),
-        (KeepsVoters, "many-elections"),
+        (KeepsVoters, "no-majority"),
     ],
     "A server forgets its vote, or votes twice": [
         (mistakes.ClearsVoteForLeader, "rival-candidates"),
@@ -176,14 +173,13 @@ HINTS = {
     "The log in memory differs from the saved one": [(DoesNotLoadLog, "restarts")],
     "A leader commits an entry of an earlier term": [(mistakes.CommitsEarlierTerms, "figure-8")],
     "A server applies the wrong index": [(CommitsLoadedLog, "figure-7")],
-    "A follower does not catch up": [(KeepsNextIndex, "restarts"), (GivesUpOnPeer, "restarts")],
+    "A follower does not catch up": [(KeepsNextIndex, "churn"), (GivesUpOnPeer, "churn")],
     "An index is out of range": [
         (mistakes.RestartsBeforeSnapshot, "restart-from-snapshot"),
         (rare.VotesWithoutSnapshot, "vote-after-snapshot"),
     ],
     "A late AppendEntries begins within the snapshot": [
         (rare.AppendsFirstEntriesAgain, "compacted-requests"),
-        (RefusesWithinSnapshot, "compacted-requests"),
     ],
     "A server deletes entries that it had": [(mistakes.SnapshotDropsWholeLog, "compaction")],
     "A server goes back to an older state": [

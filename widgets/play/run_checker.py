@@ -13,7 +13,7 @@ from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
-from raftcore.checks.vacuity import NOT_CHECKED_IN_OPAQUE, lacking_reports
+from raftcore.checks.vacuity import NOT_CHECKED_IN_OPAQUE, NOT_CHECKED_IN_NODES
 from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
@@ -96,10 +96,10 @@ class CheckReport(Struct, frozen=True):
 
     @property
     def not_checked(self) -> list[str]:
-        """The invariants whose input the nodes do not report."""
+        """The invariants that are not checked in these nodes."""
         if self.is_opaque:
             return list(NOT_CHECKED_IN_OPAQUE)
-        return lacking_reports(self.situations) if self.has_nodes else []
+        return list(NOT_CHECKED_IN_NODES) if self.has_nodes else []
 
     @property
     def visible_violations(self) -> tuple[ViolationReport, ...]:

@@ -453,6 +453,11 @@ def restarts(script: Script) -> None:
     script.commit(2)
     script.reboot(*script.others(script.leader()))
     script.commit(2)
+    follower = script.others(script.leader())[0]
+    script.cluster.crash(follower)
+    script.run(1_000)
+    script.expect_message_to(follower)
+    script.recover()
 
 
 @scenario(PERSISTENCE, 5, Premise.RIVAL_AFTER_RESTART)

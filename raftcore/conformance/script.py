@@ -41,10 +41,10 @@ from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 
 NOT_DEPOSED, NOT_SAVED = "Leader does not step down", "Term is not saved"
 NOT_COMPACTED, SLOW_BACKUP = "Log is not compacted", "Leader backs up slowly"
-WRONG_TIMER = "Wrong election timer"
+WRONG_TIMER, GIVEN_UP = "Wrong election timer", "Leader does not retry"
 
 EXPECTATIONS = frozenset(
-    {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP, WRONG_TIMER}
+    {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP, WRONG_TIMER, GIVEN_UP}
     | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_SAVED, NONDETERMINISTIC}
 )
 """The names of failures that only their scenario can recognise, so that they can't be shrunk."""
@@ -281,6 +281,16 @@ class Script:
         self.cluster.isolate(leader)
         waits = f"{leader} has not asked for votes, although it has stepped down and is cut off"
         self._wait(NO_LEADER, lambda view: "" if asks(view) else waits)
+
+    def expect_message_to(self, crashed: ServerId) -> None:
+        """Expect the others to keep trying to reach this server."""
+
+        def why_not(view: ClusterView) -> str:
+            if any(sent.target == crashed for sent in view.messages.values()):
+                return ""
+            return f"nobody sends to {crashed}, which is down; a leader retries indefinitely (§5.5)"
+
+        self._wait(GIVEN_UP, why_not)
 
     def expect_timer_runs(self, held: int) -> None:
         """Expect an election from a server that hears only this request, which it must refuse."""

@@ -7,8 +7,8 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import (
     HIDDEN_IN_NODES,
     HIDDEN_IN_OPAQUE,
-    NOT_CHECKED_IN_OPAQUE,
     NOT_CHECKED_IN_NODES,
+    NOT_CHECKED_IN_OPAQUE,
 )
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure

@@ -90,22 +90,13 @@ class CommitsLoadedLog(PlainRaft):
         self.commit_to(self.last_index)
 
 
-class KeepsNextIndex(PlainRaft):
-    def start_leading(self):
-        before = self.next_index, self.match_index
-        super().start_leading()
-        self.next_index |= before[0]
-        self.match_index |= before[1]
-
-
 class GivesUpOnPeer(PlainRaft):
     def on_start(self, saved):
         super().on_start(saved)
         self.unanswered = dict.fromkeys(self.peers, 0)
 
     def on_message(self, source, message):
-        if self.unanswered[source] < 10:
-            self.unanswered[source] = 0
+        self.unanswered[source] = 0
         super().on_message(source, message)
 
     def replicate(self, peer):
@@ -157,6 +148,7 @@ HINTS = {
     "An entry is committed without a majority": [
         (mistakes.SuccessMeansWholeLog, "agreement"),
         (mistakes.TrustsStaleReplies, "late-replies"),
+        (rare.KeepsMatchIndex, "reused-indexes"),
     ],
     "A follower loses entries": [(mistakes.AlwaysTruncates, "overtaken-messages")],
     "matchIndex or commitIndex goes back": [
@@ -173,7 +165,7 @@ HINTS = {
     "The log in memory differs from the saved one": [(DoesNotLoadLog, "restarts")],
     "A leader commits an entry of an earlier term": [(mistakes.CommitsEarlierTerms, "figure-8")],
     "A server applies the wrong index": [(CommitsLoadedLog, "figure-7")],
-    "A follower does not catch up": [(KeepsNextIndex, "churn"), (GivesUpOnPeer, "churn")],
+    "A follower does not catch up": [(GivesUpOnPeer, "restarts")],
     "An index is out of range": [
         (mistakes.RestartsBeforeSnapshot, "restart-from-snapshot"),
         (rare.VotesWithoutSnapshot, "vote-after-snapshot"),

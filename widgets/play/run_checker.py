@@ -13,7 +13,7 @@ from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
-from raftcore.checks.vacuity import NOT_CHECKED_IN_OPAQUE, NOT_CHECKED_IN_NODES
+from raftcore.checks.vacuity import NOT_CHECKED_IN_NODES, NOT_CHECKED_IN_OPAQUE
 from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView

@@ -89,7 +89,7 @@ def invariant_row(
     if invariant.name in broken:
         return {"name": invariant.name, "about": about, "state": "broken"}
     if invariant.name in checked.not_checked:
-        why = NOT_REPORTED if checked.is_opaque else "No leader has reported its matchIndex."
+        why = NOT_REPORTED if checked.is_opaque else "In another Raft, a lower one is harmless."
         return {"name": invariant.name, "about": f"{about} {why}", "state": "skipped"}
     return with_premise(
         {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked

@@ -262,7 +262,7 @@ def lagging_follower(script: Script) -> None:
 
 
 def _repeat_refused_entries(script: Script) -> None:
-    """A follower hears nothing from a new leader but a request that does not fit its log.
+    """A follower hears nothing from a new leader but requests that do not fit its log.
 
     Then its refusal arrives more often than the log has entries.
     """
@@ -277,8 +277,9 @@ def _repeat_refused_entries(script: Script) -> None:
     script.cluster.partition([old])
     with script.holding(is_request) as requests:
         script.run(2_000, lambda _: requests)
+        script.run(100)
     if requests:
-        script.expect_timer_is_reset(requests[0])
+        script.expect_timer_is_reset(requests)
         script.cluster.mend(heir, lagging)
         with script.holding(lambda sent: sent.source == lagging) as refusals:
             script.release(requests, 10)
@@ -754,19 +755,25 @@ def overtaken_snapshot(script: Script) -> None:
     script.commit()
     leader = script.leader()
     follower, other = script.others(leader)
+
+    def is_request(sent: MessageSent) -> bool:
+        return (sent.source, sent.target) == (leader, follower)
+
     with script.slowing(follower):
-        with script.holding(lambda sent: (sent.source, sent.target) == (leader, follower)) as late:
+        with script.holding(is_request) as late:
             script.commit(1, [leader, other])
         with script.holding(lambda sent: is_snapshot(sent.message)) as snapshots:
             script.compact(leader)
             script.run(300, lambda _: snapshots)
-            script.release(late)
+        with script.holding(is_request) as heartbeats:
+            script.run(100)
+        script.release(late)
     index = script.cluster.view.servers[leader].last_applied
     script.submit()
     script.run(1_000, lambda view: view.servers[follower].last_applied > index)
-    script.repeat(snapshots)
+    script.repeat(snapshots + heartbeats)
     if snapshots and not script.is_opaque:
-        script.expect_timer_is_reset(snapshots[0])
+        script.expect_timer_is_reset(snapshots + heartbeats)
     script.recover()
 
 

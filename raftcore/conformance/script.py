@@ -9,7 +9,6 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import partial
 from itertools import combinations, count, pairwise, permutations
-from math import inf
 from random import Random
 
 from msgspec import msgpack
@@ -83,6 +82,7 @@ class Script:
         self.random = Random(f"named scenario {cluster.scenario.seed}")
         self._submitted: list[SubmittedCommand] = []
         self._client_numbers = count(31)  # beyond those of `submit`
+        self._held: set[int] = set()
         self._after_slice: Callable[[], None] | None = None
 
     def others(self, *servers: ServerId) -> list[ServerId]:
@@ -149,11 +149,11 @@ class Script:
     def _holding(self, is_wanted: Filter, pick: Callable[[int], int]) -> Iterator[list[int]]:
         cluster = self.cluster
         held: list[int] = []
-        seen: set[int] = set()
+        seen = set(self._held)
 
         def hold_new_messages() -> None:
             for number, sent in sorted(cluster.view.messages.items()):
-                is_new = number not in seen and not sent.copy_of and sent.deliver_at_ms < inf
+                is_new = number not in seen and not sent.copy_of
                 if is_new and len(held) < MAX_HELD and is_wanted(sent):
                     seen.add(number)
                     held.append(pick(number))
@@ -162,6 +162,7 @@ class Script:
         hold_new_messages()
         self._after_slice = hold_new_messages
         yield held
+        self._held.update(held)
         self._after_slice = None
 
     def release(self, held: Iterable[int], then_ms: float = 100) -> None:
@@ -295,18 +296,21 @@ class Script:
     def expect_timer_runs(self, held: int) -> None:
         """Expect an election from a server that hears only this request, which it must refuse."""
         sent = self.cluster.view.messages[held]
-        if not self._times_out_despite(sent, LIMIT_MS):
+        if not self._times_out_despite([held], LIMIT_MS):
             raise node_error(
                 f"{sent.target} started no election while it heard only {quoted(sent.message)}; a "
                 "vote that it refuses must not reset its election timer (Figure 2)",
                 WRONG_TIMER,
             )
 
-    def expect_timer_is_reset(self, held: int) -> None:
-        """Expect no election from a follower that keeps hearing this request of its leader."""
-        sent = self.cluster.view.messages[held]
+    def expect_timer_is_reset(self, held: Sequence[int]) -> None:
+        """Expect no election from a follower that keeps hearing these requests of its leader.
+
+        They must be all that it sent for a while, since a Raft may have separate heartbeats.
+        """
+        sent = self.cluster.view.messages[held[0]]
         term = self.cluster.view.servers[sent.target].current_term
-        if getattr(sent.message, "term", 0) == term and self._times_out_despite(sent, 1_000):
+        if getattr(sent.message, "term", 0) == term and self._times_out_despite(held, 1_000):
             raise node_error(
                 f"{sent.target} started an election although it kept hearing "
                 f"{quoted(sent.message)}; each request of its leader must reset its election "
@@ -314,22 +318,23 @@ class Script:
                 WRONG_TIMER,
             )
 
-    def _times_out_despite(self, held: MessageSent, duration_ms: float) -> bool:
-        """Cut off the receiver, and repeat this message as often as a heartbeat."""
+    def _times_out_despite(self, held: Sequence[int], duration_ms: float) -> bool:
+        """Cut off the receiver, and repeat these messages as often as a heartbeat."""
         cluster, start_ms = self.cluster, self.cluster.now_ms
+        first = cluster.view.messages[held[0]]
 
         def asks(view: ClusterView) -> bool:
             return any(
-                sent.source == held.target
+                sent.source == first.target
                 and sent.at_ms > start_ms
                 and isinstance(sent.message, RequestVote | PreVote)
                 for sent in view.messages.values()
             )
 
         while cluster.now_ms < start_ms + duration_ms:
-            cluster.set_link(held.source, held.target, up=True)
-            cluster.release_message(self._duplicate(held.id))
-            cluster.isolate(held.target)
+            cluster.set_link(first.source, first.target, up=True)
+            self.release(map(self._duplicate, held), 0)
+            cluster.isolate(first.target)
             if self.run(cluster.config.heartbeat_ms, asks):
                 return True
         return False

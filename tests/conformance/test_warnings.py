@@ -13,7 +13,7 @@ from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.course.lab_files import LABS
 from raftcore.course.project import PARTS
 from raftcore.fuzz import silent
-from raftcore.nodes import InstallSnapshotReply, Role
+from raftcore.nodes import AppendEntries, InstallSnapshotReply, Role
 
 
 class LeaderKeepsTimer(PlainRaft):
@@ -208,7 +208,20 @@ def test_each_hint_is_listed_with_scenarios_of_its_part(part):
 @pytest.mark.parametrize("node, name", WARNINGS)
 def test_the_mistake_fails(node, name, monkeypatch):
     monkeypatch.setattr(script, "LIMIT_MS", 4_000)  # a cluster that is stuck takes less time
-    assert result_of(node, name).failed
+    result = result_of(node, name)
+    assert result.failed
+    assert "ControlError" not in result.sentence  # that would be a mistake of the scenario
+
+
+@pytest.mark.parametrize("name", ["lagging-follower", "overtaken-snapshot"])
+def test_separate_heartbeats_may_be_all_that_resets_the_timer(name):
+    class AsInHashicorp(OnlyMatchResetsTimer):
+        def broadcast(self):
+            super().broadcast()
+            for peer in self.peers:
+                self.send(peer, AppendEntries(self.current_term, self.id, 0, 0, [], 0))
+
+    assert result_of(AsInHashicorp, name).passed
 
 
 def test_a_match_index_that_falls_is_harmless():

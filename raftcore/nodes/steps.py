@@ -544,7 +544,7 @@ class StepCheck:
             is_unsaved = type(request) is AppendEntries and index == _end_of(request)[0]
             self._violate(
                 SafetyRule.TRUE_REPLY,
-                f"answered {self._input} with {quoted(reply)}, but "
+                f"answered {self._input} with {self._answer(reply)}, but "
                 + (
                     f"it has not saved these entries: {self._log_at(index)}. Replace conflicting "
                     "entries, and append the new ones"
@@ -698,6 +698,9 @@ class StepCheck:
         if type(self.given) is protocol.OnTimer:
             return f'its timer "{self.given.name}"'
         return f'the input "{self.given.__struct_config__.tag}"'
+
+    def _answer(self, reply: Message) -> str:
+        return quoted(reply)
 
     @property
     def _vote(self) -> str:

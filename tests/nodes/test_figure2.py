@@ -59,6 +59,17 @@ def test_a_failure_names_the_wrong_step(tmp_path, mistake: str, scenario: str, n
     assert named in result_of(node, scenario).sentence
 
 
+@with_go
+def test_a_kept_conflict_is_named_with_the_students_own_fields(tmp_path):
+    node = MitRaft(
+        changed_article(tmp_path, {"rn.entry(index).Term != entry.Term": "entry.Term < 0"})
+    )
+    sentence = result_of(node, "divergent-logs").sentence
+    assert SafetyRule.TRUE_REPLY in sentence
+    assert "PrevLogIndex=" in sentence
+    assert "match_index" not in sentence
+
+
 SAVES_ITS_COMMIT_INDEX = {
     "FirstIndex int\n": "FirstIndex, Commit int\n",
     "rn.firstIndex, rn.log}": "rn.firstIndex, rn.commitIndex, rn.log}",

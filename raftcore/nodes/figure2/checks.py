@@ -1,11 +1,19 @@
 """The checks of steps that need only messages, the saved log, and what is applied."""
 
+from typing import cast
+
 from raftcore.nodes import protocol
 from raftcore.nodes.mirror import Mirror
-from raftcore.nodes.steps import StepCheck
+from raftcore.nodes.steps import StepCheck, quoted
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message, RequestVote
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Message,
+    Opaque,
+    RequestVote,
+)
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 VISIBLE_DEPARTURES = ProgressRule.LEAD, ProgressRule.ACCEPT_ENTRIES, ProgressRule.INSTALL_SNAPSHOT
@@ -77,6 +85,33 @@ class ObservedStepCheck(StepCheck):
             "set matchIndex to the request's prevLogIndex plus the number of its entries, and "
             "reset it after each election"
         )
+
+    def _check_append_entries(self, request: AppendEntries, reply: Message | None) -> None:
+        """The invariant Log Matching does not see saved logs, so compare the entries here."""
+        super()._check_append_entries(request, reply)
+        if not self._has_appended(request):
+            return
+        for index, entry in enumerate(request.entries, request.prev_log_index + 1):
+            if index <= self.me.log.last_index and not self.me.log.has(index, entry.term):
+                self._violate(
+                    SafetyRule.TRUE_REPLY,
+                    f"appended entries of {self._input}, but {self._log_at(index)}, and the "
+                    f"leader's is from term {entry.term}. First delete a conflicting entry and "
+                    "all that follow it",
+                )
+                return
+
+    @property
+    def _input(self) -> str:
+        """A message has the fields that the student gave it."""
+        if self.message is None or type(self.given) is not protocol.OnMessage:
+            return super()._input
+        own = cast(Opaque, self.given.message)
+        request = f" (for a request of term {self.message.term})" if own.is_reply else ""
+        return f"{quoted(own)} from {self.source}{request}"
+
+    def _answer(self, reply: Message) -> str:
+        return "success"  # the course's reply has no match_index
 
     def _check_sent(self, target: ServerId, sent: Message) -> None:
         if type(sent) is not RequestVote:  # a candidate that understates its log is safe

@@ -20,7 +20,7 @@ from raftcore.consensus.node_io import (
 )
 from raftcore.consensus.rule_table import Rules
 from raftcore.nodes import protocol
-from raftcore.nodes.budget import StepBudget
+from raftcore.nodes.budget import CLOCK, StepBudget
 from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
@@ -244,7 +244,9 @@ class NodeAdapter:
         except RuleError as error:
             node.close()
             sent = short_repr(node.describe(given), MAX_QUOTED, str)
-            error.args = (f"{me.id}: {error}. Its input was {sent}",)
+            # the student has not written that timer, so it would not help
+            is_clock = type(given) is protocol.OnTimer and given.name == CLOCK
+            error.args = (f"{me.id}: {error}" + ("" if is_clock else f". Its input was {sent}"),)
             error.servers, self._error = (me.id,), error
             raise
 

@@ -171,6 +171,7 @@ def test_what_fails_in_the_course_fails_here(tmp_path, mistake: str, only: str, 
     node = MitRaft(changed_article(tmp_path, mistakes.MISTAKES[mistake]))
     [failed] = failures(node, only, shrink=False, until=bool)
     assert named in failed.sentence
+    assert '"clock"' not in failed.sentence
 
 
 @with_go

@@ -3,6 +3,7 @@
 from typing import cast
 
 from raftcore.nodes import protocol
+from raftcore.nodes.figure2.rpcs import Reply
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.steps import StepCheck, quoted
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
@@ -106,9 +107,10 @@ class ObservedStepCheck(StepCheck):
         """A message has the fields that the student gave it."""
         if self.message is None or type(self.given) is not protocol.OnMessage:
             return super()._input
-        own = cast(Opaque, self.given.message)
-        request = f" (for a request of term {self.message.term})" if own.is_reply else ""
-        return f"{quoted(own)} from {self.source}{request}"
+        received = f"{quoted(cast(Opaque, self.given.message))} from {self.source}"
+        if isinstance(self.message, Reply):
+            return f"{received} (for a request of term {self.message.term})"
+        return received
 
     def _answer(self, reply: Message) -> str:
         return "success"  # the course's reply has no match_index

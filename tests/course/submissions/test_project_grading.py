@@ -181,13 +181,14 @@ def test_a_compiler_without_time_or_memory_is_no_zero(tmp_path, monkeypatch, scr
 @pytest.mark.parametrize("is_isolated", [True, False])
 @needs_go
 def test_an_endless_loop_in_go_gets_no_points(tmp_path, monkeypatch, is_isolated):
-    monkeypatch.setattr(project_grading, "SERVER_S", 1)
+    # Linux samples the time for this limit, which on a busy machine is inexact over one second.
+    monkeypatch.setattr(project_grading, "SERVER_S", 5)
     monkeypatch.setattr(sandbox_process, "WAITING", 120)
     files = submitted(tmp_path, {"raft.go": GO_STARTER + "\nfunc init() { for {} }"})
     sandbox = real_sandbox() if is_isolated else Sandbox(None)
     grade = grade_project_part(files, "elections", 1, sandbox, replay=False).grade
     assert grade.points == 0
-    assert re.search("raft.go .* 1 s of processor time", grade.first_difference)
+    assert re.search("raft.go .* 5 s of processor time", grade.first_difference)
 
 
 @pytest.mark.parametrize("name, starts", [("raft.py", 0), ("raft.py", 5), ("raft.go", 0)])

@@ -200,7 +200,8 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     events, group = trace[: trace.position_at(at_ms)], _largest_group(view)
     if view.is_opaque:  # the lab can count its messages, but does not know what they mean
         recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
-        seen = repeated_exchange(recent, view.servers) if kind != DEPOSED else ""
+        among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
+        seen = repeated_exchange(recent, among) if kind != DEPOSED else ""
         why = "" if view.has_saved_logs else ", since the node is opaque"
         seen = seen and f"unknown{why}. Lately {seen}"
         step = _first_departure(events, view, RECOGNISED, group) if kind in STUCK else None
@@ -266,6 +267,14 @@ def _largest_group(view: ClusterView) -> list[ServerId]:
 def _leader_of(view: ClusterView, group: Collection[ServerId]) -> ServerView | None:
     leaders = (server for server in view.leaders if server.id in group)
     return max(leaders, key=lambda server: server.current_term, default=None)
+
+
+def _leader_and_behind(view: ClusterView, group: list[ServerId]) -> list[ServerId]:
+    """The leader and the servers that have applied less; all of the group if there are none."""
+    if not (leader := _leader_of(view, group)):
+        return group
+    behind = [name for name in group if view.servers[name].last_applied < leader.last_applied]
+    return [leader.id, *behind] if behind else group
 
 
 def _why_stuck(

@@ -515,10 +515,12 @@ class StepCheck:
                 "entries that follow a snapshot that matches the log",
             )
         else:  # 3
+            is_snapshot = type(self.message) is InstallSnapshot
             self._violate(
                 SafetyRule.DELETE_ON_CONFLICT,
                 f"deleted {lost}, after {self._input}, which does not conflict with it. Delete "
-                "entries only from the first one whose term differs from the leader's",
+                "entries only from the first one whose term differs from the leader's"
+                + (", or save the snapshot that replaces them" if is_snapshot else ""),
             )
 
     def _known_match(self) -> Index:
@@ -547,7 +549,7 @@ class StepCheck:
                 f"answered {self._input} with {self._answer(reply)}, but "
                 + (
                     f"it has not saved these entries: {self._log_at(index)}. Replace conflicting "
-                    "entries, and append the new ones"
+                    "entries, append the new ones, and save them and any snapshot before replying"
                     if is_unsaved
                     else f"its log is known to match {target}'s only up to index {known}. "
                     "Acknowledge only what the request has shown to match"

@@ -213,6 +213,20 @@ def test_a_stuck_run_opens_at_its_last_progress():
     assert found.cause.sentence == Mentions(f"{last.server} … received InstallSnapshot")
 
 
+@pytest.mark.parametrize("stuck", ["S1", "S2", "S3"])
+def test_the_quoted_messages_are_those_of_the_server_that_is_behind(stuck: str):
+    class OneNeverApplies(OpaqueRaft):
+        def on_timer(self, name):
+            if self.id != stuck:
+                super().on_timer(name)
+
+        def apply(self, index, entry):
+            if self.id != stuck:
+                super().apply(index, entry)
+
+    assert f"{stuck} sent" in failure(OneNeverApplies, "agreement").found.cause.sentence
+
+
 def test_errors_at_different_lines_are_different_failures():
     class FailsAtTwoLines(PlainRaft):
         def on_timer(self, name):

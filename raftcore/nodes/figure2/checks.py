@@ -84,7 +84,7 @@ class ObservedStepCheck(StepCheck):
         return (
             f"{self._acknowledgements}.{stale} Count only replies to requests of the current term, "
             "set matchIndex to the request's prevLogIndex plus the number of its entries, and "
-            "reset it after each election"
+            "reset it after each election. A majority is more than half of all servers"
         )
 
     def _check_append_entries(self, request: AppendEntries, reply: Message | None) -> None:

@@ -37,7 +37,8 @@ def test_a_question_has_one_right_answer_for_every_seed(text: str) -> None:
             ), seed
         assert all(wrong_answers(prediction).values()), seed
         assert prediction.view.at_ms == prediction.at_ms
-    assert len({str((one.answer, one.view)) for one in asked.values()}) > len(asked) / 2, (
+    situations = [(one.answer, one.view) for one in asked.values()]
+    assert len(set(map(situations.index, situations))) > len(asked) / 2, (
         "another seed makes another question"
     )
     assert Prediction(text, seed=1).answer == asked[1].answer

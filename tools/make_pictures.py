@@ -1,6 +1,6 @@
 """Makes the pictures of README.md and docs in a real browser: `make pictures`.
 
-Those of the lab show what `make lab` opens at 1366 x 768.
+Those of the lab show what `make lab` opens in a page of 1366 x 657.
 """
 
 import shutil
@@ -68,7 +68,7 @@ def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
 
 def open_tour(server: Jupyter, browser: Browser) -> Page:
     page = browser.new_context(
-        base_url=server.url, viewport={"width": 1366, "height": 768}, device_scale_factor=1.25
+        base_url=server.url, viewport={"width": 1366, "height": 657}, device_scale_factor=1.25
     ).new_page()
     page.emulate_media(reduced_motion="reduce")  # the picture shows a moment, not the way to it
     open_as_make_lab(page, server)

@@ -29,7 +29,8 @@ SETTINGS = {
 BROWSERS = ("chromium", "chromium-browser", "google-chrome")
 FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run"]
 FLAGS += ["--disable-background-networking", "--disable-component-update", "--disable-sync"]
-WINDOW: ViewportSize = {"width": 1440, "height": 1000}
+WINDOW: ViewportSize = {"width": 1366, "height": 657}
+"""The page that a browser's bars and the task bar leave on a screen of 1366 x 768."""
 START_MS = 60_000
 DIRECTLY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 

@@ -5,16 +5,21 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Page, expect
 
-from browser.jupyter_server import Jupyter
+from browser.jupyter_server import WINDOW, Jupyter
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, server, wait_until
 from browser.notebook_page import OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_cell
 
-LAPTOP = {"width": 1366, "height": 768}
-IMPORTS = "from raftcore import Cluster\nfrom widgets import Lab\n"
+SMALLEST = {"width": 1280, "height": 585}
+"""The page on a screen of 1920 x 1080 that is scaled to 150 %."""
+IMPORTS = (
+    "from raftcore import RECIPES, Cluster, by_hand\nfrom widgets import Lab\n"
+    "from widgets.course import Challenge\n"
+)
+WRITTEN = "cluster = Cluster(size={})\ncluster.client().set('city', 'Paris')\ncluster.run_for(99)\n"
 RUN = [
     f".rl-lab [aria-label='{name}']" for name in ("the cluster", "commit index", "logs", "kvStore")
 ]
-RING, PLOT, LOGS, _ = RUN
+RING, PLOT, LOGS, STORES = RUN
 CONTROLS = [
     ".rl-transport",
     ".rl-narration",
@@ -22,12 +27,14 @@ CONTROLS = [
     ".rl-command [data-do=submit]",
     ".rl-drawer [role=tab]",
 ]
+IS_WHOLE = """(node) =>
+    node.scrollWidth <= node.clientWidth && node.scrollHeight <= node.clientHeight + 2"""
 FONT_PX = "(node) => parseFloat(getComputedStyle(node).fontSize)"
 
 
 @pytest.fixture
 def laptop(browser: Browser, jupyter: Jupyter) -> Iterator[Page]:
-    context = browser.new_context(base_url=jupyter.url, viewport=LAPTOP)
+    context = browser.new_context(base_url=jupyter.url, viewport=WINDOW)
     page = context.new_page()
     open_as_make_lab(page, jupyter)
     yield page
@@ -41,7 +48,24 @@ def expect_in_sight(page: Page, parts: list[str]) -> None:
         expect(page.locator(part).first, part).to_be_visible()
         for one in page.locator(part).all():
             expect(one, part).to_be_in_viewport(ratio=0.99)
-    assert all(plot.bounding_box()["height"] >= 150 for plot in page.locator(".rl-commit").all())
+
+
+def expect_no_scrolling(page: Page) -> None:
+    """Nothing lies behind the toolbar or the drawer, which stay in place while a lab scrolls."""
+    lab = page.locator(".rl-lab")
+    wait_until(page, lambda: lab.evaluate("(lab) => lab.scrollHeight <= lab.clientHeight"))
+
+
+def expect_whole(page: Page, part: str) -> None:
+    """This text is in sight, and its own box cuts off nothing."""
+    expect_in_sight(page, [part])
+    for one in page.locator(part).all():
+        assert one.evaluate(IS_WHOLE), one.inner_text()
+
+
+def dock(notebook: Page, code: str) -> None:
+    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
+    opened(notebook, f"{IMPORTS}{code}\nlab.dock()")
 
 
 def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(laptop: Page):
@@ -50,6 +74,7 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     caption = laptop.locator(".rl-caption p[data-current]")
     expect(caption).to_contain_text("Your turn", timeout=4 * LIMIT_MS)
     expect_in_sight(laptop, [*RUN, ".rl-caption"])
+    expect_no_scrolling(laptop)
     expect(laptop.locator(".rl-kv [data-key=mykey]")).to_have_text(["myvalue"] * 5)
     expect(laptop.get_by_role("img", name="commit index")).to_contain_text("at 3")
 
@@ -66,46 +91,114 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
 
     button(laptop, "undo").click()
     expect(laptop.locator(".rl-forks [data-run]")).to_have_count(2, timeout=LIMIT_MS)
-    assert laptop.locator(".rl-lab").evaluate("(lab) => lab.scrollHeight <= lab.clientHeight")
+    expect_no_scrolling(laptop)
 
-    laptop.set_viewport_size({"width": 1280, "height": 720})
+    laptop.set_viewport_size(SMALLEST)
+    expect_in_sight(laptop, [*RUN, *CONTROLS])
+    expect_no_scrolling(laptop)
+
     laptop.evaluate(OPEN_SIDE_BAR)
-    expect_in_sight(laptop, [RING, LOGS, ".rl-transport"])
+    expect_in_sight(laptop, [RING, ".rl-transport"])
 
 
 @pytest.mark.parametrize(
-    "lab, parts",
-    [
-        ("Lab(Cluster(size=9))", RUN),
-        ("Lab(cluster := Cluster(), playing=False); lab.compare(cluster.fork(0))", [RING, LOGS]),
-        ("Challenge('Two leaders')", [RING, PLOT, LOGS]),
-    ],
-    ids=["nine servers", "forks side by side", "a challenge"],
+    "code",
+    [WRITTEN.format(9) + "lab = Lab(cluster)", "lab = Challenge('Two leaders')"],
+    ids=["nine servers", "a challenge"],
 )
-def test_the_ring_the_logs_and_the_actions_stay_in_sight(
-    notebook: Page, lab: str, parts: list[str]
-):
-    notebook.set_viewport_size(LAPTOP)
-    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
-    opened(
-        notebook,
-        (
-            "from raftcore import Cluster\nfrom widgets import Lab\n"
-            f"from widgets.course import Challenge\nlab = {lab}\n"
-            "lab.dock()"
-        ),
-    )
-    expect_in_sight(notebook, [*parts, *CONTROLS])
+def test_everything_stays_in_sight(notebook: Page, code: str):
+    dock(notebook, code)
+    expect_in_sight(notebook, [*RUN, *CONTROLS])
+    expect_no_scrolling(notebook)
 
 
-def test_tall_panels_show_every_server_and_leave_play_and_the_ring_in_sight(notebook: Page):
-    notebook.set_viewport_size(LAPTOP)
-    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
-    opened(notebook, f"{IMPORTS}Lab(Cluster(), playing=False).dock()")
-    for title, part in (("Links", "[data-matrix]"), ("Space-time", ".rl-space-time .lanes text")):
+def test_two_runs_side_by_side_show_their_rings_and_logs(notebook: Page):
+    dock(notebook, WRITTEN.format(5) + "lab = Lab(cluster)\nlab.compare(cluster.fork())")
+    expect(notebook.locator(RING)).to_have_count(2, timeout=LIMIT_MS)
+    expect_in_sight(notebook, [RING, ".rl-log [data-log]", *CONTROLS])
+
+
+def test_the_ring_has_the_room_of_the_tables_until_the_first_entry(notebook: Page):
+    dock(notebook, "lab = Lab(Cluster(), playing=False)")
+    expect(notebook.locator(STORES)).to_be_hidden()
+    pane = notebook.locator(".rl-lab").bounding_box()
+    assert notebook.locator(RING).bounding_box()["height"] > pane["height"] / 2
+
+    button(notebook, "play").click()
+    expect(notebook.locator(STORES)).to_be_visible(timeout=LIMIT_MS)
+    expect_no_scrolling(notebook)
+
+    notebook.keyboard.press("Home")
+    expect(notebook.locator(".rl-log .rl-foot")).to_contain_text("empty", timeout=LIMIT_MS)
+    expect_in_sight(notebook, RUN)
+
+
+def test_a_tall_window_gives_logs_and_stores_the_whole_width(notebook: Page):
+    dock(notebook, WRITTEN.format(5) + "lab = Lab(cluster, playing=False)")
+    logs = notebook.locator(LOGS)
+    stores = notebook.locator(STORES)
+    wait_until(notebook, lambda: stores.bounding_box()["y"] == logs.bounding_box()["y"])
+
+    notebook.set_viewport_size({"width": 1366, "height": 900})
+    wait_until(notebook, lambda: stores.bounding_box()["x"] == logs.bounding_box()["x"])
+    expect_no_scrolling(notebook)
+
+
+def test_an_open_panel_hides_no_part_of_a_row_and_leaves_the_ring_in_sight(notebook: Page):
+    dock(notebook, WRITTEN.format(5) + "lab = Lab(cluster, playing=False)")
+    for title in ("Events", "Checks", "Links", "Messages", "Timeline", "Sessions", "Space-time"):
         open_tab(notebook, title)
-        expect_in_sight(notebook, [RING, ".rl-transport", part])
-        button(notebook, "submit").click(trial=True)  # the panel does not cover it
+        expect_no_scrolling(notebook)
+        expect_in_sight(notebook, [RING, ".rl-transport", ".rl-panel:visible"])
+        expect_in_sight(notebook, [LOGS if title == "Messages" else ".rl-command"])
+    expect_in_sight(notebook, [".rl-space-time .lanes text"])
+
+
+def test_the_messages_and_logs_of_figure_7_can_be_read_together(notebook: Page):
+    logs = {f"S{number}": "1 1 1 4 4 5 5 6 6 6" for number in range(1, 8)}
+    logs["S5"] += " 7 7"
+    dock(
+        notebook,
+        f"cluster = by_hand({logs}, senders=['S1'])\n"
+        "cluster.time_out('S1')\ncluster.run_for(1)\n"
+        "for message in list(cluster.view.in_flight):\n    cluster.deliver(message)\n"
+        "cluster.run_for(50)\nlab = Lab(cluster, playing=False, show_match_index=True)",
+    )
+    open_tab(notebook, "Messages")
+    first = ".rl-messages li:first-child .rl-message > span"
+    expect(notebook.locator(first)).to_contain_text("after entry 10 of term 6", timeout=LIMIT_MS)
+    expect_whole(notebook, first)
+    expect_in_sight(notebook, [RING, LOGS])
+    expect(notebook.locator(".rl-log [data-log=S5] [data-index]")).to_have_count(12)
+
+
+def test_the_warning_below_the_logs_is_whole(notebook: Page):
+    dock(
+        notebook,
+        WRITTEN.format(5) + "old = cluster.leader\n"
+        "cluster.partition({old, 'C1'}, {*cluster.server_ids, 'C2'} - {old})\n"
+        "cluster.submit('C1', 'SET city Berlin', through=old)\n"
+        "cluster.client('C2').set('color', 'green')\nlab = Lab(cluster, playing=False)",
+    )
+    expect_whole(notebook, ".rl-log .rl-loss")
+
+
+def test_the_reads_that_a_lab_names_are_in_sight(notebook: Page):
+    dock(
+        notebook,
+        "cluster = RECIPES['Stale lease read'].cluster()\ncluster.run_for(60)\n"
+        "lab = Lab(cluster, playing=False)",
+    )
+    open_tab(notebook, "Sessions")
+    expect(notebook.locator(".rl-sessions li")).to_contain_text("C1", timeout=LIMIT_MS)
+    expect_whole(notebook, ".rl-sessions li")
+
+
+def test_all_dials_are_in_sight_below_a_challenge(notebook: Page):
+    dock(notebook, "lab = Challenge('Fast failover')")
+    open_tab(notebook, "Links")
+    expect_in_sight(notebook, [RING, "[data-matrix]", "[data-dial]", ".rl-dials p"])
+    expect_no_scrolling(notebook)
 
 
 def test_below_a_cell_the_lab_grows_for_a_tall_panel_and_with_the_window(notebook: Page):
@@ -120,7 +213,6 @@ def test_below_a_cell_the_lab_grows_for_a_tall_panel_and_with_the_window(noteboo
 
 
 def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):
-    notebook.set_viewport_size(LAPTOP)
     opened(notebook, f"{IMPORTS}Lab(Cluster(), playing=False).dock()")
     button(notebook, "undo").click()
     expect(notebook.locator(".rl-notice")).to_be_visible(timeout=LIMIT_MS)

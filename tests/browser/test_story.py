@@ -34,7 +34,7 @@ def test_an_exported_story(browser: Browser, tmp_path: Path):
     path = tmp_path / "story.html"
     names["story"].to_html(path)
     assert path.stat().st_size < 300_000
-    laptop = {"width": 1366, "height": 768}
+    laptop = {"width": 1366, "height": 657}
     with browser.new_context(viewport=laptop, offline=True, has_touch=True) as context:
         page, errors = context.new_page(), []
         page.on("pageerror", lambda error: errors.append(str(error)))

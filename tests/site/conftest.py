@@ -17,7 +17,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, sync_playwright
 from tools.site.paths import SITE
 
 BASE = "/some/base/"
-LAPTOP = {"width": 1366, "height": 768}
+LAPTOP = {"width": 1366, "height": 657}
 LIMIT_MS = 240_000
 
 # Playwright's routes would do this too, but each request would pass through Python.

@@ -177,7 +177,7 @@ def test_each_still_leads_to_its_run():
 
 @pytest.mark.parametrize("width", [1366, 390])
 def test_a_visitor_sees_the_figures_of_a_study(visit, width):
-    page = visit("labs/studies/figure_16.html", viewport={"width": width, "height": 768})
+    page = visit("labs/studies/figure_16.html", viewport={"width": width, "height": 657})
     page.locator(".plot").first.scroll_into_view_if_needed()
     expect(page.locator(".plot:has(.scatterlayer .trace)")).to_have_count(2, **PATIENT)
     expect(page.get_by_role("columnheader", name="published_ms")).to_be_visible()

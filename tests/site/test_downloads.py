@@ -20,7 +20,7 @@ def download(page: Page, name: str) -> Download:
 
 @pytest.mark.parametrize("width", [1366, 390])
 def test_install_it_leads_to_both_files_and_the_commands_name_them(visit, width):
-    page = visit("", viewport={"width": width, "height": 768})
+    page = visit("", viewport={"width": width, "height": 657})
     page.get_by_role("link", name="Install it").click()
     expect(page.get_by_role("link", name="Download the wheel")).to_be_in_viewport()
     assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")

@@ -74,7 +74,7 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
 
 def test_the_run_is_in_sight_in_each_size_and_a_failed_download_gets_a_sentence(visit):
     page, python = open_without_python(visit)
-    for width, height in ((1366, 768), (740, 640), (390, 800)):
+    for width, height in ((1366, 657), (740, 640), (390, 800)):
         page.set_viewport_size({"width": width, "height": height})
         for name in RUN if width == 1366 else RUN[:-1]:  # a small lab scrolls to kvStore
             expect(page.locator(f".rl-lab [aria-label='{name}']")).to_be_in_viewport(ratio=0.99)

@@ -23,7 +23,7 @@ from browser.lab_page import server
 from browser.notebook_page import run_cell
 from playwright.sync_api import Page, sync_playwright
 
-LAPTOP = {"width": 1366, "height": 768}
+LAPTOP = {"width": 1366, "height": 657}
 LIMIT_MS = 300_000
 
 NEXT_MOMENT = """() => new Promise((resolve) => {

@@ -1,11 +1,13 @@
 // What the logs and the stores share: a table with a row for each server, whose columns are as wide
 // as their texts. Widths are in pixels at the lab's smallest size; --rl-px scales them.
 
-import { html } from "./nodes.js";
+import { html, setAttributes } from "./nodes.js";
 import { makeDetail, showDetail } from "./popover.js";
 import { shareTabStop } from "./tab_stop.js";
 
 export const NAME_PX = 66;
+/** From this number of servers on, a log's row has one line, and keys are in the headings. */
+export const COMPACT_FROM = 7;
 const MAX_MEASURED = 2000;
 
 export class ServerRows {
@@ -16,6 +18,7 @@ export class ServerRows {
    * @param {(box: HTMLElement) => void} activate Called when a cell is clicked.
    */
   constructor(root, label, draw, activate) {
+    this.root = root;
     this.room = 0; // beside the names
     this.font = "";
     /** @type {Map<string, number>} */
@@ -45,6 +48,14 @@ export class ServerRows {
       draw();
     });
     this.observer.observe(this.foot); // its size does not depend on what is drawn
+  }
+
+  /** Gives the view the height of this many rows. @param {number} servers */
+  setCount(servers) {
+    setAttributes(this.root, {
+      style: `--servers: ${servers}`,
+      "data-compact": servers >= COMPACT_FROM,
+    });
   }
 
   /** @param {string} text */

@@ -19,8 +19,8 @@ from widgets.play.playhead import Playhead
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.telling import PARTS, Step, Telling
 
-READING_MS_PER_LETTER = 50
-"""In real milliseconds."""
+READING_MS_PER_LETTER = 80
+"""In real milliseconds: about half the speed of reading, since the reader also watches the ring."""
 LONGEST_WAIT_MS = 2_000
 """Simulated time, for each step of the rehearsal."""
 KEY, VALUE = "mykey", "myvalue"

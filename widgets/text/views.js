@@ -22,6 +22,7 @@ export const STORY = {
 export const LOG = {
   title: "Logs",
   legend: "commit index · dashed: not known to be committed · colour and small number: term",
+  empty: "The logs and kvStore are still empty.",
   /** @param {CopiesState} copies */
   copies: ({ index, term, count, voters }) =>
     `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
@@ -41,6 +42,7 @@ export const LOG = {
 export const APPLIED = {
   title: "Applied entries",
   legend: "last applied · this Raft does not show its log",
+  empty: "No server has applied an entry, so kvStore is still empty.",
   plot: "Last applied",
 };
 
@@ -48,6 +50,7 @@ export const APPLIED = {
 export const SAVED_LOG = {
   title: "Saved logs",
   legend: "last applied · dashed: saved, but not applied · colour and small number: term",
+  empty: "The saved logs and kvStore are still empty.",
 };
 
 export const ENTRY = {
@@ -65,7 +68,9 @@ export const STORES = {
   back: "Back",
   /** @param {number} count @param {string} ahead */
   differ: (count, ahead) =>
-    `${count.toLocaleString("en")} ${count === 1 ? "key differs" : "keys differ"} from ${ahead}, which has applied the most`,
+    `${count.toLocaleString("en")} ${count === 1 ? "key differs" : "keys differ"} from ${ahead}`,
+  /** @param {string} ahead */
+  ahead: (ahead) => `${ahead} has applied the most entries.`,
   /** @param {number} count @param {number} differing */
   more: (count, differing) =>
     `${count.toLocaleString("en")} more, ${differing ? `${differing.toLocaleString("en")} different` : "all equal"}`,

@@ -1,8 +1,9 @@
 // The tabs of the drawer. It shows the panel of the open tab, which follows the tabs in the same
-// order, and hides the others.
+// order, and hides the others. Since a panel needs room, it also fits the lab into its height.
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
+import { fitLab } from "./fit_lab.js";
 
 class Drawer {
   /** @param {HTMLElement} root */
@@ -18,8 +19,14 @@ class Drawer {
       onkeydown: (/** @type {any} */ event) => this.onArrow(event),
     });
     root.append(this.list);
-    // the first time when the tabs are in the page, beside their panels
-    this.resizes = new ResizeObserver(() => this.show());
+    this.request = 0;
+    /** @type {WeakSet<Element>} To observe one again would report it again. */
+    this.observed = new WeakSet();
+    // Sizes must not change while the browser reports them.
+    this.resizes = new ResizeObserver(() => {
+      cancelAnimationFrame(this.request);
+      this.request = requestAnimationFrame(() => this.arrange());
+    });
     this.resizes.observe(root);
   }
 
@@ -54,7 +61,21 @@ class Drawer {
   /** @param {number} place */
   choose(place) {
     this.open = place;
+    this.arrange();
+  }
+
+  arrange() {
     this.show();
+    const lab = this.root.closest(".rl-lab");
+    if (!lab) return;
+    // The ring takes the height that is left, so it or the lab changes whenever any part does.
+    for (const part of [lab, ...lab.querySelectorAll(".rl-lab-runs, .rl-lab-plots > *")]) {
+      if (!this.observed.has(part)) this.resizes.observe(part);
+      this.observed.add(part);
+    }
+    const isStory = this.root.offsetParent === null; // it has no drawer, and its own layout
+    if (isStory) lab.removeAttribute("data-fit");
+    else fitLab(lab, this.tabs[this.open]?.title);
   }
 
   show() {
@@ -83,6 +104,7 @@ class Drawer {
   }
 
   stop() {
+    cancelAnimationFrame(this.request);
     this.resizes.disconnect();
   }
 }

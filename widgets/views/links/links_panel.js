@@ -35,8 +35,8 @@ class LinksPanel {
       { class: "rl-columns" },
       matrix,
       this.numbers.node,
-      this.shapes,
       this.dials.node,
+      this.shapes,
     );
     root.append(columns);
     root.addEventListener("keydown", (event) => {

@@ -3,7 +3,7 @@
 
 import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
-import { NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
+import { COMPACT_FROM, NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
 import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
 import { fitColumns, foldWidth, rankFrom } from "./log_columns.js";
 import { columnKey, entryWidth, sharedKey, updateLogRow } from "./log_row.js";
@@ -12,7 +12,6 @@ import { columnKey, entryWidth, sharedKey, updateLogRow } from "./log_row.js";
 /** @import { Column } from "./log_columns.js" */
 /** @import { Grid } from "./log_row.js" */
 
-const COMPACT_FROM = 7; // servers; then a row has one line, and keys are in the headings
 const COMPACT_HEAD_PX = 66; // the index beside its copies
 const WIDEST_PX = 190;
 const READABLE_PX = 92;
@@ -27,6 +26,8 @@ class LogGrid {
   highlighted;
   /** @type {string[]} */
   selected = [];
+  /** Whether it has ever shown an entry. Going back in time must not change the layout. */
+  isUsed = false;
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
@@ -82,11 +83,8 @@ class LogGrid {
   update(state) {
     if (this.state?.is_scrolled && !state.is_scrolled) this.opened = null;
     this.state = state;
-    const count = state.servers.length;
-    setAttributes(this.root, {
-      style: `--servers: ${count}`,
-      "data-compact": count >= COMPACT_FROM,
-    });
+    this.isUsed ||= state.end > 0;
+    this.rows.setCount(state.servers.length);
     this.draw();
   }
 
@@ -136,12 +134,8 @@ class LogGrid {
       (server) => html("tr", { "data-log": server.id }),
       (row, server) => updateLogRow(row, server, grid),
     );
-    const { legend } = wording(state);
-    setAttributes(this.legend, {
-      text: grid.showsLoss ? state.loss : legend,
-      title: grid.showsLoss ? `${state.loss} ${LOG.aboutLoss}` : LOG.boxShapes,
-      class: grid.showsLoss ? "rl-loss" : "rl-key",
-    });
+    setAttributes(this.legend, legendOf(grid));
+    this.root.closest(".rl-lab-servers")?.toggleAttribute("data-unused", !this.isUsed);
     setHidden(this.follow, !this.opened && !state.is_scrolled);
     rows.refreshTabStop();
   }
@@ -182,6 +176,14 @@ function updateHead(head, column, grid) {
     text: copies && hasRoom ? `${copies.count} of ${copies.voters}` : "",
     class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",
   });
+}
+
+/** The attributes of the line below the logs. @param {Grid} grid */
+function legendOf({ state, showsLoss }) {
+  if (showsLoss)
+    return { text: state.loss, title: `${state.loss} ${LOG.aboutLoss}`, class: "rl-loss" };
+  if (state.end === 0) return { text: wording(state).empty, title: null, class: null };
+  return { text: wording(state).legend, title: LOG.boxShapes, class: "rl-key" };
 }
 
 /** @param {LogState} state */

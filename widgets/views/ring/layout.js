@@ -23,7 +23,7 @@ const LINK_PX_PER_DISC_PX = 18; // a disc grows beyond the legible size only if 
 // of the way around, for all gaps of a partition together; less among many servers
 const GAP_SHARE = 0.2;
 const FEW_SERVERS = 5;
-const MAX_FLATNESS = 2.2;
+const MAX_FLATNESS = 3;
 const CURVE_POINTS = 240;
 export const CLIENT = { width: 54, height: 18 };
 

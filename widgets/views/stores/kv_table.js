@@ -24,6 +24,8 @@ class KvTable {
   /** @type {string[]} */
   shown = [];
   skip = 0; // the keys that the person has paged past
+  /** Whether it has ever shown a key. Going back in time must not change the layout. */
+  isUsed = false;
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
@@ -72,7 +74,9 @@ class KvTable {
     this.state = state;
     if (!isSameList) [this.shown, this.skip] = [[], state.skip];
     if (this.filter !== document.activeElement) this.filter.value = state.filter ?? "";
-    setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
+    this.isUsed ||= state.total > 0;
+    setAttributes(this.root, { "data-unused": !this.isUsed });
+    this.rows.setCount(state.servers.length);
     this.draw(isSameList && before.discontinuity === state.discontinuity);
   }
 
@@ -142,7 +146,12 @@ class KvTable {
     const more = total - keys.length;
     const none = filter ? STORES.noMatch : STORES.empty;
     const text = differing ? STORES.differ(differing, ahead) : "";
-    setAttributes(this.legend, { text: total ? text : none, class: differing ? "rl-key" : null });
+    setAttributes(this.legend, {
+      text: total ? text : none,
+      title: differing ? STORES.ahead(ahead) : null,
+      class: differing ? "rl-key" : null,
+    });
+    this.rows.foot.classList.toggle("rl-paged", more > 0);
     setAttributes(this.more, { text: STORES.more(more, differing - keys.filter(differs).length) });
     setHidden(this.more, more === 0);
     setHidden(this.back, this.skip === 0);

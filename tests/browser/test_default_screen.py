@@ -128,7 +128,7 @@ def test_the_ring_has_the_room_of_the_tables_until_the_first_entry(notebook: Pag
     expect(notebook.locator(STORES)).to_be_visible(timeout=LIMIT_MS)
     expect_no_scrolling(notebook)
 
-    notebook.keyboard.press("Home")
+    notebook.locator(".rl-transport [aria-label=moment]").press("Home")
     expect(notebook.locator(".rl-log .rl-foot")).to_contain_text("empty", timeout=LIMIT_MS)
     expect_in_sight(notebook, RUN)
 
@@ -161,7 +161,7 @@ def test_the_messages_and_logs_of_figure_7_can_be_read_together(notebook: Page):
         notebook,
         f"cluster = by_hand({logs}, senders=['S1'])\n"
         "cluster.time_out('S1')\ncluster.run_for(1)\n"
-        "for message in list(cluster.view.in_flight):\n    cluster.deliver(message)\n"
+        "for message in sorted(cluster.view.messages):\n    cluster.release_message(message)\n"
         "cluster.run_for(50)\nlab = Lab(cluster, playing=False, show_match_index=True)",
     )
     open_tab(notebook, "Messages")

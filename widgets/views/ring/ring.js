@@ -69,10 +69,10 @@ class Ring {
       this.lines,
       this.targets,
       this.transfers,
+      messages,
       this.clients,
       this.servers,
       this.notes,
-      messages,
     ];
     this.svg = svg(
       "svg",

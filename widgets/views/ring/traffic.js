@@ -31,7 +31,7 @@ import { MessageCanvas } from "./message_canvas.js";
 const FALL_MS = 700;
 const NEAR_PX = 9;
 const INSET_PX = 9; // at both ends of a way, so that a message covers no server
-const CROWD = 30; // More messages move without arrowheads and counts, and pass behind the servers.
+const CROWD = 30; // More messages move without arrowheads and counts.
 const HIT_PX = 12;
 const HEADING_STEP = 10; // each heading of each mark is a picture of its own
 export const HOLD_MARK = "M-6 -9h-4v18h4M6 -9h4v18h-4";
@@ -58,6 +58,14 @@ export function bundle(flying) {
       entry.hides = undefined;
     } else seen.set(way, [...visible, entry]);
   }
+}
+
+/**
+ * The canvas lies above the servers, so it leaves out a message that would cover a label.
+ * @param {Point} point @param {Layout} ring
+ */
+function isBehindServer(point, ring) {
+  return [...ring.positions.values()].some((server) => apart(server, point) < ring.edge);
 }
 
 /**
@@ -175,8 +183,9 @@ export class Traffic {
       const { point } = entry;
       if (!point) continue;
       if (!this.playing || reducedMotion) this.draw(entry, point);
+      else if (isBehindServer(point, ring)) removeNode(entry);
       else if (this.flying.size <= CROWD) this.paint(entry, point);
-      else this.paintInCrowd(entry, point, ring);
+      else this.paintInCrowd(entry, point);
     }
     for (const [id, drop] of this.falling) this.paintFall(id, drop, now, reducedMotion);
   }
@@ -195,15 +204,11 @@ export class Traffic {
     this.canvas.draw(`${markName(flight, point)} ${lookName(look)}`, make, point);
   }
 
-  /**
-   * Draws one of very many messages that move.
-   * @param {Flying} entry @param {Place} point @param {Layout} ring
-   */
-  paintInCrowd(entry, point, ring) {
+  /** Draws one of very many messages that move. @param {Flying} entry @param {Place} point */
+  paintInCrowd(entry, point) {
     const { flight, hides } = entry;
     removeNode(entry);
     if (!hides) return;
-    for (const server of ring.positions.values()) if (apart(server, point) < ring.disc) return;
     const place = { x: point.x, y: point.y, heading: null };
     this.canvas.draw(markName(flight, place), () => markOf(flight, place), place);
   }

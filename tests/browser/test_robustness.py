@@ -24,6 +24,15 @@ CLOSE = """async (path) => {
     await opened.context.save();
     opened.close();
 }"""
+SAVE_WITH_WIDGET_STATE = """import nbformat.sign
+from ipywidgets import Widget
+view = {"application/vnd.jupyter.widget-view+json": lab.get_view_spec()}
+cell = nbformat.v4.new_code_cell("lab", outputs=[nbformat.v4.new_output("display_data", view)])
+saved = nbformat.v4.new_notebook(cells=[cell])
+saved.metadata.kernelspec = {"name": "python3", "display_name": "Python 3"}
+saved.metadata.widgets = {"application/vnd.jupyter.widget-state+json": Widget.get_manager_state()}
+nbformat.sign.NotebookNotary().sign(saved)
+nbformat.write(saved, "saved.ipynb")"""
 BE_IMPATIENT = "from widgets.views.transport import transport_bar\ntransport_bar.MAX_SILENCE_S = 3"
 
 
@@ -101,11 +110,28 @@ def test_a_stopped_kernel_is_reported(notebook: Page):
     lab = opened(notebook, LAB)
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.shutdown()")
     expect(lab.locator(".rl-ring > .rl-overlay")).to_contain_text(
-        "The kernel does not answer.", timeout=LIMIT_MS
+        "The kernel stopped.", timeout=LIMIT_MS
     )
     expect(lab.locator(".rl-ring [data-server=S1]")).to_be_visible()  # the last state stays
     lab.evaluate(f"() => {NOTEBOOK}.sessionContext.startKernel()")
     lab.wait_for_function(CONNECTED, timeout=LIMIT_MS)
+
+
+def test_a_notebook_with_saved_widget_state_says_that_its_kernel_stopped(
+    notebook: Page, jupyter: Jupyter, browser_errors: list[str]
+):
+    opened(notebook, LAB)
+    notebook.evaluate(EXECUTE, [SAVE_WITH_WIDGET_STATE, LIMIT_MS])
+    notebook.evaluate(OPEN_BESIDE, "saved.ipynb")
+    live, saved = notebook.locator(".jp-NotebookPanel").all()
+    expect(saved.locator(".rl-ring > .rl-overlay")).to_contain_text(
+        "The kernel stopped.", timeout=LIMIT_MS
+    )
+    expect(server(saved, "S1")).to_be_visible()
+    expect(live.locator(".rl-stopped")).to_have_count(0)
+    notebook.evaluate(CLOSE, "saved.ipynb")
+    browser_errors.clear()  # JupyterLab reports the requests that closing has interrupted
+    jupyter.end_kernels(but=SHARED)
 
 
 def test_a_click_is_confirmed_while_the_kernel_is_busy(notebook: Page, jupyter: Jupyter):

@@ -28,3 +28,22 @@ export function parseTexts(model) {
   };
   return { ...model, get, send };
 }
+
+/**
+ * The model of ipywidgets behind anywidget's proxy. Like any Backbone model, it returns itself from
+ * `set`.
+ * @param {any} model
+ */
+export function widgetOf(model) {
+  return model.set({});
+}
+
+/**
+ * Whether the model's kernel is gone for good. After a restart, and in a notebook that was opened
+ * with saved widget state, the comm is not live. After a shutdown or a crash it is only disposed.
+ * @param {Model} model
+ */
+export function isKernelGone(model) {
+  const widget = widgetOf(model);
+  return !widget.comm_live || Boolean(widget.comm?.jsServicesComm?.isDisposed);
+}

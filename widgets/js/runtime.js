@@ -2,7 +2,7 @@
 
 import { LAB_KEYS } from "../text/keys.js";
 import { LAB } from "../text/views.js";
-import { parseTexts } from "./kernel_model.js";
+import { isKernelGone, parseTexts } from "./kernel_model.js";
 import { html, setAttributes, viewOf } from "./nodes.js";
 import { showPending } from "./pending.js";
 import { answerQuestions } from "./why.js";
@@ -145,8 +145,8 @@ function isRepeated(text) {
 }
 
 /**
- * Covers a view when its lab has ended, with the reason, or when the kernel has stopped, which only
- * its missing heartbeat shows.
+ * Covers a view, with the reason, when its lab has ended or its kernel is gone, and for as long as
+ * neither heartbeats nor frames arrive.
  * @param {Model} model @param {Model} heartbeat @param {HTMLElement} root
  */
 function watchKernel(model, heartbeat, root) {
@@ -154,35 +154,35 @@ function watchKernel(model, heartbeat, root) {
   root.append(html("div", { class: "rl-overlay", role: "status" }, text));
   // checks without a heartbeat; not the time, since a busy browser handles both late
   let missed = 0;
-  let isDisconnected = false;
+  const findReason = () => {
+    if (model.get("ended")) return model.get("ended");
+    if (isKernelGone(heartbeat)) return LAB.kernelStopped;
+    return missed > MAX_MISSED_HEARTBEATS ? LAB.kernelSilent : "";
+  };
   const show = () => {
-    const silence = missed > MAX_MISSED_HEARTBEATS ? LAB.kernelSilent : "";
-    const reason = model.get("ended") || (isDisconnected ? LAB.kernelStopped : silence);
+    const reason = findReason();
     root.classList.toggle("rl-stopped", reason !== "");
     setAttributes(text, { text: reason });
     text.style.visibility = reason && isRepeated(text) ? "hidden" : "";
   };
-  const onHeartbeat = () => {
-    [missed, isDisconnected] = [0, false];
-    show();
+  const onMessage = () => {
+    const wasSilent = missed > MAX_MISSED_HEARTBEATS;
+    missed = 0;
+    if (wasSilent) show();
   };
   const check = () => {
     missed = document.hidden ? 0 : missed + 1;
-    if (missed > MAX_MISSED_HEARTBEATS || root.classList.contains("rl-stopped")) show();
-  };
-  const onDisconnect = () => {
-    isDisconnected = true;
     show();
   };
-  heartbeat.on("change:second", onHeartbeat);
-  heartbeat.on("comm_live_update", onDisconnect);
-  model.on("change:ended", onHeartbeat);
-  onHeartbeat();
+  heartbeat.on("change:second", onMessage);
+  model.on("change:state", onMessage);
+  model.on("change:ended", show);
+  show();
   const timer = setInterval(check, 1000);
   return () => {
-    heartbeat.off("change:second", onHeartbeat);
-    heartbeat.off("comm_live_update", onDisconnect);
-    model.off("change:ended", onHeartbeat);
+    heartbeat.off("change:second", onMessage);
+    model.off("change:state", onMessage);
+    model.off("change:ended", show);
     clearInterval(timer);
   };
 }

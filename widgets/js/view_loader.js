@@ -1,6 +1,9 @@
-// The script of each view's own model. It takes the view's code from the model that holds it once
-// for all views of the kind.
+// The script of each view's own model, and of the heartbeat. It takes a view's code from the model
+// that holds it once for all views of the kind, and lifts anywidget's two time limits, which a busy
+// browser exceeds.
 // It is short because the browser keeps one copy for each view that ever was in the page.
+
+import { widgetOf } from "./kernel_model.js";
 
 /** @import { Model } from "./runtime.js" */
 /**
@@ -8,13 +11,43 @@
  *   exports: { render(context: object): () => void } }> }} Host
  */
 
+/**
+ * If a model's script took more than two seconds to load, anywidget rejects all its messages for
+ * good. An empty message shows that. Then ipywidgets' own handler takes over, and the kernel sends
+ * the state that was lost.
+ * @param {any} widget
+ */
+async function recoverFromLateStart(widget) {
+  try {
+    await widget._handle_comm_msg({ content: { data: {} } });
+  } catch {
+    const base = Object.getPrototypeOf(widget.constructor).prototype;
+    widget.comm?.on_msg(base._handle_comm_msg.bind(widget));
+    widget.comm?.send({ method: "request_state" });
+  }
+}
+
+/**
+ * Waits for a view's code however long it takes. anywidget gives up after ten seconds.
+ * @param {Host} host @param {string} reference
+ */
+async function loadCode(host, reference) {
+  for (;;) {
+    try {
+      return (await host.getWidget(reference)).exports;
+    } catch (error) {
+      if (!String(error).includes("Timed out")) throw error;
+    }
+  }
+}
+
 export default {
-  /**
-   * As long as a kernel runs, JupyterLab 4.6 keeps the comm of each closed widget. So it must not
-   * lead to the widget, and to all that this showed.
-   * @param {{ model: any }} context
-   */
+  /** @param {{ model: any }} context */
   initialize({ model }) {
+    // not awaited, since messages wait until this function returns
+    recoverFromLateStart(widgetOf(model));
+    // As long as a kernel runs, JupyterLab 4.6 keeps the comm of each closed widget. So it must not
+    // lead to the widget, and to all that this showed.
     model.on("destroy", (/** @type {any} */ { comm }) => {
       comm?.on_msg(() => {});
       comm?.on_close(() => {});
@@ -22,7 +55,7 @@ export default {
   },
   /** @param {{ model: Model, el: Element, host: Host }} context */
   async render({ model, el, host }) {
-    const { exports } = await host.getWidget(model.get("code"));
-    return exports.render({ model, el, heartbeat: await host.getModel(model.get("heartbeat")) });
+    const code = await loadCode(host, model.get("code"));
+    return code.render({ model, el, heartbeat: await host.getModel(model.get("heartbeat")) });
   },
 };

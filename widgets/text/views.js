@@ -252,8 +252,8 @@ export const PAGE = {
 export const LAB = {
   kernelStopped: "The kernel stopped. Run the cell again for a new lab.",
   kernelSilent:
-    "The kernel does not answer. If it runs a rule that never returns, restart it. " +
-    "Then run the cell again for a new lab.",
+    "The kernel does not answer. The lab will continue when it does. " +
+    "If one of your rules never returns, restart the kernel.",
 };
 
 export const EDITOR = {

@@ -3,7 +3,7 @@ commands that come back.
 """
 
 from abc import abstractmethod
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from threading import RLock
 from typing import Any, Self, TypeAlias
 from weakref import ref
@@ -18,7 +18,6 @@ from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.reprs import summary
-from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike, OptionalLayout, place
 from widgets.jupyter.unsendable import Unsendable
@@ -28,13 +27,11 @@ from widgets.play.notable_events import NotableEvents
 from widgets.play.pane import FrameObserver
 from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import handle_command
-from widgets.views.shared_models import heartbeat, view_code
+from widgets.views.shared_models import LOADER, heartbeat, view_code
 from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 
 ViewState: TypeAlias = Mapping[str, Any]
 """The data that the browser draws."""
-
-LOADER = read_assets("js/dist/view_loader.js")
 
 
 def json_dict() -> "traitlets.Dict[str, Any]":
@@ -73,6 +70,7 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
         """Show a run. Without one, the view waits for the frames of the lab that contains it."""
         shared = heartbeat()  # before the code, whose styles may change those of all views
         code = view_code(type(self))
+        self._sending = RLock()
         self.add_traits(
             _esm=traitlets.Unicode(LOADER).tag(sync=True), _css=traitlets.Unicode("").tag(sync=True)
         )
@@ -107,6 +105,13 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
 
     def __repr__(self) -> str:
         return summary(self)
+
+    def send_state(self, key: str | Iterable[str] | None = None) -> None:
+        """Send these traits, or all of them, to the browser."""
+        # A browser that started late asks for all of them, on another thread than the player's.
+        # That answer must not arrive after a newer frame.
+        with self._sending:
+            super().send_state(key)
 
     def _register_output(self) -> None:
         """Release the views of an earlier execution of this cell; outside a notebook, those of any

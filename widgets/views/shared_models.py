@@ -12,6 +12,9 @@ from traitlets import Int
 
 from widgets.assets import read_assets
 
+LOADER = read_assets("js/dist/view_loader.js")
+"""The script of each model that the kernel updates. With it, a model survives a slow start."""
+
 
 class Heartbeat(AnyWidget):
     """Changes once a second while a view is open, which shows that the kernel is alive.
@@ -19,7 +22,7 @@ class Heartbeat(AnyWidget):
     Also has the styles that all views share.
     """
 
-    _esm = "export default {}"
+    _esm = LOADER
     _css = read_assets("js/runtime.css", "js/layout.css")
     second = Int(0).tag(sync=True)
 

@@ -7,6 +7,7 @@ test("the comm of a closed widget, which JupyterLab keeps, leads to nothing", ()
   const listeners = new Map();
   loader.initialize({
     model: {
+      set: () => ({ _handle_comm_msg: async () => {} }),
       on: (/** @type {string} */ event, /** @type {any} */ listener) =>
         listeners.set(event, listener),
     },

@@ -1,0 +1,157 @@
+"""A stall of the browser, the kernel or the connection only delays the views.
+
+Each stall hits a lab, a live plot, a story and a challenge in one notebook.
+"""
+
+import os
+import signal
+from collections.abc import Iterator
+
+import pytest
+from helpers.needs import needs_posix
+from playwright.sync_api import Page, expect
+
+from browser.jupyter_server import Jupyter
+from browser.lab_page import LIMIT_MS, button, clock_ms, wait_until
+from browser.notebook_page import EXECUTE, put
+
+CELLS = (
+    """from raftcore import Cluster
+from widgets import Lab, LivePlot, Step, Story
+from widgets.course import Challenge
+lab = Lab(Cluster(size=3, seed=2))
+lab""",
+    'LivePlot(lab.cluster, "commit_index")',
+    """past = Cluster(size=3)
+past.run_for(20)
+Story("A story", past, [Step(10, "The first step."), Step(20, "The second step.")])""",
+    'Challenge("Two leaders", seed=3)',
+)
+# The next lab makes the shared models again, as the first lab of a kernel does.
+CLOSE_SHARED_MODELS = """from widgets.views.shared_models import _models
+for model in _models.values():
+    model.close()"""
+END_ALL_VIEWS = """from ipywidgets.widgets.widget import _instances
+from widgets.views.base import View
+for widget in list(_instances.values()):
+    if isinstance(widget, View):
+        widget.ended = "The test is over." """
+
+BE_BUSY = "(ms) => { for (const start = performance.now(); performance.now() - start < ms; ); }"
+# anywidget loads each model's script from a blob.
+BE_BUSY_AT_SCRIPT = f"""([number, ms]) => {{
+    const create = URL.createObjectURL;
+    let count = 0;
+    URL.createObjectURL = (blob) => {{
+        count += 1;
+        if (count === number) {{
+            URL.createObjectURL = create;
+            ({BE_BUSY})(ms);
+        }}
+        return create.call(URL, blob);
+    }};
+}}"""
+DELAY_FIRST_CODE = """(ms) => {
+    const create = URL.createObjectURL;
+    URL.createObjectURL = (blob) => {
+        if (blob.size < 5000) return create.call(URL, blob); // only view_loader.js is so short
+        URL.createObjectURL = create;
+        const delay = `await new Promise((resolve) => setTimeout(resolve, ${ms}));`;
+        return create.call(URL, new Blob([delay, blob], { type: blob.type }));
+    };
+}"""
+
+
+@pytest.fixture
+def page(notebook: Page, browser_errors: list[str]) -> Iterator[Page]:
+    """The notebook, before the first lab of its kernel."""
+    execute(notebook, CLOSE_SHARED_MODELS)
+    yield notebook
+    # anywidget reports each late model, and JupyterLab each message that it has rejected
+    browser_errors[:] = [error for error in browser_errors if "Failed to initialize" not in error]
+
+
+def execute(page: Page, code: str) -> None:
+    assert page.evaluate(EXECUTE, [code, LIMIT_MS]) == "ok"
+
+
+def expect_playing(page: Page) -> None:
+    lab = page.locator(".rl-lab").first
+    lab.locator("[data-clock]").wait_for(timeout=LIMIT_MS)
+    before = clock_ms(lab)
+    wait_until(page, lambda: clock_ms(lab) > before)
+
+
+def expect_all_to_work(page: Page) -> None:
+    """No view is blank or covered, and each shows what happens next."""
+    expect(page.locator(".rl-lab")).to_have_count(3, timeout=LIMIT_MS)
+    expect(page.locator(".rl-lab .lm-Widget:not(.widget-box):empty")).to_have_count(
+        0, timeout=LIMIT_MS
+    )
+    expect_playing(page)
+    lab, story, challenge = page.locator(".rl-lab").all()
+    button(lab, "pause").click()
+    button(lab, "play").wait_for(timeout=LIMIT_MS)
+    plot = page.locator(".rl-live-plot")
+    plot.scroll_into_view_if_needed()
+    moment = plot.locator(".rl-live-plot-moment")
+    wait_until(page, lambda: moment.inner_text() == f"{clock_ms(lab):,} ms")
+    plot.locator(".main-svg").first.wait_for(timeout=LIMIT_MS)
+    button(story, "story-next").click()
+    expect(story.locator("p[data-current]")).to_contain_text("second step", timeout=LIMIT_MS)
+    button(challenge, "hint").click()
+    expect(challenge.locator(".rl-challenge li")).to_have_count(1, timeout=LIMIT_MS)
+    expect(page.locator(".rl-stopped")).to_have_count(0)
+
+
+def expect_all_to_get_messages(page: Page) -> None:
+    execute(page, END_ALL_VIEWS)
+    deaf = page.locator(".rl-view").filter(has_not_text="The test is over.")
+    expect(deaf).to_have_count(0, timeout=LIMIT_MS)
+
+
+def stop_process(page: Page, jupyter: Jupyter, expression: str, stall_ms: int) -> None:
+    """Stops the process whose id the kernel computes with this expression, for a while."""
+    execute(page, f"import os, pathlib; pathlib.Path('pid').write_text(str({expression}))")
+    pid = int((jupyter.folder / "pid").read_text(encoding="utf-8"))
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        page.wait_for_timeout(stall_ms)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def test_the_browser_is_busy_while_the_heartbeat_starts(page: Page):
+    page.evaluate(BE_BUSY_AT_SCRIPT, [1, 3_000])
+    put(page, *CELLS)
+    expect_all_to_work(page)
+    page.wait_for_timeout(8_000)  # paused, so only heartbeats arrive
+    expect(page.locator(".rl-stopped")).to_have_count(0)
+
+
+def test_the_browser_is_busy_while_a_view_starts(page: Page):
+    page.evaluate(BE_BUSY_AT_SCRIPT, [3, 3_000])  # after the heartbeat and the view's code
+    put(page, *CELLS)
+    expect_all_to_work(page)
+    expect_all_to_get_messages(page)
+
+
+def test_the_code_of_a_view_loads_late(page: Page):
+    page.evaluate(DELAY_FIRST_CODE, 15_000)
+    put(page, *CELLS)
+    expect_all_to_work(page)
+
+
+@needs_posix("SIGSTOP")
+def test_the_browser_the_kernel_and_the_connection_stall_while_the_lab_plays(
+    page: Page, jupyter: Jupyter
+):
+    put(page, *CELLS)
+    expect_playing(page)
+    page.evaluate(BE_BUSY, 15_000)
+    expect_playing(page)
+    for process in ("os.getpid()", "os.getppid()"):  # the kernel, and the server
+        stop_process(page, jupyter, process, 15_000)
+        expect(page.locator(".rl-stopped")).to_have_count(0, timeout=LIMIT_MS)
+        expect_playing(page)
+    expect_all_to_work(page)

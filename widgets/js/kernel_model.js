@@ -47,3 +47,24 @@ export function isKernelGone(model) {
   const widget = widgetOf(model);
   return !widget.comm_live || Boolean(widget.comm?.jsServicesComm?.isDisposed);
 }
+
+/**
+ * Calls `draw` for new states, and returns what ends that. A kernel's states are drawn in the next
+ * animation frame: so the views share one layout, and a browser that is behind skips to the latest.
+ * @param {Model} model @param {() => void} draw
+ */
+export function followState(model, draw) {
+  const isExported = model.get("ended") === undefined;
+  let request = 0;
+  const onChange = () => {
+    cancelAnimationFrame(request);
+    // A hidden tab has no animation frames, and an exported page is in one already.
+    if (document.hidden || isExported) draw();
+    else request = requestAnimationFrame(draw);
+  };
+  model.on("change:state", onChange);
+  return () => {
+    model.off("change:state", onChange);
+    cancelAnimationFrame(request);
+  };
+}

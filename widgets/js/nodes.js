@@ -56,13 +56,33 @@ export function svg(tag, attributes = {}, ...children) {
 export function setAttributes(node, attributes) {
   for (const [name, value] of Object.entries(attributes)) {
     if (name === "text") {
-      if (node.textContent !== value) node.textContent = value;
+      if (node.textContent !== value) setText(node, value);
     } else if (value === null || value === false) {
       if (node.hasAttribute(name)) node.removeAttribute(name);
     } else if (node.getAttribute(name) !== String(value === true ? "" : value)) {
       node.setAttribute(name, value === true ? "" : value);
     }
   }
+}
+
+/**
+ * Keeps the text node. When an element loses all its children, Chromium evaluates the `:has()`
+ * selectors of all its ancestors again, which takes ten times as long as the change itself.
+ * @param {Element} node @param {string | null} text
+ */
+function setText(node, text) {
+  const { firstChild, lastChild } = node;
+  if (firstChild instanceof Text && firstChild === lastChild) firstChild.data = text ?? "";
+  else node.textContent = text;
+}
+
+/**
+ * Like `replaceChildren`, but cheap enough for each frame (see `setText`).
+ * @param {Element} parent @param {Node[]} children
+ */
+export function setChildren(parent, children) {
+  while (parent.lastChild) parent.lastChild.remove();
+  parent.append(...children);
 }
 
 /** @type {WeakMap<Element, Map<string, any>>} */

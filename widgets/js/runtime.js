@@ -2,14 +2,14 @@
 
 import { LAB_KEYS } from "../text/keys.js";
 import { LAB } from "../text/views.js";
-import { isKernelGone, parseTexts } from "./kernel_model.js";
+import { followState, isKernelGone, parseTexts } from "./kernel_model.js";
 import { html, setAttributes, viewOf } from "./nodes.js";
 import { showPending } from "./pending.js";
 import { answerQuestions } from "./why.js";
 
 /**
  * Commands that the kernel's side of a view handles itself.
- * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number } | { type:
+ * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number, draw_ms: number } | { type:
  *   "ScrollLog", from: number | null } | { type: "FilterKeys", text: string, skip: number } | { type:
  *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null }} ViewCommand
  */
@@ -248,13 +248,13 @@ export function defineView(name, start) {
     dispatchKeys(root);
     keepFocusOnClick(root);
     letEnterChangeInputs(root);
-    model.on("change:state", update);
+    const stopFollowing = followState(model, update);
     update();
     const stopWatching = heartbeat && watchKernel(model, heartbeat, root);
     const close = countOpen(model, root);
     return () => {
       close();
-      model.off("change:state", update);
+      stopFollowing();
       stopWatching?.();
       answers.stop();
       pending.stop();

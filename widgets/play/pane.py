@@ -30,6 +30,11 @@ class FrameObserver:
         """Whether frames should wait, because it has not shown the latest ones yet."""
         return False
 
+    @property
+    def draw_s(self) -> float:
+        """The seconds that its browser needs to draw a frame; 0 if that is not known."""
+        return 0.0
+
     def show(self, frame: Frame) -> None:
         """Show this frame."""
 

@@ -385,7 +385,7 @@ class Player:
         if self.closed:
             return None
         schedule = self._schedule
-        schedule.update(woken, self.speed if self.playing else 0.0)
+        schedule.update(woken, self.speed if self.playing else 0.0, self._draw_s)
         self.advance(schedule.take_slice_ms())
         self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
         head = self._playhead  # None if a rule has closed the player
@@ -399,6 +399,13 @@ class Player:
         if beat is not None:
             self.guard(lambda: self._beat(beat))
         return 0.0 if self._forks.builder else schedule.wait_s(self.playing)
+
+    @property
+    def _draw_s(self) -> float:
+        """The seconds that the slowest browser needs to draw a frame."""
+        head = self._playhead
+        observers = head.main.observers if head else []
+        return max((observer.draw_s for observer in observers), default=0.0)
 
     def advance(self, span_ms: float) -> None:
         """Let this much simulated time pass, if the player plays.

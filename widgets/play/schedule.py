@@ -3,6 +3,8 @@
 import time
 
 FRAME_INTERVAL_S = 0.1  # views animate what happens between two frames
+MAX_FRAME_INTERVAL_S = 0.5  # for the slowest browsers
+DRAWING_SHARE = 0.2  # of a browser's time, at most; the rest is for animation and clicks
 PAUSED_INTERVAL_S = 0.2  # between two looks for what a notebook cell has changed
 MIN_FRAME_INTERVAL_S = 0.01  # after a command a frame is sent at once, but not more often than this
 TICK_INTERVAL_S = 0.02
@@ -18,16 +20,17 @@ class Schedule:
         self._due_ms = 0.0
         self._heartbeat = 0
 
-    def update(self, woken: bool, speed: float) -> None:
+    def update(self, woken: bool, speed: float, draw_s: float) -> None:
         """Read the clock.
 
         woken: a frame is wanted soon. speed: simulated milliseconds per real millisecond, 0 while
-        paused.
+        paused. draw_s: how long the browser takes to draw a frame.
 
         If the machine is too slow for this speed, the time that it lags behind is dropped.
         """
         before_s, self._now_s = self._now_s, time.monotonic()
-        self._interval_s = FRAME_INTERVAL_S if speed else PAUSED_INTERVAL_S
+        shortest_s = FRAME_INTERVAL_S if speed else PAUSED_INTERVAL_S
+        self._interval_s = max(shortest_s, min(draw_s / DRAWING_SHARE, MAX_FRAME_INTERVAL_S))
         self._due_ms = min(
             self._due_ms + (self._now_s - before_s) * 1000 * speed, FRAME_INTERVAL_S * 1000 * speed
         )

@@ -38,3 +38,14 @@ test("a discontinuity, an earlier time and a leap ahead are jumps", () => {
     assert.ok(isNear(clock.tick(116), change.now_ms ?? 100));
   }
 });
+
+test("the shown time moves evenly also when a slow browser gets two states a second", () => {
+  const clock = makeClock();
+  const steps = [];
+  for (let now = 0; now < 10_000; now += 20) {
+    if (now % 500 === 0) clock.absorb({ ...playing, now_ms: now * playing.speed }, now);
+    const before = clock.shown();
+    steps.push(clock.tick(now) - before);
+  }
+  for (const step of steps.slice(-50)) assert.ok(Math.abs(step - 20 * playing.speed) < 0.1);
+});

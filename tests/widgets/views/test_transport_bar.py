@@ -9,6 +9,7 @@ from helpers.waiting import wait_until
 from raftcore import Cluster
 from widgets import Lab
 from widgets.jupyter import cell_outputs
+from widgets.play.schedule import DRAWING_SHARE
 from widgets.views.transport import transport_bar
 from widgets.views.transport.transport_bar import MAX_SILENCE_S, TransportBar
 
@@ -81,6 +82,13 @@ def test_frames_wait_for_a_slow_browser_while_time_goes_on(
     assert bar.state["now_ms"] == shown_ms
     confirm(bar)
     wait_until(lambda: bar.state["now_ms"] > shown_ms)
+
+
+def test_the_player_learns_how_long_the_browser_takes_to_draw(shown: Screen):
+    lab, bar = shown
+    schedule = lab._player._schedule
+    bar._handle_custom_msg({"type": "ConfirmFrame", "frame": 1, "draw_ms": 80}, [])
+    wait_until(lambda: schedule._interval_s == pytest.approx(0.08 / DRAWING_SHARE))
 
 
 def test_time_passes_without_any_browser():

@@ -154,7 +154,7 @@ class Caption {
     const makeText = (/** @type {number} */ number) =>
       html(
         "p",
-        {},
+        { "data-task": Boolean(steps[number].task) },
         html("span", {}, steps[number].caption),
         " ",
         html("em", {}, steps[number].task),

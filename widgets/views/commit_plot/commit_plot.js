@@ -1,7 +1,15 @@
 // The commit plot: a step line for each server's commit index, below bars for leaders and faults.
 // A click goes to that moment. Lengths are pixels at a font size of FONT_PX, and grow with it.
 
-import { clockText, html, reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
+import {
+  clockText,
+  html,
+  reconcile,
+  setAttributes,
+  setChildren,
+  svg,
+  termClass,
+} from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { APPLIED, COMMIT_PLOT } from "../../text/views.js";
 import { roomFor, roundNumbers, TimeWindow } from "../timeline/time_window.js";
@@ -185,7 +193,7 @@ class CommitPlot {
       time.begin + time.span,
       (time.span * 2.5 * TICK_PX) / time.width,
     );
-    this.axes.replaceChildren(
+    setChildren(this.axes, [
       ...indexes.flatMap((index) => [
         svg("line", { class: "rl-grid", x1: 0, x2: time.width, y1: y(index), y2: y(index) }),
         svg("text", { x: -5, y: y(index) + 4, "text-anchor": "end" }, index.toLocaleString("en")),
@@ -205,7 +213,7 @@ class CommitPlot {
         ),
       ]),
       svg("text", { x: this.right - 4, y: bottom + 12, "text-anchor": "end" }, "ms"),
-    );
+    ]);
   }
 
   /**

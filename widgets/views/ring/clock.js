@@ -1,7 +1,10 @@
 // The clock of the moving messages. Between two states it runs on by itself, a little behind the
 // latest state.
 
-const LAG_MS = 100;
+// It lags by the time between two states, which is longer in a slow browser (play/schedule.py).
+const MIN_LAG_MS = 100;
+const MAX_LAG_MS = 500;
+const LAG_SMOOTHING = 0.3;
 
 /** @typedef {Pick<RingState, "now_ms" | "speed" | "playing" | "discontinuity">} ClockState */
 
@@ -15,6 +18,7 @@ export function makeClock() {
   let shown = 0;
   let arrived = 0;
   let drawn = 0;
+  let lag = MIN_LAG_MS;
 
   /** Whether the state jumped in time. @param {ClockState} state @param {number} now */
   function absorb(state, now) {
@@ -23,6 +27,10 @@ export function makeClock() {
       latest !== null &&
       (state.discontinuity !== latest.discontinuity || state.now_ms < latest.now_ms || isLeap);
     if (latest === null || jumped) shown = state.now_ms;
+    if (latest?.playing) {
+      const gap = Math.min(now - arrived, MAX_LAG_MS);
+      lag = Math.max(MIN_LAG_MS, lag + (gap - lag) * LAG_SMOOTHING);
+    }
     latest = state;
     arrived = now;
     return jumped;
@@ -35,7 +43,7 @@ export function makeClock() {
     const passed = now - drawn < 250 ? now - drawn : 16;
     drawn = now;
     const goal = latest.playing
-      ? latest.now_ms + latest.speed * Math.min(now - arrived - LAG_MS, LAG_MS)
+      ? latest.now_ms + latest.speed * Math.min(now - arrived - lag, lag)
       : latest.now_ms;
     if (latest.playing) shown += latest.speed * passed;
     shown += (goal - shown) * Math.min(1, passed / 160);
@@ -52,5 +60,5 @@ export function makeClock() {
     if (latest !== null) shown = latest.now_ms;
   }
 
-  return { absorb, tick, isSettled, catchUp };
+  return { absorb, tick, isSettled, catchUp, shown: () => shown, lag: () => lag };
 }

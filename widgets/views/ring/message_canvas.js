@@ -29,8 +29,12 @@ export class MessageCanvas {
     this.pictures.clear();
   }
 
-  /** Begins a frame. @param {Size} size */
+  /**
+   * Begins a frame. No view has changed the page yet, so reading styles forces no layout.
+   * @param {Size} size
+   */
   clear({ width, height }) {
+    this.refresh();
     const [right, down] = [Math.round(width * this.density), Math.round(height * this.density)];
     if (this.node.width !== right || this.node.height !== down)
       Object.assign(this.node, { width: right, height: down });

@@ -27,9 +27,14 @@ import { Traffic } from "./traffic.js";
 const REACHABLE = ".server, .link-target, .still .flight";
 
 /**
- * The arcs of the timers shrink slowly, and drawing one costs as much as drawing the whole ring.
+ * The arcs of the timers shrink slowly, and drawing one costs as much as drawing the whole ring. So
+ * they are drawn with each state, and in between only after this time.
  */
-const ARCS_INTERVAL_MS = 60;
+const ARCS_INTERVAL_MS = 150;
+
+/** A browser that gets its states further apart than this is slow, and animates at 30 frames/s. */
+const SLOW_LAG_MS = 200;
+const SLOW_FRAME_MS = 25; // between one and two frames of a screen with 60 Hz
 
 const MANY_SERVERS = 6;
 const UNSCALED_FONT_PX = 13;
@@ -45,6 +50,7 @@ class Ring {
     this.root = root;
     this.visible = true;
     this.request = 0;
+    this.messagesDrawn = 0;
     this.arcsDrawn = 0;
     this.laidOut = ""; // the sides for which the layout was made
     /** @type {string[]} */
@@ -144,6 +150,7 @@ class Ring {
     if (this.isLaidOut) this.refresh();
     else this.layOut();
     if (this.reducedMotion.matches) this.clock.catchUp();
+    if (this.isLaidOut) this.drawArcs(performance.now());
     this.requestFrame();
   }
 
@@ -154,7 +161,6 @@ class Ring {
     if (!this.state || !width || !height) return;
     setAttributes(this.svg, { viewBox: `0 0 ${width} ${height}` });
     this.traffic.canvas.scale = scale;
-    this.traffic.canvas.refresh();
     const ids = this.state.servers.map((server) => server.id);
     this.ring = ringLayout(ids, this.state.sides, width, height);
     this.laidOut = this.state.sides.join(" ");
@@ -231,17 +237,25 @@ class Ring {
   animate(now) {
     this.request = 0;
     if (!this.isLaidOut) return;
+    if (this.clock.lag() > SLOW_LAG_MS && now - this.messagesDrawn < SLOW_FRAME_MS) {
+      this.requestFrame();
+      return;
+    }
+    this.messagesDrawn = now;
     const reducedMotion = this.reducedMotion.matches;
     const shown_ms = reducedMotion ? this.state.now_ms : this.clock.tick(now);
     this.traffic.move(this.ring, shown_ms, now, reducedMotion);
     const isMoving = !reducedMotion && !this.clock.isSettled();
-    if (!isMoving || now - this.arcsDrawn > ARCS_INTERVAL_MS) {
-      this.arcsDrawn = now;
-      this.state.servers.forEach((server, place) =>
-        updateTimerArc(this.servers.children[place], server, shown_ms),
-      );
-    }
+    if (!isMoving || now - this.arcsDrawn > ARCS_INTERVAL_MS) this.drawArcs(now);
     if (isMoving || this.traffic.busy) this.requestFrame();
+  }
+
+  /** @param {number} now */
+  drawArcs(now) {
+    this.arcsDrawn = now;
+    this.state.servers.forEach((server, place) =>
+      updateTimerArc(this.servers.children[place], server, this.clock.shown()),
+    );
   }
 
   /** @param {string} name */

@@ -1,7 +1,7 @@
 // The messages in flight, and those that fall off where they were dropped. While time stands still,
 // each is an SVG node that can be selected.
 
-import { setAttributes, svg, viewOf } from "../../js/nodes.js";
+import { setAttributes, setChildren, svg, viewOf } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
 import {
   ASIDE,
@@ -114,7 +114,6 @@ export class Traffic {
     }
     if (state.playing && this.layer.contains(document.activeElement))
       viewOf(this.layer).focus({ preventScroll: true });
-    this.canvas.refresh();
     setAttributes(this.layer, {
       class: state.playing ? "messages" : "messages still",
       "aria-hidden": String(state.playing),
@@ -226,7 +225,7 @@ export class Traffic {
     const name = `${point.heading} ${lookName(look)}`;
     if (entry.look === name) return;
     entry.look = name;
-    entry.node.replaceChildren(...withHitArea(markOf(flight, point)).children);
+    setChildren(entry.node, [...withHitArea(markOf(flight, point)).children]);
     updateLook(entry.node, look);
   }
 

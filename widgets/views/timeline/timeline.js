@@ -1,6 +1,14 @@
 // The timeline of a run. The kernel sends shapes and the moment; zoom and pan stay here.
 
-import { button, clockText, html, reconcile, setAttributes, svg } from "../../js/nodes.js";
+import {
+  button,
+  clockText,
+  html,
+  reconcile,
+  setAttributes,
+  setChildren,
+  svg,
+} from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { drawShapes, drawTicks } from "./shapes.js";
@@ -106,8 +114,8 @@ class Timeline {
   /** @param {number} now Where the run ends, in pixels. */
   drawShapes(now) {
     const { drawing, time } = this;
-    this.shapes.replaceChildren(...drawShapes(time, drawing, now));
-    this.ticks.replaceChildren(...drawTicks(time, drawing.height + 11));
+    setChildren(this.shapes, drawShapes(time, drawing, now));
+    setChildren(this.ticks, drawTicks(time, drawing.height + 11));
     setAttributes(this.svg, { height: drawing.height + AXIS_PX });
     setAttributes(this.future, { height: drawing.height });
     setAttributes(this.cursor, { y2: drawing.height });

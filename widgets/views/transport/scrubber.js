@@ -1,7 +1,7 @@
 // The scrubber: the whole run in a strip, and the moment shown. It can be zoomed, since one pixel
 // of a long run is more than a second.
 
-import { button, clockText, html, setAttributes, svg } from "../../js/nodes.js";
+import { button, clockText, html, setAttributes, setChildren, svg } from "../../js/nodes.js";
 import { SCRUBBER } from "../../text/views.js";
 import { roomFor, TimeWindow } from "../timeline/time_window.js";
 import { drawOverview, HEIGHT, momentText, nearestMark } from "./overview.js";
@@ -222,7 +222,7 @@ export class Scrubber {
     if (!time.width || !this.state) return;
     const inputs = [overview, time.begin, time.span, time.width];
     if (inputs.some((input, place) => input !== this.drawn[place]))
-      this.shapes.replaceChildren(...drawOverview(time, overview));
+      setChildren(this.shapes, drawOverview(time, overview));
     this.drawn = inputs;
     const end = Math.min(Math.max(0, time.x(this.state.end_ms)), time.width);
     setAttributes(this.future, { x: end, width: time.width - end });

@@ -78,6 +78,7 @@ class TransportBar(View, PlayerTraits):
         # the latest frame that the browser has confirmed; None while there is no browser
         self._confirmed: int | None = None
         self._silence_s = 0  # since then
+        self._draw_s = 0.0
         super().__init__(run, layout=layout)
 
     def follow(self, player: Player) -> Self:
@@ -143,10 +144,17 @@ class TransportBar(View, PlayerTraits):
             return False
         return latest.number - self._confirmed > MAX_UNCONFIRMED
 
+    @property
+    def draw_s(self) -> float:
+        """The seconds that the browser needs to draw a frame, as it last reported them."""
+        return self._draw_s
+
     def _on_message(self, widget: object, content: object, buffers: object) -> None:
         match content:
-            case {"type": "ConfirmFrame", "frame": int(number)}:
+            case {"type": "ConfirmFrame", "frame": int(number), **details}:
                 self._confirmed, self._silence_s = number, 0
+                if isinstance(draw_ms := details.get("draw_ms"), int | float):
+                    self._draw_s = draw_ms / 1000
                 if self._player is not None:
                     self._player.note_shown(True)
             case _:

@@ -1,0 +1,66 @@
+"""What keeps the lab responsive in a slow browser. `make bench` measures the effect."""
+
+import json
+
+from playwright.sync_api import Browser, Page, expect
+
+from browser.lab_page import LIMIT_MS, opened
+from browser.notebook_page import EXECUTE
+from widgets.assets import read_assets
+
+WRITE = """
+def write(*numbers):
+    for number in numbers:
+        cluster.submit("C1", f"SET k{number % 3} {number}")
+        cluster.run_for(100)
+"""
+LAB = f"""
+from raftcore import Cluster
+from widgets import Lab
+{WRITE}
+cluster = Cluster(size=5, seed=7)
+cluster.run_until(lambda view: view.leader)
+write(*range(30))
+lab = Lab(cluster).dock()
+lab.pause()
+"""
+INVALIDATIONS = "disabled-by-default-devtools.timeline.invalidationTracking"
+
+# Two states arrive before the next animation frame.
+DRAWN_STATES = """async (source) => {
+    const { followState } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
+    const drawn = [];
+    let state = 0;
+    let onChange;
+    const model = { get: () => "", on: (_, listener) => { onChange = listener; } };
+    followState(model, () => drawn.push(state));
+    for (state of [1, 2]) onChange();
+    await new Promise(requestAnimationFrame);
+    return drawn;
+}"""
+
+
+def write_and_wait(page: Page, number: int) -> None:
+    assert page.evaluate(EXECUTE, [f"write({number})", LIMIT_MS]) == "ok"
+    expect(page.locator(".rl-kv [data-store=S1]")).to_contain_text(str(number), timeout=LIMIT_MS)
+
+
+def test_a_frame_does_not_restyle_the_elements_around_the_lab(notebook: Page, browser: Browser):
+    opened(notebook, LAB)
+    write_and_wait(notebook, 100)
+    browser.start_tracing(page=notebook, categories=[INVALIDATIONS])
+    try:
+        write_and_wait(notebook, 101)
+    finally:
+        events = json.loads(browser.stop_tracing())["traceEvents"]
+    restyled = [
+        event["args"]["data"]["nodeName"]
+        for event in events
+        if event["name"] == "StyleRecalcInvalidationTracking"
+    ]
+    assert any("rl-entry" in name for name in restyled)
+    assert [name for name in restyled if "jupyterlab-sidecar" in name] == []
+
+
+def test_a_browser_that_is_behind_draws_only_the_latest_state(notebook: Page):
+    assert notebook.evaluate(DRAWN_STATES, read_assets("js/kernel_model.js")) == [2]

@@ -6,6 +6,9 @@ servers over bad links, with about 130 messages in flight. The first is also mea
 LivePlot. The frame rate is compared with that of the notebook without a lab, and the growth of the
 browser's heap with that of a cell that shows one slider.
 
+Both are also measured docked in the page of a laptop, at full speed and with the browser's
+processor throttled.
+
 python -m tools.bench.live_lab MINUTES: play for so long, and print how much memory the browser and
 the kernel use.
 """
@@ -27,12 +30,15 @@ sys.path.append(str(Path(__file__).parents[2] / "tests"))
 
 from browser.jupyter_server import FLAGS, WINDOW, find_browser, run_jupyter
 from browser.notebook_page import LIMIT_MS, open_notebook, put, run_all, write_notebook
-from playwright.sync_api import Page, sync_playwright
+from playwright.sync_api import CDPSession, Page, ViewportSize, sync_playwright
 
 SETTLE_S, SPAN_S = 5.0, 15.0
+BUSY_SPAN_S = 8.0
 CLICKS = 40
 PEAK_MEMORY_KB = "__import__('resource').getrusage(0).ru_maxrss"
 RERUNS = 20
+LAPTOP: ViewportSize = {"width": 1366, "height": 657}
+THROTTLING = 4
 
 IMPORTS = "import threading, time\nfrom raftcore import Cluster\nfrom widgets import Lab, LivePlot"
 LAB = "cluster = Cluster(size=5, seed=7)\nlab = Lab(cluster)\nlab"
@@ -57,8 +63,7 @@ for source in cluster.view.servers:
             cluster.set_link(source, target, delay_ms=(60, 160), loss=0.1, duplication=0.4)
 cluster.run_for(3_000)
 lab = Lab(cluster)
-lab
-"""
+lab"""
 
 FIRST_PICTURE = """async () => {
     const start = performance.now();
@@ -85,19 +90,41 @@ FRAMES = """(span) => new Promise((resolve) => {
     };
     requestAnimationFrame(count);
 })"""
+# The ring may leave out animation frames. It begins each of its own with `setTransform`.
+RING_FRAMES = """async (span) => {
+    const context = document.querySelector(".rl-ring canvas").getContext("2d");
+    const { setTransform } = context;
+    let frames = 0;
+    context.setTransform = (...matrix) => {
+        frames += 1;
+        setTransform.apply(context, matrix);
+    };
+    const start = performance.now();
+    await new Promise((resolve) => setTimeout(resolve, span));
+    delete context.setTransform;
+    return (1000 * frames) / (performance.now() - start);
+}"""
 CLICK = """async ([server, control, word]) => {
     const node = document.querySelector(`.rl-ring [data-server=${server}]`);
     node.dispatchEvent(new MouseEvent("click", { bubbles: true })); // opens its menu
     await new Promise((resolve) => setTimeout(resolve, 100));
     const button = document.querySelector(`.rl-ring [data-do=${control}]`);
     const start = performance.now();
-    const seen = new Promise((resolve) => {
-        const shows = () => node.getAttribute("aria-label").includes(word);
-        const look = () => (shows() ? resolve() : requestAnimationFrame(look));
-        requestAnimationFrame(look);
-    });
     button.click();
-    await seen;
+    let observer;
+    await new Promise((resolve) => {
+        const look = () => node.getAttribute("aria-label").includes(word) && resolve();
+        observer = new MutationObserver(look);
+        observer.observe(node, { attributes: true });
+        look();
+    });
+    observer.disconnect();
+    // A new ResizeObserver reports just before the next paint, and the next frame follows that.
+    await new Promise((resolve) => {
+        observer = new ResizeObserver(resolve);
+        observer.observe(document.body);
+    });
+    observer.disconnect();
     await new Promise(requestAnimationFrame);
     return performance.now() - start;
 }"""
@@ -112,7 +139,7 @@ EVALUATE = """async (code) => {
 
 
 @contextmanager
-def notebook() -> Iterator[Page]:
+def notebook(window: ViewportSize = WINDOW) -> Iterator[Page]:
     """A notebook whose kernel has imported the lab."""
     with ExitStack() as stack:
         home = Path(stack.enter_context(tempfile.TemporaryDirectory()))
@@ -122,7 +149,7 @@ def notebook() -> Iterator[Page]:
             executable_path=find_browser(), args=FLAGS, headless=True
         )
         stack.callback(browser.close)
-        page = browser.new_context(base_url=jupyter.url, viewport=WINDOW).new_page()
+        page = browser.new_context(base_url=jupyter.url, viewport=window).new_page()
         open_notebook(page, write_notebook(jupyter.folder, "bench.ipynb", IMPORTS))
         run_all(page)
         yield page
@@ -140,29 +167,50 @@ def processor_time_s(page: Page) -> float:
     return float(page.evaluate(EVALUATE, "time.process_time()"))
 
 
-def clicks_ms(page: Page) -> list[float]:
-    """Crash and restart one server in turn, and measure the time from each click to the frame that
-    shows its effect.
+def slow_click_ms(page: Page) -> float:
+    """The 95th percentile of the time from a click until its effect is painted.
+
+    The clicks crash and restart one server in turn.
     """
     taken = []
     for number in range(CLICKS):
         control, word = ("crash", "crashed") if number % 2 == 0 else ("restart", "follower")
         taken.append(float(page.evaluate(CLICK, ["S3", control, word])))
         time.sleep(0.3)
-    return taken
+    return quantiles(taken, n=20)[-1]
+
+
+def main_thread_share(session: CDPSession) -> float:
+    """The share of the time in which the browser's main thread is busy."""
+    before = browser_metrics(session)
+    time.sleep(BUSY_SPAN_S)
+    after = browser_metrics(session)
+    busy_s = after["TaskDuration"] - before["TaskDuration"]
+    return busy_s / (after["Timestamp"] - before["Timestamp"])
+
+
+def browser_metrics(session: CDPSession) -> dict[str, float]:
+    session.send("Performance.enable")
+    metrics = session.send("Performance.getMetrics")["metrics"]
+    return {metric["name"]: metric["value"] for metric in metrics}
+
+
+@contextmanager
+def throttled(session: CDPSession) -> Iterator[None]:
+    """Slow down the browser's processor, and give the lab time to notice."""
+    session.send("Emulation.setCPUThrottlingRate", {"rate": THROTTLING})
+    time.sleep(SETTLE_S)
+    yield
+    session.send("Emulation.setCPUThrottlingRate", {"rate": 1})
 
 
 def heap_mb(page: Page) -> float:
     """The browser's JavaScript heap after a garbage collection."""
     session = page.context.new_cdp_session(page)
     session.send("HeapProfiler.collectGarbage")
-    session.send("Performance.enable")
-    metrics = {
-        metric["name"]: metric["value"]
-        for metric in session.send("Performance.getMetrics")["metrics"]
-    }
+    metrics = browser_metrics(session)
     session.detach()
-    return float(metrics["JSHeapUsedSize"]) / 1e6
+    return metrics["JSHeapUsedSize"] / 1e6
 
 
 def reruns_growth(page: Page, cell: str) -> float:
@@ -245,10 +293,34 @@ def chaos_measurements(page: Page, empty: float) -> list[Measurement]:
     time.sleep(SETTLE_S)
     messages = int(page.evaluate(EVALUATE, "len(cluster.view.messages)"))
     frames = page.evaluate(FRAMES, 5_000)
-    slow = quantiles(clicks_ms(page), n=20)[-1]
+    return [frame_rate(f"9 servers, {messages} messages", frames, empty, 55)]
+
+
+def laptop_measurements(page: Page) -> list[Measurement]:
+    """Docked labs: five servers under load, and then clicks among nine servers over bad links."""
+    session = page.context.new_cdp_session(page)
+    empty = page.evaluate(FRAMES, 1_000)
+    put(page, f"{LAB}.dock()")
+    page.locator(".rl-ring [data-server][aria-label*=', leader,']").wait_for(timeout=LIMIT_MS)
+    page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
+    time.sleep(SETTLE_S)
+    busy = main_thread_share(session)
+    with throttled(session):
+        frames = page.evaluate(RING_FRAMES, 5_000)
+    page.evaluate(EVALUATE, "globals().update(loading=False)")
+
+    put(page, f"{CHAOS}.dock()")
+    page.locator(".rl-ring [data-server=S9]").wait_for(timeout=LIMIT_MS)
+    time.sleep(SETTLE_S)
+    click = slow_click_ms(page)
+    with throttled(session):
+        throttled_click = slow_click_ms(page)
+    slower = f"throttled {THROTTLING} times"
     return [
-        frame_rate(f"9 servers, {messages} messages", frames, empty, 55),
-        at_most("click to paint, 95 % within", slow, 100, "{:.0f} ms"),
+        at_most("5 servers, main thread busy", busy, 0.3, "{:.0%}"),
+        frame_rate(f"5 servers, {slower}", frames, empty, 20),
+        at_most("click to paint, 95 % within", click, 100, "{:.0f} ms"),
+        at_most(f"click to paint, {slower}, 95 % within", throttled_click, 400, "{:.0f} ms"),
     ]
 
 
@@ -259,6 +331,8 @@ def measurements() -> list[Measurement]:
         slider, growth = reruns_growth(page, SLIDER), reruns_growth(page, LAB)
         # last, since plotly.js stays in the browser's heap
         figures += plot_measurements(page, empty) + dashboard_measurements(page, empty)
+    with notebook(LAPTOP) as page:
+        figures += laptop_measurements(page)
     name, theirs = f"browser's heap, {RERUNS} re-runs", f"{slider:+.0%} with one slider"
     return [
         *figures,

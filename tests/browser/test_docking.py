@@ -5,11 +5,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib.metadata import version
 
+import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import WINDOW, Jupyter
 from browser.lab_page import LIMIT_MS, leader, opened, printed, wait_until
-from browser.notebook_page import NOTEBOOK, SHARED, open_notebook, run_all, write_notebook
+from browser.notebook_page import NOTEBOOK, RUN_ALL, SHARED, open_notebook, run_all, write_notebook
 
 SIDECAR = "@jupyter-widgets/jupyterlab-sidecar"
 AS_SAVED = f"() => {NOTEBOOK}.content.model.toString()"
@@ -18,6 +19,11 @@ DOCKED = (
     "lab = Lab(cluster).dock()"
 )
 TAB = ".lm-TabBar-tab:has-text('Raft lab')"
+OPEN = "async (path) => void (await jupyterapp.commands.execute('docmanager:open', { path }))"
+CURRENT_IS_CONNECTED = """() => {
+    const kernel = jupyterapp.shell.currentWidget.sessionContext?.session?.kernel;
+    return kernel?.connectionStatus === "connected" && kernel.status === "idle";
+}"""
 
 
 def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):
@@ -54,6 +60,48 @@ def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):
     expect(notebook.locator(".rl-lab")).to_have_count(1)
     # a saved widget would become "model not found"
     wait_until(notebook, lambda: "widget-view" not in notebook.evaluate(AS_SAVED))
+
+
+def assert_halves(page: Page, title: str, notebook: str) -> None:
+    """The only lab has the right half of the main area, and this notebook the left half."""
+    lab = page.get_by_role("tabpanel", name=title, exact=True)
+    lab.locator(".rl-ring").wait_for(timeout=LIMIT_MS)
+    expect(page.locator(TAB)).to_have_count(1, timeout=LIMIT_MS)
+    document = page.get_by_role("tabpanel", name=notebook, exact=True)
+
+    def are_halves() -> bool:
+        area = page.locator("#jp-main-dock-panel").bounding_box()
+        left = document.bounding_box()
+        right = lab.bounding_box()
+        assert area and left and right  # noqa: PT018
+        half = pytest.approx(area["width"] / 2, abs=15)
+        return left["width"] == half and right["width"] == half and left["x"] < right["x"]
+
+    wait_until(page, are_halves)
+
+
+def test_a_lab_gets_half_the_window_whichever_pane_was_clicked_last(
+    browser: Browser, jupyter: Jupyter
+):
+    story = (
+        "from raftcore import Cluster\nfrom widgets import Step, Story\n"
+        "Story('Start', Cluster(), [Step(0, 'Nobody leads.')]).lab().dock()"
+    )
+    write_notebook(jupyter.folder, "next.ipynb", story)
+    try:
+        with browser.new_context(base_url=jupyter.url, viewport=WINDOW) as context:
+            page = context.new_page()
+            open_notebook(page, write_notebook(jupyter.folder, "first.ipynb", DOCKED))
+            run_all(page)
+            assert_halves(page, "Raft lab: first", "first.ipynb")
+
+            page.locator(TAB).click()  # so the next notebook opens in the lab's half
+            page.evaluate(OPEN, "next.ipynb")
+            page.wait_for_function(CURRENT_IS_CONNECTED, timeout=LIMIT_MS)
+            page.evaluate(RUN_ALL, LIMIT_MS)
+            assert_halves(page, "Raft lab: next", "next.ipynb")
+    finally:
+        jupyter.end_kernels(but=SHARED)
 
 
 @contextmanager

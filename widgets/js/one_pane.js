@@ -8,9 +8,12 @@ const OPENED = "raft-lab-pane-opened";
 /** How its title begins, as in dock_pane.py. Other widgets may have panes too. */
 const TITLE = "Raft lab";
 
+/** Marks a pane that has got its place. From then on, its size is the user's choice. */
+const PLACED = "data-rl-placed";
+
 /**
  * Closes the panes of the notebook's earlier kernels now, and the one of this kernel once another
- * notebook opens a lab in its own.
+ * notebook opens a lab in its own. A new pane gets half the window.
  * Returns what ends this.
  * @param {Model} model @param {HTMLElement} root
  */
@@ -21,8 +24,11 @@ export function keepOnePane(model, root) {
     if (detail !== notebook) closePanes(model, () => true);
   };
   const opening = new ResizeObserver(() => {
-    if (!root.closest(".jupyterlab-sidecar")) return;
+    const node = root.closest(".jupyterlab-sidecar");
+    if (!node) return;
     opening.disconnect();
+    // sizes must not change while the browser reports them
+    requestAnimationFrame(() => placeOnce(model, node));
     window.dispatchEvent(new CustomEvent(OPENED, { detail: notebook }));
   });
   window.addEventListener(OPENED, makeRoom);
@@ -33,15 +39,66 @@ export function keepOnePane(model, root) {
   };
 }
 
+/** The models of the panes that the notebook's kernels have opened for labs. @param {Model} model */
+async function labPanes(model) {
+  const models = await Promise.allSettled(Object.values(model.widget_manager?._models ?? {}));
+  return /** @type {any[]} */ (models)
+    .map(({ value }) => value)
+    .filter((value) => value?.get("_model_name") === "SidecarModel")
+    .filter((pane) => pane.get("title").startsWith(TITLE));
+}
+
 /** @param {Model} model @param {(pane: any) => boolean} isOld */
 async function closePanes(model, isOld) {
-  const models = await Promise.allSettled(Object.values(model.widget_manager?._models ?? {}));
-  for (const { value } of /** @type {any[]} */ (models)) {
-    if (
-      value?.get("_model_name") === "SidecarModel" &&
-      value.get("title").startsWith(TITLE) &&
-      isOld(value)
-    )
-      value.close(true);
+  for (const pane of await labPanes(model)) {
+    if (isOld(pane)) pane.close(true);
   }
+}
+
+/**
+ * Gives a new pane the right half of JupyterLab's main area. By itself, sidecar splits whatever was
+ * clicked last, which may be a half already.
+ * @param {Model} model @param {Element} node
+ */
+async function placeOnce(model, node) {
+  if (node.hasAttribute(PLACED)) return;
+  node.setAttribute(PLACED, "");
+  const owner = (await labPanes(model)).find((pane) => pane.get("_widget_id") === node.id);
+  const [view] = await Promise.all(Object.values(owner?.views ?? {}));
+  const pane = view?._outputView;
+  const dock = pane?.parent;
+  if (dock?.mode !== "multiple-document") return; // the simple interface shows one tab at a time
+  const rest = oneColumn(dock.saveLayout().main, pane, model.widget_manager?.context);
+  if (!rest) return;
+  const children = [rest, { type: "tab-area", widgets: [pane], currentIndex: 0 }];
+  dock.restoreLayout({
+    main: { type: "split-area", orientation: "horizontal", children, sizes: [0.5, 0.5] },
+  });
+}
+
+/**
+ * An area of Lumino's dock layout without the pane, or null if it has nothing else. Half a window
+ * has no room for columns, so they become tabs, with the notebook in front. Rows stay.
+ * @param {any} area @param {any} pane @param {any} context The notebook's document context.
+ * @returns {object | null}
+ */
+function oneColumn(area, pane, context) {
+  const parts = area.children?.map((/** @type {any} */ child) => oneColumn(child, pane, context));
+  const kept = parts?.filter(Boolean);
+  if (kept?.length === 1) return kept[0];
+  if (area.orientation === "vertical") {
+    const sizes = area.sizes.filter((/** @type {number} */ _, /** @type {number} */ i) => parts[i]);
+    return { ...area, children: kept, sizes };
+  }
+  const widgets = tabsOf(area).filter((widget) => widget !== pane);
+  if (widgets.length === 0) return null;
+  const front =
+    widgets.find((widget) => context && widget.context === context) ??
+    widgets.find((widget) => widget.isVisible);
+  return { type: "tab-area", widgets, currentIndex: Math.max(0, widgets.indexOf(front)) };
+}
+
+/** @param {any} area @returns {any[]} */
+function tabsOf(area) {
+  return area.widgets ?? area.children.flatMap(tabsOf);
 }

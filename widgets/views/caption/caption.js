@@ -2,11 +2,12 @@
 // attributes.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
+import { keepOnePane } from "../../js/one_pane.js";
 import { defineView, handlesKeysItself, shareInLab } from "../../js/runtime.js";
 import { LAB_KEYS } from "../../text/keys.js";
 import { STORY } from "../../text/views.js";
 
-/** @import { Send } from "../../js/runtime.js" */
+/** @import { Model, Send } from "../../js/runtime.js" */
 
 const SWIPE_PX = 50;
 
@@ -25,8 +26,8 @@ class Caption {
   /** @type {CaptionState} */
   state;
 
-  /** @param {HTMLElement} root @param {Send} send */
-  constructor(root, send) {
+  /** @param {HTMLElement} root @param {Send} send @param {Model} model */
+  constructor(root, send, model) {
     this.root = root;
     this.send = send;
     this.isHighlighting = false;
@@ -66,6 +67,8 @@ class Caption {
     // the first state may come before the view is in its lab
     this.observer = new ResizeObserver(() => this.highlight());
     this.observer.observe(root);
+    // a story hides the transport bar, which does this in other labs
+    this.leavePane = keepOnePane(model, root);
   }
 
   /** @param {AddEventListenerOptions} options */
@@ -185,7 +188,8 @@ class Caption {
   stop() {
     this.listening.abort();
     this.observer.disconnect();
+    this.leavePane();
   }
 }
 
-export default defineView("caption", (root, send) => new Caption(root, send));
+export default defineView("caption", (root, send, model) => new Caption(root, send, model));

@@ -21,7 +21,7 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup lab go-nodes test test-all test-rest test-slow test-browser test-go test-site check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
 
 help:
 	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
@@ -29,6 +29,7 @@ help:
 	@echo 'make test     run the labs and the tests, except those that are slow or need real time, Go or a browser'
 	@echo 'make test-all run the other tests too; they need Chromium or Google Chrome, and Node.js for the site'
 	@echo '              make test-rest runs only those others, or one part of them: make test-slow, test-browser, test-go or test-site'
+	@echo 'make test-lowest   play a lab and build the tables with the lowest versions that pyproject.toml allows'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
 	@echo 'make dist     build the wheel and the source archive in dist'
@@ -174,20 +175,32 @@ conda-check:
 	@'$(CONDA)' run --prefix '$(CURDIR)/build/conda' python -m pytest -q \
 	    'tests/labs/test_notebooks.py::test_a_lab_runs[00_tour.ipynb]' tests/labs/test_tour.py tests/distribution/test_installation.py tests/consensus/test_election.py tests/recording/test_parquet_file.py
 
-# pip download would choose the dependencies of this machine, whichever system it is asked for. uv chooses those of that system.
-build/wheels/.ready:
-	@'$(PYTHON)' -m venv build/wheels
-	@build/wheels/bin/python -m pip --disable-pip-version-check -qq install uv
+build/uv/.ready:
+	@'$(PYTHON)' -m venv build/uv
+	@build/uv/bin/python -m pip --disable-pip-version-check -qq install uv
 	@touch $@
+
+# The first installation chooses the lowest versions. The second adds the tools for tests, and keeps what is installed.
+# Use the oldest supported Python: for newer ones, the lowest versions may have no wheels, and uv takes later ones.
+LOWEST_TESTS := 'tests/labs/test_notebooks.py::test_a_lab_runs[00_tour.ipynb]' tests/widgets/test_kept_pictures.py \
+    tests/recording/test_tables_match_trace.py 'tests/labs/test_notebooks.py::test_a_lab_runs[11_recorded_runs.ipynb]' \
+    tests/cli/test_launched_jupyterlab.py
+
+test-lowest: build/uv/.ready
+	@build/uv/bin/uv venv --quiet --clear --python build/uv/bin/python build/lowest
+	@build/uv/bin/uv pip install --quiet --python build/lowest --resolution lowest-direct --only-binary :all: --requirements pyproject.toml
+	@build/uv/bin/uv pip install --quiet --python build/lowest --editable . pip pytest pytest-xdist hypothesis
+	@build/lowest/bin/python -m pytest -q $(LOWEST_TESTS)
 
 PYTHONS := 3.11 3.12 3.13 3.14
 SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarch64-apple-darwin x86_64-pc-windows-msvc
 
-wheel-check: build/wheels/.ready
+# pip download would choose the dependencies of this machine, whichever system it is asked for. uv chooses those of that system.
+wheel-check: build/uv/.ready
 	@for python in $(PYTHONS); do for system in $(SYSTEMS); do \
 	    echo "Python $$python on $$system"; \
-	    build/wheels/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: \
-	        --python build/wheels/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
+	    build/uv/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: \
+	        --python build/uv/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
 	done; done
 	@echo 'Every dependency of the lab has wheels for all of these.'
 

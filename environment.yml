@@ -10,9 +10,14 @@ dependencies:
   - python=3.12
   - pip
   - jupyterlab>=4.4,<5
+  - jupyterlab_server>=2.27.1
+  - ipykernel>=6.17.1
+  - ipython>=7.34
+  - traitlets>=5.10
   - ipywidgets>=8.1.5,<9
   - plotly>=6.1
   - anywidget>=0.11
+  - numpy>=1.26
   - pandas>=3
   - pyarrow>=18
   - msgspec>=0.20

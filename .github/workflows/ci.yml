@@ -49,7 +49,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, test-slow, test-browser, test-go, test-site]
+        target: [test, test-lowest, test-slow, test-browser, test-go, test-site]
     name: .ci/run ${{ matrix.target }}
     runs-on: ubuntu-24.04
     container:

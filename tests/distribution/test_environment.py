@@ -2,10 +2,11 @@
 including indirect ones.
 """
 
+import ast
 import re
 import sys
 import tomllib
-from importlib.metadata import PackageNotFoundError, requires
+from importlib.metadata import PackageNotFoundError, packages_distributions, requires
 
 import pytest
 import yaml
@@ -42,6 +43,38 @@ def needed_by(name: str) -> dict[str, Requirement]:
         for need in needs
         if need.marker is None or need.marker.evaluate({"extra": ""})
     }
+
+
+def imported_modules() -> set[str]:
+    """The top-level modules of others that the packages import, even inside a function."""
+    own = {"raftcore", "widgets"}
+    names: set[str] = set()
+    for path in (path for package in own for path in (ROOT / package).rglob("*.py")):
+        for node in ast.walk(ast.parse(path.read_bytes())):
+            if isinstance(node, ast.Import):
+                names.update(alias.name for alias in node.names)
+            elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
+                names.add(node.module)
+    return {name.partition(".")[0] for name in names} - own - sys.stdlib_module_names
+
+
+def test_every_imported_package_is_declared():
+    optional = {"trustme", "uvloop"}  # the lab works without them
+    distributions = packages_distributions()
+    imported = imported_modules()
+    undeclared = [
+        module
+        for module in sorted(imported - optional)
+        if not RUNTIME.keys() & map(canonicalize_name, distributions.get(module, []))
+    ]
+
+    assert undeclared == [], "add their packages to the dependencies in pyproject.toml"
+    assert optional <= imported & EXTRAS.keys()
+
+
+def test_every_dependency_has_a_lowest_version():
+    for name, need in RUNTIME.items():
+        assert ">=" in {bound.operator for bound in need.specifier}, name
 
 
 def test_conda_environment_has_the_same_dependencies_and_bounds():

@@ -144,7 +144,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         runs = CompareLayout(player, views.box, actions, self._available_commands)
         player.attach(runs)
         drawer = make_drawer(player, self._timeline)
-        self._picture = StaticOutput(self._static_svg, "The lab")
+        self._picture = StaticOutput(self._saved_svg, "The lab")
         player.attach(self._picture)
         self._narration = Box([narration, status], "rl-lab-narration")
         rows = [
@@ -254,6 +254,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def _static_svg(self, view: ClusterView) -> str:
         return lab_svg(view, self._plot.static_svg(view))
 
+    def _saved_svg(self, view: ClusterView) -> str:
+        """What a saved notebook shows in place of the lab."""
+        return self._static_svg(view)
+
     def close(self) -> None:
         """Stop the lab, and release its run.
 
@@ -283,8 +287,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def dock(self) -> Self:
         """Show the lab beside the notebook, in a pane of JupyterLab.
 
-        There is one such pane. If you close it, time stops; `dock` opens it again. In a front end
-        without panes, such as Jupyter Notebook 7, the lab appears below the cell.
+        There is one such pane. It opens in the right half of the window, and documents that were
+        side by side become tabs in the left half. If you close it, time stops; `dock` opens it
+        again. In a front end without panes, such as Jupyter Notebook 7, the lab appears below the
+        cell.
 
         Returns:
             The lab, so that you can write `lab = Lab(cluster).dock()`.

@@ -7,6 +7,7 @@ from IPython.display import display
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore.trace.run import Run, require_run
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.reprs import summary
@@ -15,16 +16,23 @@ from raftcore.vocabulary.validation import as_list, check_path
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box
 from widgets.lab import Lab
+from widgets.live_plot.plain_lines import lines_svg
+from widgets.models.samples import Sampler, commit_indexes, commit_title
 from widgets.page.html_export import page_html
 from widgets.play.telling import Step, Telling, check_text
 from widgets.views.caption.caption import Caption, caption_state
+from widgets.views.log.log_svg import log_svg
+from widgets.views.ring.ring_svg import ring_svg
+from widgets.views.stores.stores_svg import stores_svg
+from widgets.views.svg import column, side_by_side, text_svg
 
 
 class Story:
     """A run with captions, which a reader follows step by step.
 
     End a cell with the story to show it. The button Next plays the run to the next step. At any
-    step, the reader can open the whole lab and continue from that moment.
+    step, the reader can open the whole lab and continue from that moment. A saved notebook keeps
+    each step's caption and picture, for readers without a kernel.
 
     Args:
         title: The heading, in plain text.
@@ -128,9 +136,39 @@ def _problem(run: Run, step: Step, earliest_ms: float) -> str:
 
 class _StoryLab(Lab):
     def __init__(self, run: Run, telling: Telling) -> None:
+        self._steps_svg = _steps_svg(run, telling)
         super().__init__(run, playing=False)
         player = self._player
         player.tell(telling, play=telling.index == 0)
         player.note_shown(not cell_outputs.has_kernel())  # it begins when the browser shows it
         row = Box([Caption().follow(player)], "rl-lab-row", "rl-lab-caption")
         self.children: tuple[object, ...] = (row, *self.children)
+
+    def _saved_svg(self, view: ClusterView) -> str:
+        """All steps, and below them the whole lab if the reader has opened it."""
+        telling = self._player.telling
+        if telling is not None and telling.mode == "story":
+            return self._steps_svg
+        heading = text_svg([f"The lab at {view.at_ms:,.0f} ms"])
+        return column(self._steps_svg, heading, super()._saved_svg(view))
+
+
+def _steps_svg(run: Run, telling: Telling) -> str:
+    """The title, and each step's caption above the parts that the step shows."""
+    parts = [text_svg([telling.title])]
+    sampler = Sampler(commit_indexes)
+    for number, step in enumerate(telling.steps, start=1):
+        heading = f"Step {number} of {len(telling.steps)}, at {step.at_ms:,.0f} ms"
+        parts.append(text_svg(filter(None, [heading, step.caption, step.task])))
+        view = run.trace.view_at(step.at_ms)
+        beside = []
+        if "logs" in step.show or "match_index" in step.show:
+            beside.append(log_svg(view))
+        if "stores" in step.show:
+            beside.append(stores_svg(view))
+        if "plot" in step.show:
+            samples = sampler.up_to(view, run.trace, step.at_ms, None)
+            beside += [text_svg([commit_title(view)]), lines_svg(samples, step.at_ms)]
+        ring = ring_svg(view) if "ring" in step.show else ""
+        parts.append(side_by_side(ring, column(*beside)))
+    return column(*parts)

@@ -22,7 +22,7 @@ from widgets.figures.lines import (
 )
 from widgets.figures.panels import SHADE, Box, Drawing, Trace, boxes, pale, static_figure
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
-from widgets.models.samples import commit_indexes
+from widgets.models.samples import commit_indexes, commit_title
 from widgets.models.series import FULL_BANDS, Retention, TimelineSeries
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
@@ -94,7 +94,7 @@ class CommitIndexes(Lines):
             for band in lane
         ]
         restarts = restart_rings(sampled)
-        title = "Last applied" if frame.view.is_opaque else "Commit index"
+        title = commit_title(frame.view)
         return Drawing(
             title=f"<b>{title}</b>" + "   ○ restart" * bool(restarts.data["x"]),
             height_px=self._lines_px + LANE_PX * len(lanes),

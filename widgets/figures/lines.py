@@ -11,7 +11,7 @@ import pandas as pd
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
 from widgets.figures.panels import Drawing, Panel, Trace
-from widgets.models.samples import Measure, Sample, Sampler, failure_text
+from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
 from widgets.palette import SERVERS, server_colour
 from widgets.play.frame import Frame
 from widgets.text.format import clip
@@ -46,10 +46,9 @@ class Lines(Panel):
     }
 
     def __init__(self, measure: Measure) -> None:
-        name = getattr(measure, "__name__", "")
-        self._subject = name.replace("_", " ").strip() if name.isidentifier() else ""
+        self._subject = measure_title(measure)
         self._sampler = Sampler(measure)
-        self._samples: list[Sample] = []
+        self.samples: list[Sample] = []
 
     def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
         lines, servers = self._sample(frame, zoom), frame.view.servers
@@ -73,27 +72,27 @@ class Lines(Panel):
             traces=[*line_traces(lines), end_labels(lines, servers, distance)],
             xaxis=whole_run(frame),
             yaxis={"title.text": plain(clip(subject, 26))},
-            problem=failure_text(self._samples) or crowded * (len(self._names()) > MAX_LINES),
+            problem=failure_text(self.samples) or crowded * (len(self._names()) > MAX_LINES),
         )
 
     def table(self, _view: ClusterView) -> pd.DataFrame:
         columns = {name: [value for _, value in line] for name, line in self._lines().items()}
-        return pd.DataFrame({"at_ms": [sample.at_ms for sample in self._samples]} | columns)
+        return pd.DataFrame({"at_ms": [sample.at_ms for sample in self.samples]} | columns)
 
     def forget(self) -> None:
         self._sampler.forget()
 
     def _sample(self, frame: Frame, zoom: Span | None) -> dict[str, Line]:
-        self._samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, zoom)
+        self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, zoom)
         return self._lines()
 
     def _names(self) -> list[str]:
-        names = dict.fromkeys(chain.from_iterable(sample.numbers for sample in self._samples))
+        names = dict.fromkeys(chain.from_iterable(sample.numbers for sample in self.samples))
         return list(islice(names, MAX_LINES + 1))
 
     def _lines(self) -> dict[str, Line]:
         return {
-            name: [(sample.at_ms, sample.numbers.get(name, nan)) for sample in self._samples]
+            name: [(sample.at_ms, sample.numbers.get(name, nan)) for sample in self.samples]
             for name in self._names()[:MAX_LINES]
         }
 

@@ -19,6 +19,7 @@ from msgspec.structs import astuple
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
+from widgets.models.samples import Sample
 from widgets.play.frame import Frame
 
 TITLE_PX, AXIS_PX, TEXT_PX = 22, 22, 10
@@ -93,6 +94,7 @@ class Panel(ABC):
     """One part of a figure. `name` identifies its rows in the column `part`."""
 
     name: str
+    samples: Sequence[Sample] = ()  # of the latest drawing, if it has lines over time
     xaxis: ClassVar[Props] = STILL
     yaxis: ClassVar[Props] = STILL
 
@@ -141,6 +143,11 @@ class PanelFigure:
         self.figure.plotly_relayout(self._changes("layout", layout))
         self._put_traces(traces)
         return " ".join(drawing.problem for drawing in drawings if drawing.problem)
+
+    @property
+    def samples(self) -> list[Sample]:
+        """What the lines of the latest update show."""
+        return [sample for panel in self._panels for sample in panel.samples]
 
     def to_json(self) -> str:
         return str(pio.to_json(self.figure, validate=False))

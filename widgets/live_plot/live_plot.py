@@ -20,16 +20,27 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from widgets.assets import read_assets
+from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike
-from widgets.live_plot.plain_lines import PlainLines
+from widgets.live_plot.plain_lines import PlainLines, lines_problem, lines_svg
 from widgets.live_plot.state import LivePlotState
-from widgets.models.samples import Measure, Span, commit_indexes
+from widgets.models.samples import (
+    Measure,
+    Sample,
+    Span,
+    commit_indexes,
+    commit_title,
+    measure_title,
+)
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.pacer import start_pacer
-from widgets.play.player import LIFECYCLE_LOCK, Player, players_showing
+from widgets.play.player import LIFECYCLE_LOCK, Player, paused_players, players_showing
 from widgets.text.error_text import error_text
 from widgets.views.base import View
+from widgets.views.log.log_svg import log_svg
+from widgets.views.stores.stores_svg import stores_svg
+from widgets.views.svg import column, text_svg
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -49,7 +60,7 @@ class LivePlot(View):
     It follows the run and the moment that a lab shows, and does not advance time itself. It is as
     wide as its container, and as tall as its content or `layout.height`. Without plotly, as in the
     browser, "commit_index" and functions are drawn as plain lines, without zoom, `figure` and
-    `data`.
+    `data`. A saved notebook keeps a simpler picture of the same data, for readers without a kernel.
 
     Args:
         run: A cluster or a recording.
@@ -84,6 +95,11 @@ class LivePlot(View):
         is_plain = not find_spec("plotly")
         self._live = PlainLines(measure) if callable(measure) and is_plain else _plotly(what)
         self._drawing = RLock()  # held while the figure changes; the player never waits for it
+        self._what = what
+        self._drawn: Frame | None = None
+        # The static picture is made from these, so the player never calls the user's function.
+        self._samples: list[Sample] = []
+        self._end_ms = 0.0
         self._zoom: Span | None = None
         self._is_stale = True
         self._following: object = None  # another object each time that it begins to follow a player
@@ -126,7 +142,16 @@ class LivePlot(View):
             player.guard(player.flush)
         with self._drawing:
             if (frame := self._latest_frame) is not None:
-                self._live.update(frame, self._zoom)
+                self._draw(frame)
+
+    def _draw(self, frame: Frame) -> str:
+        """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
+        problem = self._live.update(frame, self._zoom)
+        self._drawn = frame
+        self._samples = self._live.samples
+        self._end_ms = frame.end_ms
+        self._static_output.show(frame)
+        return problem
 
     # ---- frames
 
@@ -152,7 +177,8 @@ class LivePlot(View):
 
     def release_trace(self) -> None:
         """Keep the figure and its table, but no frame."""
-        self._latest_frame = None
+        self._static_output.end("")
+        self._latest_frame = self._drawn = None
         self._live.forget()
 
     def end(self, _reason: str) -> None:
@@ -202,15 +228,62 @@ class LivePlot(View):
     def view_state(self, frame: Frame) -> LivePlotState:
         with self._drawing:
             try:
-                problem = self._live.update(frame, self._zoom)
+                problem = self._draw(frame)
                 figure = self._live.to_json()
             except Exception as error:  # noqa: BLE001
                 # a cell may change the figure in any way, and at any time
                 figure, problem = self.state.get("figure", ""), error_text(error)
         return {"figure": figure, "moment": _moment_text(frame), "problem": problem}
 
-    def static_svg(self, _view: ClusterView) -> str:
-        return ""  # `plot.figure` at the end of a cell is saved with the notebook
+    # ---- without a kernel
+
+    def static_svg(self, view: ClusterView) -> str:
+        """The same data in plain SVG: neither GitHub nor nbconvert shows a plotly figure."""
+        what = self._what
+        samples = self._samples
+        parts = []
+        if what in (None, "logs"):
+            parts.append(log_svg(view))
+        if what in (None, "kv_store"):
+            parts.append(stores_svg(view))
+        if what not in ("logs", "kv_store"):
+            heading = [_subject(what, view), lines_problem(samples)]
+            parts.append(text_svg(filter(None, heading)))
+            parts.append(lines_svg(samples, self._end_ms))
+        return column(*parts)
+
+    def update_picture(self) -> None:
+        """Draw the latest frame now, if the figure has an earlier one, and update the picture.
+
+        :meta private:
+        """
+        frame = self._latest_frame
+        if frame is not None and frame is not self._drawn:
+            self.state = dict(self.view_state(frame))
+        self.flush()
+
+    def _ipython_display_(self) -> None:
+        self.update_picture()
+        super()._ipython_display_()
+        cell_outputs.call_after_cells(_update_pictures)
+
+
+def _update_pictures(_result: object) -> None:
+    """Draw what a cell has done: nbconvert ends the kernel before a plot's next update is due.
+
+    This runs after the hook of static_output.py, which sends the frames.
+    """
+    for player in paused_players():
+        for observer in tuple(player.playhead.observers):
+            if isinstance(observer, LivePlot) and observer.cells:
+                observer.update_picture()
+
+
+def _subject(what: Part | Measure | None, view: ClusterView) -> str:
+    """The title of the lines; "" for a function without a name."""
+    if not callable(what):
+        return commit_title(view)
+    return measure_title(what)
 
 
 def _plotly(what: Part | Measure | None) -> "PanelFigure":

@@ -1,4 +1,4 @@
-"""The numbers of a live plot's function as an SVG, for where there is no plotly."""
+"""The numbers of a live plot's function as an SVG, for where there is no plotly or no kernel."""
 
 from math import isnan, nan
 from typing import NoReturn
@@ -8,7 +8,9 @@ from widgets.palette import SERVERS
 from widgets.play.frame import Frame
 from widgets.views import svg
 
-WIDTH, HEIGHT = 520, 200
+WIDTH = 520
+ROW_PX = 18
+CHARACTER_PX = 7
 LEFT, RIGHT, TOP, BOTTOM = 45.0, 510.0, 10.0, 155.0
 
 
@@ -18,14 +20,13 @@ class PlainLines:
     def __init__(self, measure: Measure) -> None:
         self._sampler = Sampler(measure)
         self._picture = ""
+        self.samples: list[Sample] = []
 
     def update(self, frame: Frame, _zoom: Span | None) -> str:
         """Draw this frame. Returns what went wrong in the user's function, or ""."""
-        samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, None)
-        names = list(dict.fromkeys(name for sample in samples for name in sample.numbers))
-        self._picture = _draw(samples, names[: len(SERVERS)], max(frame.end_ms, 1))
-        crowded = f"Your function returns more than {len(SERVERS)} names; the others are not drawn."
-        return failure_text(samples) or (crowded if len(names) > len(SERVERS) else "")
+        self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, None)
+        self._picture = lines_svg(self.samples, frame.end_ms)
+        return lines_problem(self.samples)
 
     def to_json(self) -> str:
         return self._picture
@@ -41,7 +42,20 @@ class PlainLines:
         self._sampler.forget()
 
 
-def _draw(samples: list[Sample], names: list[str], end_ms: float) -> str:
+def _names(samples: list[Sample]) -> list[str]:
+    return list(dict.fromkeys(name for sample in samples for name in sample.numbers))
+
+
+def lines_problem(samples: list[Sample]) -> str:
+    """What `lines_svg` leaves out, and why; "" if nothing."""
+    crowded = f"Your function returns more than {len(SERVERS)} names; the others are not drawn."
+    return failure_text(samples) or (crowded if len(_names(samples)) > len(SERVERS) else "")
+
+
+def lines_svg(samples: list[Sample], end_ms: float) -> str:
+    """A line for each name, over the time from 0 to `end_ms`, and below them a legend."""
+    names = _names(samples)[: len(SERVERS)]
+    end_ms = max(end_ms, 1)
     lines = {name: [sample.numbers.get(name, nan) for sample in samples] for name in names}
     values = [0.0, *(value for line in lines.values() for value in line if not isnan(value))]
     low, high = min(values), max(values) if any(values) else 1.0
@@ -49,7 +63,7 @@ def _draw(samples: list[Sample], names: list[str], end_ms: float) -> str:
     for value, y in ((low, BOTTOM), (high, TOP)):
         shapes.append(svg.stroke((LEFT, y), (RIGHT, y), stroke=svg.LINE))
         shapes.append(svg.text(LEFT - 6, y + 4, f"{value:.4g}", fill=svg.SOFT, anchor="end"))
-    for place, (name, line) in enumerate(lines.items()):
+    for place, line in enumerate(lines.values()):
         path, is_gap = "", True
         for sample, value in zip(samples, line, strict=True):
             if not isnan(value):
@@ -62,7 +76,21 @@ def _draw(samples: list[Sample], names: list[str], end_ms: float) -> str:
         shapes.append(
             f'<path d="{path}" fill="none" stroke="{SERVERS[place]}" stroke-width="{width:g}"/>'
         )
-        x = LEFT + (RIGHT - LEFT) * place / len(lines)
-        shapes.append(svg.box(x, HEIGHT - 15, 14, 4, fill=SERVERS[place]))
-        shapes.append(svg.text(x + 18, HEIGHT - 9, name, anchor="start"))
-    return svg.picture(WIDTH, HEIGHT, *shapes)
+    legend, last_row = _legend(names)
+    return svg.picture(WIDTH, last_row + 9, *shapes, *legend)
+
+
+def _legend(names: list[str]) -> tuple[list[str], float]:
+    """Its shapes, in as many rows as the names need, and the baseline of the last row."""
+    shapes = []
+    x = LEFT
+    y = BOTTOM + 2 * ROW_PX
+    for place, name in enumerate(names):
+        width = 32 + CHARACTER_PX * len(name)
+        if place and x + width > WIDTH:
+            x = LEFT
+            y += ROW_PX
+        shapes.append(svg.box(x, y - 6, 14, 4, fill=SERVERS[place]))
+        shapes.append(svg.text(x + 18, y, name, anchor="start"))
+        x += width
+    return shapes, y

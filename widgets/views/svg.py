@@ -39,6 +39,8 @@ _NOT_XML = re.compile(r"[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 Keys and values may have them.
 """
 
+_SIZE = re.compile(r'width="([^"]+)" height="([^"]+)"')
+
 Point = tuple[float, float]
 
 
@@ -51,6 +53,37 @@ def picture(width: float, height: float, *shapes: str) -> str:
         f'<svg xmlns="http://www.w3.org/2000/svg" {size} '
         f'font-family="{FONT}">{STYLE}{ground}{content}</svg>'
     )
+
+
+def size_of(svg: str) -> Point:
+    """The width and the height of a `picture`."""
+    found = _SIZE.search(svg)
+    assert found
+    return float(found[1]), float(found[2])
+
+
+def column(*pictures: str) -> str:
+    """These pictures from top to bottom. Empty strings are left out."""
+    width = height = 0.0
+    placed = []
+    for one in filter(None, pictures):
+        placed.append(f'<g transform="translate(0,{height:g})">{one}</g>')
+        own_width, own_height = size_of(one)
+        width = max(width, own_width)
+        height += own_height
+    return picture(width, height, *placed)
+
+
+def side_by_side(*pictures: str) -> str:
+    """These pictures from left to right. Empty strings are left out."""
+    width = height = 0.0
+    placed = []
+    for one in filter(None, pictures):
+        placed.append(f'<g transform="translate({width:g},0)">{one}</g>')
+        own_width, own_height = size_of(one)
+        width += own_width
+        height = max(height, own_height)
+    return picture(width, height, *placed)
 
 
 def html_image(svg: str, description: str) -> str:

@@ -5,11 +5,13 @@ from raftcore.course.challenges import find_challenge
 from raftcore.course.challenges.attempt import why_other_start
 from raftcore.course.challenges.challenge import Start
 from raftcore.trace.run import Run
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.student_seed import student_seed
 from widgets.course.challenge.challenge_panel import ChallengePanel
 from widgets.jupyter.boxes import Box, LayoutLike
 from widgets.lab import Lab
+from widgets.views.svg import column
 
 
 class Challenge(Lab):
@@ -52,6 +54,9 @@ class Challenge(Lab):
 
     def _create_views(self, run: Run) -> None:
         super()._create_views(run)
-        panel = ChallengePanel(self._start).follow(self._player)
+        self._panel = ChallengePanel(self._start).follow(self._player)
         # ipywidgets has no types
-        self.children = (Box([panel], "rl-lab-row"), *self.children)  # type: ignore[has-type]
+        self.children = (Box([self._panel], "rl-lab-row"), *self.children)  # type: ignore[has-type]
+
+    def _saved_svg(self, view: ClusterView) -> str:
+        return column(self._panel.static_svg(view), super()._saved_svg(view))

@@ -10,6 +10,7 @@ from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.play.player_commands import carry_out, show_from_start
 from widgets.views.base import View
+from widgets.views.svg import text_svg
 
 
 class ChallengePanel(View):
@@ -77,4 +78,6 @@ class ChallengePanel(View):
         super().release_trace()
 
     def static_svg(self, view: ClusterView) -> str:
-        return ""  # a ClusterView has no history
+        """The goal and the progress in the latest frame."""
+        parts = ("name", "goal", "allowed", "status", "actions", "points", "lesson")
+        return text_svg(self.state[part] for part in parts if self.state.get(part))

@@ -60,5 +60,5 @@ export function makeClock() {
     if (latest !== null) shown = latest.now_ms;
   }
 
-  return { absorb, tick, isSettled, catchUp, shown: () => shown, lag: () => lag };
+  return { absorb, tick, isSettled, catchUp, shown: () => shown };
 }

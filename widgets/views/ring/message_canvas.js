@@ -50,24 +50,24 @@ export class MessageCanvas {
    * @param {Point} point
    * @param {{ down?: number, turn?: number, opacity?: number }} [fall]
    */
-  draw(look, make, { x, y }, { down = 0, turn = 0, opacity = 1 } = {}) {
+  draw(look, make, { x, y }, fall) {
     const picture = this.pictures.get(look) ?? this.copy(make());
-    if (picture.half === BORDER) return; // while the page is hidden, no node has a size
+    const { canvas, half } = picture;
+    if (half === BORDER) return; // while the page is hidden, no node has a size
     this.pictures.set(look, picture);
+    this.isEmpty = false;
     const { context } = this;
+    if (!fall) {
+      context.drawImage(canvas, x - half, y - half, 2 * half, 2 * half);
+      return;
+    }
+    const { down = 0, turn = 0, opacity = 1 } = fall;
     context.save();
     context.globalAlpha = opacity;
     context.translate(x, y + down);
     context.rotate(turn);
-    context.drawImage(
-      picture.canvas,
-      -picture.half,
-      -picture.half,
-      2 * picture.half,
-      2 * picture.half,
-    );
+    context.drawImage(canvas, -half, -half, 2 * half, 2 * half);
     context.restore();
-    this.isEmpty = false;
   }
 
   /** @param {SVGGraphicsElement} node */

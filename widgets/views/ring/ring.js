@@ -32,9 +32,13 @@ const REACHABLE = ".server, .link-target, .still .flight";
  */
 const ARCS_INTERVAL_MS = 150;
 
-/** A browser that gets its states further apart than this is slow, and animates at 30 frames/s. */
-const SLOW_LAG_MS = 200;
-const SLOW_FRAME_MS = 25; // between one and two frames of a screen with 60 Hz
+/**
+ * The script that moves the messages may take this share of the time, and the browser needs about
+ * as much again to paint them. A slower browser leaves out animation frames, down to 20 a second.
+ */
+const ANIMATION_SHARE = 0.2;
+const MAX_FRAME_GAP_MS = 45;
+const COST_SMOOTHING = 0.1;
 
 const MANY_SERVERS = 6;
 const UNSCALED_FONT_PX = 13;
@@ -51,6 +55,7 @@ class Ring {
     this.visible = true;
     this.request = 0;
     this.messagesDrawn = 0;
+    this.frameCost = 0; // milliseconds, a moving average
     this.arcsDrawn = 0;
     this.laidOut = ""; // the sides for which the layout was made
     /** @type {string[]} */
@@ -237,14 +242,17 @@ class Ring {
   animate(now) {
     this.request = 0;
     if (!this.isLaidOut) return;
-    if (this.clock.lag() > SLOW_LAG_MS && now - this.messagesDrawn < SLOW_FRAME_MS) {
+    const gap = Math.min(this.frameCost / ANIMATION_SHARE, MAX_FRAME_GAP_MS);
+    if (now - this.messagesDrawn < gap) {
       this.requestFrame();
       return;
     }
     this.messagesDrawn = now;
     const reducedMotion = this.reducedMotion.matches;
     const shown_ms = reducedMotion ? this.state.now_ms : this.clock.tick(now);
+    const start = performance.now();
     this.traffic.move(this.ring, shown_ms, now, reducedMotion);
+    this.frameCost += (performance.now() - start - this.frameCost) * COST_SMOOTHING;
     const isMoving = !reducedMotion && !this.clock.isSettled();
     if (!isMoving || now - this.arcsDrawn > ARCS_INTERVAL_MS) this.drawArcs(now);
     if (isMoving || this.traffic.busy) this.requestFrame();

@@ -389,12 +389,11 @@ class Player:
         self.advance(schedule.take_slice_ms())
         self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
         head = self._playhead  # None if a rule has closed the player
-        if (
-            head
-            and schedule.take_frame()
-            and not any(observer.is_behind for observer in head.main.observers)
-        ):
-            self.guard(self._publish_if_changed)
+        if head and schedule.take_frame():
+            if any(observer.is_behind for observer in head.main.observers):
+                schedule.postpone_frame()
+            else:
+                self.guard(self._publish_if_changed)
         beat = schedule.take_heartbeat()
         if beat is not None:
             self.guard(lambda: self._beat(beat))

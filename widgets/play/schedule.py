@@ -50,6 +50,10 @@ class Schedule:
         self._frame_s, self._next_frame_s = self._now_s, self._now_s + self._interval_s
         return True
 
+    def postpone_frame(self) -> None:
+        """Make the frame that was just taken due again soon, since it may show a click."""
+        self._next_frame_s = self._now_s + TICK_INTERVAL_S
+
     def take_heartbeat(self) -> int | None:
         """The number of the next heartbeat, once a second."""
         seconds = int(self._now_s - self._began_s) + 1

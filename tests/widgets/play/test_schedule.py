@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from widgets.play import schedule as schedule_module
-from widgets.play.schedule import Schedule
+from widgets.play.schedule import TICK_INTERVAL_S, Schedule
 
 TICKS_PER_S = 1024  # so that the times are exact
 
@@ -33,3 +33,11 @@ def test_a_slow_browser_gets_fewer_frames(
 
 def test_each_command_gets_its_frame_also_in_a_slow_browser(monkeypatch: pytest.MonkeyPatch):
     assert frames_in_a_second(monkeypatch, draw_s=3.0, commands=8) == 8
+
+
+def test_a_postponed_frame_does_not_wait_for_a_whole_interval():
+    schedule = Schedule()
+    schedule.update(False, 0.0, 3.0)
+    assert schedule.take_frame()
+    schedule.postpone_frame()
+    assert schedule.wait_s(False) == pytest.approx(0, abs=2 * TICK_INTERVAL_S)

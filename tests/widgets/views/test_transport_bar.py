@@ -11,7 +11,11 @@ from widgets import Lab
 from widgets.jupyter import cell_outputs
 from widgets.play.schedule import DRAWING_SHARE
 from widgets.views.transport import transport_bar
-from widgets.views.transport.transport_bar import MAX_SILENCE_S, TransportBar
+from widgets.views.transport.transport_bar import (
+    FRAMES_PER_CONFIRMATION,
+    MAX_SILENCE_S,
+    TransportBar,
+)
 
 Screen = tuple[Lab, TransportBar]
 
@@ -89,6 +93,18 @@ def test_the_player_learns_how_long_the_browser_takes_to_draw(shown: Screen):
     schedule = lab._player._schedule
     bar._handle_custom_msg({"type": "ConfirmFrame", "frame": 1, "draw_ms": 80}, [])
     wait_until(lambda: schedule._interval_s == pytest.approx(0.08 / DRAWING_SHARE))
+
+
+def test_few_frames_are_sent_ahead_of_a_browser_that_draws_slowly(shown: Screen):
+    lab, bar = shown
+    lab.pause()
+    with lab._player._lock:  # only this test sends frames
+        message = {"type": "ConfirmFrame", "frame": bar.state["frame"], "draw_ms": 500}
+        bar._handle_custom_msg(message, [])
+        for _ in range(FRAMES_PER_CONFIRMATION):
+            assert not bar.is_behind  # or it would wait for a confirmation that never comes
+            lab._player.publish()
+        assert bar.is_behind
 
 
 def test_time_passes_without_any_browser():

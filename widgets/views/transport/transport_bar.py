@@ -42,6 +42,12 @@ MAX_UNCONFIRMED = 8
 would lag further and further.
 """
 
+FRAMES_PER_CONFIRMATION = 3
+"""The browser confirms at least every third frame (confirm_frames.js)."""
+
+MAX_BACKLOG_S = 0.2
+"""Frames also wait if the unconfirmed ones take this long to draw, since they delay a click."""
+
 
 def recipe_state(recipe: Recipe) -> RecipeState:
     return {"name": recipe.name, "group": recipe.group, "watch": recipe.watch}
@@ -142,7 +148,10 @@ class TransportBar(View, PlayerTraits):
         latest = self._latest_frame
         if latest is None or self._confirmed is None or cell_outputs.is_cell_running():
             return False
-        return latest.number - self._confirmed > MAX_UNCONFIRMED
+        unconfirmed = latest.number - self._confirmed
+        will_confirm = unconfirmed >= FRAMES_PER_CONFIRMATION
+        takes_long = unconfirmed * self._draw_s > MAX_BACKLOG_S
+        return unconfirmed > MAX_UNCONFIRMED or (will_confirm and takes_long)
 
     @property
     def draw_s(self) -> float:

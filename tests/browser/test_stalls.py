@@ -44,11 +44,12 @@ BE_BUSY_AT_SCRIPT = f"""([number, ms]) => {{
     let count = 0;
     URL.createObjectURL = (blob) => {{
         count += 1;
-        if (count === number) {{
-            URL.createObjectURL = create;
-            ({BE_BUSY})(ms);
-        }}
-        return create.call(URL, blob);
+        if (count < number) return create.call(URL, blob);
+        URL.createObjectURL = create;
+        ({BE_BUSY})(ms);
+        // else the script may still win the race with anywidget's overdue timer
+        const delay = "await new Promise((resolve) => setTimeout(resolve, 500));";
+        return create.call(URL, new Blob([delay, blob], {{ type: blob.type }}));
     }};
 }}"""
 DELAY_FIRST_CODE = """(ms) => {

@@ -133,6 +133,12 @@ def test_the_ring_has_the_room_of_the_tables_until_the_first_entry(notebook: Pag
     expect_in_sight(notebook, RUN)
 
 
+def test_a_docked_story_fits_its_pane(notebook: Page):
+    dock(notebook, "from widgets.example_stories import figure_8\nlab = figure_8().lab(4)")
+    expect_in_sight(notebook, [".rl-caption", RING, LOGS])
+    expect_no_scrolling(notebook)
+
+
 def test_a_tall_window_gives_logs_and_stores_the_whole_width(notebook: Page):
     dock(notebook, WRITTEN.format(5) + "lab = Lab(cluster, playing=False)")
     logs = notebook.locator(LOGS)

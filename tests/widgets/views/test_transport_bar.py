@@ -14,6 +14,7 @@ from widgets.views.transport import transport_bar
 from widgets.views.transport.transport_bar import (
     FRAMES_PER_CONFIRMATION,
     MAX_SILENCE_S,
+    PROBE_INTERVAL_S,
     TransportBar,
 )
 
@@ -44,6 +45,15 @@ def test_time_stops_when_the_browser_is_gone_and_goes_on_when_it_returns(shown: 
     assert not lab.playing
     confirm(bar)
     assert lab.playing
+
+
+def test_a_silent_browser_gets_new_frames_in_case_the_last_ones_were_lost(shown: Screen):
+    _, bar = shown
+    pass_seconds(bar, MAX_SILENCE_S + 1)
+    for _ in range(3):
+        lost = bar.state["frame"]
+        pass_seconds(bar, PROBE_INTERVAL_S)
+        assert bar.state["frame"] > lost
 
 
 def test_time_goes_on_while_the_browser_confirms_frames(shown: Screen):

@@ -37,6 +37,9 @@ MAX_SILENCE_S = 10
 (confirm_frames.js).
 """
 
+PROBE_INTERVAL_S = 3
+"""A browser that is gone gets a frame this often, so that it can confirm one when it is back."""
+
 MAX_UNCONFIRMED = 8
 """After this many frames that the browser has not confirmed, further ones wait, or a slow browser
 would lag further and further.
@@ -114,12 +117,14 @@ class TransportBar(View, PlayerTraits):
         """Pause if the browser is silent: the only sign of a closed tab or a lost connection."""
         super().beat(count)
         player = self._player
-        if (
-            player is None
-            or self._confirmed is None
-            or cell_outputs.is_cell_running()
-            or not (player.playing or self.is_behind)
-        ):
+        if player is None or cell_outputs.is_cell_running():
+            return
+        if self._silence_s > MAX_SILENCE_S:
+            # A broken connection loses frames and confirmations, and only a new frame is confirmed.
+            if count % PROBE_INTERVAL_S == 0:
+                player.publish()
+            return
+        if self._confirmed is None or not (player.playing or self.is_behind):
             return
         self._silence_s += 1
         if self._silence_s > MAX_SILENCE_S:

@@ -103,8 +103,8 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
 
 @pytest.mark.parametrize(
     "code",
-    [WRITTEN.format(9) + "lab = Lab(cluster)", "lab = Challenge('Two leaders')"],
-    ids=["nine servers", "a challenge"],
+    [WRITTEN.format(9) + "lab = Lab(cluster)", "lab = Challenge('All servers replaced')"],
+    ids=["nine servers", "a challenge with six"],
 )
 def test_everything_stays_in_sight(notebook: Page, code: str):
     dock(notebook, code)

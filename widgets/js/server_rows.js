@@ -7,7 +7,7 @@ import { shareTabStop } from "./tab_stop.js";
 
 export const NAME_PX = 66;
 /** From this number of servers on, a log's row has one line, and keys are in the headings. */
-export const COMPACT_FROM = 7;
+export const COMPACT_FROM = 6;
 const MAX_MEASURED = 2000;
 
 export class ServerRows {

@@ -20,7 +20,7 @@ from widgets.views.svg import output_data
 UPDATE_INTERVAL_S = 10
 """Seconds between two pictures while the run plays.
 
-Each is written into the notebook, and has about 100 kB.
+Each is written into the notebook, and has about 100 kB for a lab.
 """
 
 NO_KERNEL_TEXT = (
@@ -45,12 +45,14 @@ class StaticOutput(FrameObserver):
         self._latest: Frame | None = None
         self._drawn: Frame | None = None
         self._drawn_at = 0
+        self._svg = ""  # as the notebook has it
 
     def display(self, view: ClusterView) -> None:
         """Display it in the cell that runs.
 
         All its outputs have one display id, so one message updates them.
         """
+        self._svg = self._draw(view)
         if self._handle is None:
             self._handle = display(self._bundle(view), raw=True, display_id=True)
         else:
@@ -58,7 +60,7 @@ class StaticOutput(FrameObserver):
         cell_outputs.call_after_cells(_flush_paused_players)
 
     def _bundle(self, view: ClusterView) -> dict[str, str]:
-        return output_data(self._draw(view), f"{self._name} at {view.at_ms:,.0f} ms")
+        return output_data(self._svg, f"{self._name} at {view.at_ms:,.0f} ms")
 
     def show(self, frame: Frame) -> None:
         """Draw this frame with the next heartbeat."""
@@ -82,8 +84,12 @@ class StaticOutput(FrameObserver):
     def flush(self) -> None:
         """Draw the latest frame, unless it is drawn."""
         frame = self._latest
-        if self._handle is not None and frame is not None and frame is not self._drawn:
-            self._drawn = frame
+        if self._handle is None or frame is None or frame is self._drawn:
+            return
+        self._drawn = frame
+        svg = self._draw(frame.view)
+        if svg != self._svg:  # a story's picture has all its steps, and rarely changes
+            self._svg = svg
             self._handle.update(self._bundle(frame.view), raw=True)
 
 

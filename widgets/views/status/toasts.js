@@ -69,7 +69,8 @@ function makeNotice(send) {
     title: "Close the notice",
     class: "rl-plain",
   };
-  const close = button("", { ...label, onclick: () => dismiss() }, icon("close"));
+  // Only the kernel hides it: if the same notice came again, no state might show the difference.
+  const close = button("", { ...label, onclick: () => send({ type: "Dismiss" }) }, icon("close"));
   const node = html(
     "div",
     { class: "rl-toast rl-notice", role: "alert", hidden: true },
@@ -77,17 +78,9 @@ function makeNotice(send) {
     text,
     close,
   );
-  let shown = "";
-
-  function dismiss() {
-    setHidden(node, true);
-    send({ type: "Dismiss" });
-  }
 
   /** @param {string} notice */
   function update(notice) {
-    if (notice === shown) return;
-    shown = notice;
     setAttributes(text, { text: notice });
     setHidden(node, notice === "");
   }

@@ -140,6 +140,7 @@ def test_the_copied_code_repeats_the_run_exactly(notebook: Page, jupyter):
     server(lab, "S3").click()
     button(lab, "isolate").click()
     button(lab, "step").click()
+    button(lab, "more-controls").click()
     button(lab, "share").click()
     button(lab, "copy-code").click()
     text = lab.locator(".rl-share textarea")
@@ -156,6 +157,7 @@ def test_the_copied_code_repeats_the_run_exactly(notebook: Page, jupyter):
         == "True"
     )
 
+    button(lab, "more-controls").click()
     button(lab, "share").click()
     button(lab, "save").click()
     expect(lab.locator(".rl-note")).to_contain_text("which repeats the run", timeout=LIMIT_MS)

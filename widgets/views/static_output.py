@@ -25,7 +25,7 @@ Each is written into the notebook, and has about 100 kB for a lab.
 
 NO_KERNEL_TEXT = (
     "A live view of a Raft run. It needs a kernel; the picture below, if there is one, "
-    "shows its last state."
+    "shows the moment that was on display."
 )
 """Replaces a widget whose output is collapsed, or whose notebook is read or exported without a
 kernel.

@@ -55,6 +55,14 @@ def test_while_a_lab_plays_its_static_picture_is_updated_every_few_seconds(shown
     assert shown.pictures[-1] == "The lab at 3,000 ms"
 
 
+def test_a_picture_that_has_not_changed_is_not_sent_again(shown: Shown) -> None:
+    output = StaticOutput(lambda _: "<svg>all steps</svg>", "The story")
+    output.display(frame_at(0).view)
+    output.show(frame_at(700))
+    output.beat(1)
+    assert len(shown.pictures) == 1
+
+
 def test_a_paused_lab_updates_its_static_picture_once_with_the_next_heartbeat(shown: Shown) -> None:
     output = static_output()
     output.show(frame_at(700, playing=True))

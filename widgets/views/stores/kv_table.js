@@ -12,6 +12,7 @@ import { keepColumns } from "./key_columns.js";
 
 const HIGHLIGHT_MS = 1400;
 const NARROWEST_PX = 64;
+const READABLE_PX = 130;
 const WIDEST_PX = 184;
 const PADDING_PX = 10;
 
@@ -85,17 +86,16 @@ class KvTable {
     const { state, rows } = this;
     const fitting = new Map();
     let room = rows.room;
+    // two keys if both can be read, and otherwise one
+    const half = Math.max(rows.room / 2, Math.min(rows.room, READABLE_PX));
+    const widest = Math.floor(Math.min(WIDEST_PX, half));
     for (const place of state.ranked.slice(this.skip - state.skip)) {
       const { key, values } = state.keys[place];
       const needed = Math.max(
         rows.measure(`≠ ${key}`, 600),
         ...values.map(([text]) => rows.measure(text)),
       );
-      const width = Math.min(
-        Math.max(NARROWEST_PX, needed + PADDING_PX),
-        WIDEST_PX,
-        Math.floor(rows.room / 2),
-      );
+      const width = Math.min(Math.max(NARROWEST_PX, needed + PADDING_PX), widest);
       room -= width;
       if (room < 0) break;
       fitting.set(key, { ...state.keys[place], width });

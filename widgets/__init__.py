@@ -18,10 +18,10 @@ from widgets.views.commands.command_bar import CommandBar
 from widgets.views.commit_plot.commit_plot import CommitPlot
 from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.log.log_grid import LogGrid
+from widgets.views.playback.playback_bar import PlaybackBar
 from widgets.views.ring.ring import Ring
 from widgets.views.status.status_line import StatusLine
 from widgets.views.stores.kv_table import KvTable
-from widgets.views.transport.transport_bar import TransportBar
 
 if TYPE_CHECKING:
     from widgets.model_explorer import ModelExplorer
@@ -42,6 +42,7 @@ __all__ = [
     "LivePlot",
     "LogGrid",
     "ModelExplorer",
+    "PlaybackBar",
     "Replay",
     "Ring",
     "RuleEditor",
@@ -49,7 +50,6 @@ __all__ = [
     "Step",
     "Story",
     "Timeline",
-    "TransportBar",
     "to_html",
 ]
 

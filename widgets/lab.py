@@ -33,10 +33,10 @@ from widgets.views.drawer.drawer import make_drawer
 from widgets.views.forks.fork_tree import ForkTree
 from widgets.views.lab_svg import lab_svg
 from widgets.views.narration.narration import NarrationLine
+from widgets.views.playback.playback_bar import PlaybackBar
 from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 from widgets.views.status.status_line import StatusLine
 from widgets.views.svg import StaticPicture
-from widgets.views.transport.transport_bar import TransportBar
 
 CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is its last picture."
 
@@ -130,7 +130,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
             player.guard(partial(skip_to_first_election, run))
         views = RunViews(self._available_commands)
         bar, forks, narration, status, commands = controls = (
-            TransportBar(),
+            PlaybackBar(),
             ForkTree(),
             NarrationLine(),
             StatusLine(),
@@ -148,7 +148,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         player.attach(self._picture)
         self._narration = Box([narration, status], "rl-lab-narration")
         rows = [
-            Box([bar], "rl-lab-transport"),
+            Box([bar], "rl-lab-playback"),
             self._narration,
             runs.box,
             drawer,

@@ -1,9 +1,9 @@
 """The simulated parts of a cluster: servers with their disks, clients, and the network between
 them, on one clock.
 
-All randomness of a run is here and in network.py: one stream for each server's timeouts, each disk,
-each direction of a link, the workload and the nemesis, seeded from the run's seed and its name.
-apply_action.py applies actions.
+All randomness of a run is here and in loopback_transport.py: one stream for each server's timeouts,
+each disk, each direction of a link, the workload and the nemesis, seeded from the run's seed and
+its name. apply_action.py applies actions.
 """
 
 from collections.abc import Callable
@@ -13,7 +13,7 @@ from random import Random
 from msgspec import Struct
 
 from raftcore.cluster.clock import VirtualClock
-from raftcore.cluster.network import SimNetwork
+from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import RuleComparison
@@ -90,7 +90,7 @@ class SimWorld:
         self.trace = trace
         self._comparison = comparison
         self.clock = VirtualClock()
-        self.network = SimNetwork(
+        self.network = LoopbackTransport(
             self.clock,
             scenario.seed,
             config.healthy_link,

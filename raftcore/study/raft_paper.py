@@ -11,7 +11,7 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.network import quantile_at
+from raftcore.cluster.loopback_transport import quantile_at
 from raftcore.consensus.replication import handle_append_entries_reply
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState

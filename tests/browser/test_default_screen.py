@@ -21,7 +21,7 @@ RUN = [
 ]
 RING, PLOT, LOGS, STORES = RUN
 CONTROLS = [
-    ".rl-transport",
+    ".rl-playback",
     ".rl-narration",
     ".rl-status",
     ".rl-command [data-do=submit]",
@@ -98,7 +98,7 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     expect_no_scrolling(laptop)
 
     laptop.evaluate(OPEN_SIDE_BAR)
-    expect_in_sight(laptop, [RING, ".rl-transport"])
+    expect_in_sight(laptop, [RING, ".rl-playback"])
 
 
 @pytest.mark.parametrize(
@@ -128,7 +128,7 @@ def test_the_ring_has_the_room_of_the_tables_until_the_first_entry(notebook: Pag
     expect(notebook.locator(STORES)).to_be_visible(timeout=LIMIT_MS)
     expect_no_scrolling(notebook)
 
-    notebook.locator(".rl-transport [aria-label=moment]").press("Home")
+    notebook.locator(".rl-playback [aria-label=moment]").press("Home")
     expect(notebook.locator(".rl-log .rl-foot")).to_contain_text("empty", timeout=LIMIT_MS)
     expect_in_sight(notebook, RUN)
 
@@ -155,7 +155,7 @@ def test_an_open_panel_hides_no_part_of_a_row_and_leaves_the_ring_in_sight(noteb
     for title in ("Events", "Checks", "Links", "Messages", "Timeline", "Sessions", "Space-time"):
         open_tab(notebook, title)
         expect_no_scrolling(notebook)
-        expect_in_sight(notebook, [RING, ".rl-transport", ".rl-panel:visible"])
+        expect_in_sight(notebook, [RING, ".rl-playback", ".rl-panel:visible"])
         expect_in_sight(notebook, [LOGS if title == "Messages" else ".rl-command"])
     expect_in_sight(notebook, [".rl-space-time .lanes text"])
 

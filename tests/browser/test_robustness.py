@@ -33,7 +33,7 @@ saved.metadata.kernelspec = {"name": "python3", "display_name": "Python 3"}
 saved.metadata.widgets = {"application/vnd.jupyter.widget-state+json": Widget.get_manager_state()}
 nbformat.sign.NotebookNotary().sign(saved)
 nbformat.write(saved, "saved.ipynb")"""
-BE_IMPATIENT = "from widgets.views.transport import transport_bar\ntransport_bar.MAX_SILENCE_S = 3"
+BE_IMPATIENT = "from widgets.views.playback import playback_bar\nplayback_bar.MAX_SILENCE_S = 3"
 
 
 def ask_kernel(jupyter: Jupyter, expression: str, code: str = "") -> str:

@@ -104,7 +104,7 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     ahead.run_for(700)
     ahead.crash("S2")
     other.goto(ahead.to_url(site))
-    shows(other, ".rl-transport", "seed 4")
+    shows(other, ".rl-playback", "seed 4")
     expect(other.locator("#problem")).to_be_empty()
     click(other, "step")
     continued = Cluster.from_url(copy_link(other))

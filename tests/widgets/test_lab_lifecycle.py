@@ -23,9 +23,9 @@ from widgets.play.pane import FrameObserver
 from widgets.play.player import Player, _players
 from widgets.play.player_commands import handle_command
 from widgets.views.base import View
+from widgets.views.playback.playback_bar import PlaybackBar
 from widgets.views.shared_models import _models
 from widgets.views.static_output import StaticOutput
-from widgets.views.transport.transport_bar import TransportBar
 
 QUESTION = "Who can win the election?"
 
@@ -244,7 +244,7 @@ def test_a_closed_lab_ignores_a_click_on_its_figure(cluster: Cluster):
 
 
 def test_time_stops_with_the_last_bar_since_no_other_view_can_pause_it(cluster: Cluster):
-    player, bars = Ring(cluster)._player, [TransportBar(cluster), TransportBar(cluster)]
+    player, bars = Ring(cluster)._player, [PlaybackBar(cluster), PlaybackBar(cluster)]
     send(bars[0], "PlayRun")
     bars[0].close()
     assert player.playing

@@ -189,7 +189,7 @@ export function setHidden(node, hidden) {
 function returnFocus(node) {
   const view = viewOf(node);
   const target =
-    view.hidden || view === node ? node.closest(".rl-lab")?.querySelector(".rl-transport") : view;
+    view.hidden || view === node ? node.closest(".rl-lab")?.querySelector(".rl-playback") : view;
   if (target instanceof HTMLElement) target.focus({ preventScroll: true });
 }
 

@@ -469,6 +469,46 @@ interface NarrationState {
   has_next: boolean;
 }
 
+/** The latest text to be copied, and how many there have been. */
+interface ClipboardState {
+  text: string;
+  number: number;
+}
+
+/** A situation to start from, and what to watch in it. */
+interface RecipeState {
+  name: string;
+  group: string;
+  watch: string;
+}
+
+/** The moment shown, and the run around it. frame: its number.
+
+seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
+began with, or "". workload_rate, nemesis_every_ms: 0 while none is running. */
+interface PlaybackState {
+  frame: number;
+  now_ms: number;
+  end_ms: number;
+  past: boolean;
+  can_continue: boolean;
+  playing: boolean;
+  speed: number;
+  workload_rate: number;
+  nemesis_every_ms: number;
+  seed: string;
+  recipe: string;
+  clipboard: ClipboardState;
+}
+
+/** A whole run.
+
+terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text). */
+interface OverviewState {
+  terms: ([number, number, string, number | null, number | null])[];
+  marks: ([number, "fault" | "violation", string])[];
+}
+
 /** A peer's vote for a candidate: held, granted and on its way, refused, or none of these. */
 interface VoteState {
   peer: string;
@@ -816,44 +856,4 @@ interface TimelineState {
   span_ms: number;
   drawing: number;
   has_figure: boolean;
-}
-
-/** The latest text to be copied, and how many there have been. */
-interface ClipboardState {
-  text: string;
-  number: number;
-}
-
-/** A situation to start from, and what to watch in it. */
-interface RecipeState {
-  name: string;
-  group: string;
-  watch: string;
-}
-
-/** The moment shown, and the run around it. frame: its number.
-
-seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
-began with, or "". workload_rate, nemesis_every_ms: 0 while none is running. */
-interface TransportState {
-  frame: number;
-  now_ms: number;
-  end_ms: number;
-  past: boolean;
-  can_continue: boolean;
-  playing: boolean;
-  speed: number;
-  workload_rate: number;
-  nemesis_every_ms: number;
-  seed: string;
-  recipe: string;
-  clipboard: ClipboardState;
-}
-
-/** A whole run.
-
-terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text). */
-interface OverviewState {
-  terms: ([number, number, string, number | null, number | null])[];
-  marks: ([number, "fault" | "violation", string])[];
 }

@@ -42,12 +42,12 @@ from widgets.views.commit_plot.commit_plot import CommitPlot
 from widgets.views.event_feed.event_feed import EventFeed
 from widgets.views.log.log_grid import LogGrid
 from widgets.views.narration.narration import NarrationLine
+from widgets.views.playback.overview import Overview
+from widgets.views.playback.playback_bar import MAX_FAULTS, PlaybackBar, overview_state
+from widgets.views.playback.state import OverviewState
 from widgets.views.ring.ring import Ring
 from widgets.views.status.status_line import StatusLine
 from widgets.views.stores.kv_table import KvTable
-from widgets.views.transport.overview import Overview
-from widgets.views.transport.state import OverviewState
-from widgets.views.transport.transport_bar import MAX_FAULTS, TransportBar, overview_state
 
 VIEWS: tuple[type[View], ...] = (
     Ring,
@@ -58,7 +58,7 @@ VIEWS: tuple[type[View], ...] = (
     NarrationLine,
     Timeline,
     EventFeed,
-    TransportBar,
+    PlaybackBar,
     Caption,
 )
 SHOWN_BEFORE_VIOLATION_MS = 50.0
@@ -273,7 +273,7 @@ PAGE = """<!DOCTYPE html>
 <p data-wait role="status">Loading the run …</p>
 <div class="replay rl-lab" hidden>
 <div class="rl-lab-row rl-lab-caption"><div data-part="caption"></div></div>
-<div class="rl-lab-row"><div data-part="transport"></div></div>
+<div class="rl-lab-row"><div data-part="playback"></div></div>
 <div class="rl-lab-row rl-lab-narration">
 <div data-part="narration"></div><div data-part="status"></div></div>
 <div class="rl-lab-row rl-lab-runs"><div class="rl-lab-run">

@@ -10,11 +10,11 @@ import commit from "../views/commit_plot/commit_plot.js";
 import events from "../views/event_feed/event_feed.js";
 import log from "../views/log/log_grid.js";
 import narration from "../views/narration/narration.js";
+import playback from "../views/playback/playback_bar.js";
 import ring from "../views/ring/ring.js";
 import status from "../views/status/status_line.js";
 import kv from "../views/stores/kv_table.js";
 import timeline from "../views/timeline/timeline.js";
-import transport from "../views/transport/transport_bar.js";
 import { unpack } from "./replay_data.js";
 
 /** @import { Send } from "../js/runtime.js" */
@@ -87,7 +87,7 @@ class ReplayController {
       return model;
     };
     this.models = {
-      transport: addView("transport", transport, { overview: replayData.run.overview }),
+      playback: addView("playback", playback, { overview: replayData.run.overview }),
       ring: addView("ring", ring),
       commit: addView("commit", commit, { drawing: replayData.run.commit_lines }),
       log: addView("log", log),
@@ -286,7 +286,7 @@ class ReplayController {
     const [now_ms, end_ms] = [this.now / 1000, this.replayData.end / 1000];
     this.models.timeline.show({ at_ms: now_ms, end_ms, span_ms: end_ms || 1 });
     const past = now_ms < end_ms;
-    this.models.transport.show({
+    this.models.playback.show({
       now_ms,
       end_ms,
       past,
@@ -320,7 +320,7 @@ class ReplayController {
 
   /** Whether a view handled the key. @param {string} key */
   offerKey(key) {
-    const views = [find(this.page, ".rl-transport"), find(this.page, ".rl-ring")];
+    const views = [find(this.page, ".rl-playback"), find(this.page, ".rl-ring")];
     return views.some(
       (view) => !view.dispatchEvent(new CustomEvent("rl-key", { detail: key, cancelable: true })),
     );

@@ -125,7 +125,7 @@ export const RUN_TITLE = {
   selected: "You control this run",
 };
 
-export const TRANSPORT = {
+export const PLAYBACK = {
   play: "Play",
   pause: "Pause time",
   pauseFirst: "pause first: then one event at a time",

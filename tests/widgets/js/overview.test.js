@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { momentText, nearestMark } from "../../../widgets/views/playback/overview.js";
 import { roomFor } from "../../../widgets/views/timeline/time_window.js";
-import { momentText, nearestMark } from "../../../widgets/views/transport/overview.js";
 
 /** @type {OverviewState} */
 const overview = {

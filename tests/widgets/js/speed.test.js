@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { speedText } from "../../../widgets/views/transport/speed.js";
+import { speedText } from "../../../widgets/views/playback/speed.js";
 
 test("a speed is the simulated time in one second", () => {
   const speeds = [1 / 1000, 1 / 300, 1 / 30, 0.4, 1, 2.5, 10];

@@ -8,7 +8,7 @@ from raftcore.recipes import RECIPES
 from widgets import Lab
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
-from widgets.views.transport.transport_bar import TransportBar
+from widgets.views.playback.playback_bar import PlaybackBar
 
 
 @pytest.fixture
@@ -46,7 +46,7 @@ def test_the_run_before_can_be_selected_again_and_is_shown_alone_at_its_end(
     with Lab(cluster, playing=False) as lab:
         ended_ms = cluster.now_ms
         player = Player.of(cluster)
-        bar = TransportBar().follow(player)
+        bar = PlaybackBar().follow(player)
         open_recipe(lab, "Split vote")
         player.publish()
         assert (runs(lab), bar.state["recipe"]) == (["run 1", "Split vote"], "Split vote")

@@ -11,7 +11,7 @@ from raftcore import Cluster
 from widgets import Lab
 from widgets.play.player import PLAYED_ELSEWHERE, Player
 from widgets.play.player_commands import handle_command
-from widgets.views.transport.transport_bar import TransportBar
+from widgets.views.playback.playback_bar import PlaybackBar
 
 
 @pytest.fixture
@@ -40,7 +40,7 @@ def comparing(cluster: Cluster) -> Player:
 
 
 def bar(cluster: Cluster) -> Player:
-    return TransportBar(cluster)._player
+    return PlaybackBar(cluster)._player
 
 
 WAYS = pytest.mark.parametrize("way", [showing, comparing, bar])

@@ -1,4 +1,4 @@
-"""A lab and a transport bar have traits that users observe and link."""
+"""A lab and a playback bar have traits that users observe and link."""
 
 from threading import Event
 
@@ -8,7 +8,7 @@ from ipywidgets import Checkbox, FloatSlider, FloatText, Layout, interactive, li
 from traitlets import TraitError
 
 from raftcore import Cluster, ConfigError
-from widgets import Lab, Ring, TransportBar
+from widgets import Lab, PlaybackBar, Ring
 from widgets.jupyter import cell_outputs
 from widgets.play.player_commands import handle_command
 
@@ -20,9 +20,9 @@ def cluster() -> Cluster:
     return cluster
 
 
-@pytest.fixture(params=["Lab", "TransportBar"])
+@pytest.fixture(params=["Lab", "PlaybackBar"])
 def lab(request, cluster: Cluster):
-    widget = Lab(cluster, playing=False) if request.param == "Lab" else TransportBar(cluster)
+    widget = Lab(cluster, playing=False) if request.param == "Lab" else PlaybackBar(cluster)
     yield widget
     widget.close()
 

@@ -4,7 +4,7 @@ from raftcore import Cluster
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import Crashed, Event, RoleChanged
-from widgets.views.transport.overview import MAX_TERMS, Overview, TermSpan
+from widgets.views.playback.overview import MAX_TERMS, Overview, TermSpan
 
 LEADER, FOLLOWER, CANDIDATE = Role.LEADER, Role.FOLLOWER, Role.CANDIDATE
 

@@ -13,7 +13,7 @@ from widgets import Lab, LogGrid, Ring
 from widgets.jupyter import cell_outputs
 from widgets.play.player import Player, _players
 from widgets.views.base import View
-from widgets.views.transport.transport_bar import TransportBar
+from widgets.views.playback.playback_bar import PlaybackBar
 
 
 def led(seed: int) -> Cluster:
@@ -122,7 +122,7 @@ def test_nothing_is_released_when_the_cell_is_unknown(executing):
 def test_the_player_ends_with_the_last_open_view_and_starts_with_the_next(executing):
     executing("cell 1", "execution 1")
     cluster = led(1)
-    ring, bar = Ring(cluster), TransportBar(cluster)
+    ring, bar = Ring(cluster), PlaybackBar(cluster)
     player = Player.of(cluster)
     for part in (ring, bar):
         opens(part)
@@ -163,7 +163,7 @@ def test_a_message_of_the_browser_fires_no_hooks_of_cells(
     content: dict[str, object], monkeypatch: pytest.MonkeyPatch
 ):
     """From these hooks, matplotlib shows and closes the figures of the cell that is running."""
-    shell, received, bar = Mock(), [], TransportBar()
+    shell, received, bar = Mock(), [], PlaybackBar()
     monkeypatch.setattr("IPython.get_ipython", lambda: shell)
     bar.on_msg(lambda _bar, message, _buffers: received.append(message))
     bar.comm.handle_msg(

@@ -45,16 +45,16 @@ from widgets.views.commands.command_bar import CommandBar
 from widgets.views.event_feed.event_feed import FRAMES_PER_UPDATE, MAX_LINES_PER_KIND, EventFeed
 from widgets.views.log.log_grid import LogGrid
 from widgets.views.log.log_svg import log_svg
+from widgets.views.playback.playback_bar import PlaybackBar
 from widgets.views.ring.ring import MAX_FLIGHTS, Ring
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.sessions.sessions import Sessions
 from widgets.views.status.status_line import StatusLine
 from widgets.views.stores.kv_table import KvTable
 from widgets.views.stores.stores_svg import stores_svg
-from widgets.views.transport.transport_bar import TransportBar
 
 SCRIPT = "<script>alert(1)</script>"
-PARTS = [TransportBar, Ring, LogGrid, KvTable, CommandBar, StatusLine, EventFeed, ChecksPanel]
+PARTS = [PlaybackBar, Ring, LogGrid, KvTable, CommandBar, StatusLine, EventFeed, ChecksPanel]
 
 
 HEARTBEAT = AppendEntries(3, "S4", 5, 3, (), 5)
@@ -72,7 +72,7 @@ def test_a_view_has_one_script_that_fetches_nothing(kind):
 
 
 def test_a_state_is_sent_only_if_it_has_changed():
-    bar, changes = TransportBar(), []
+    bar, changes = PlaybackBar(), []
     bar.observe(changes.append, names=["state"])
     frame = Frame(view=split_brain())
     bar.show(frame)
@@ -84,7 +84,7 @@ def test_a_state_is_sent_only_if_it_has_changed():
 
 def test_all_views_have_one_heartbeat_and_all_of_a_kind_one_script():
     """JupyterLab keeps what closed widgets held."""
-    first, second, bar = Ring(), Ring(), TransportBar()
+    first, second, bar = Ring(), Ring(), PlaybackBar()
     assert first.heartbeat is second.heartbeat is bar.heartbeat
     assert first.code is second.code is not bar.code
     assert first.code._esm == Ring._esm
@@ -513,6 +513,6 @@ def test_a_static_picture_is_well_formed_and_text_is_escaped(draw):
 
 def test_views_of_controls_have_no_static_picture():
     assert [kind.__name__ for kind in PARTS if not kind().static_svg(split_brain())] == [
-        "TransportBar", "CommandBar", "ChecksPanel",
+        "PlaybackBar", "CommandBar", "ChecksPanel",
     ]  # fmt: skip
     assert all(issubclass(kind, View) for kind in PARTS)

@@ -67,7 +67,7 @@ class Caption {
     // the first state may come before the view is in its lab
     this.observer = new ResizeObserver(() => this.highlight());
     this.observer.observe(root);
-    // a story hides the transport bar, which does this in other labs
+    // a story hides the playback bar, which does this in other labs
     this.leavePane = keepOnePane(model, root);
   }
 

@@ -1,4 +1,4 @@
-// The transport bar: play and pause, single events, speed, the scrubber, and what concerns the
+// The playback bar: play and pause, single events, speed, the scrubber, and what concerns the
 // whole run. It shows the kernel's state, even after a click.
 
 import { button, explainRefusal, html, icon, setAvailability } from "../../js/nodes.js";
@@ -6,7 +6,7 @@ import { keepOnePane } from "../../js/one_pane.js";
 import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { TRANSPORT } from "../../text/views.js";
+import { PLAYBACK } from "../../text/views.js";
 import { confirmFrames } from "./confirm_frames.js";
 import { makeHelp } from "./help.js";
 import { faultsSelect, loadSelect } from "./load_and_faults.js";
@@ -17,7 +17,7 @@ import { PlayButton, SpeedSelect } from "./speed.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
 
-class TransportBar {
+class PlaybackBar {
   /** @param {HTMLElement} root @param {Send} send @param {Model} model */
   constructor(root, send, model) {
     this.play = new PlayButton((playing) => send({ type: playing ? "PlayRun" : "PauseRun" }));
@@ -45,12 +45,12 @@ class TransportBar {
     this.help = makeHelp();
     this.undo = button("Undo", {
       "data-do": "undo",
-      title: TRANSPORT.undo,
+      title: PLAYBACK.undo,
       onclick: () => send({ type: "Undo" }),
     });
     const fork = button("Fork", {
       "data-do": "fork",
-      title: TRANSPORT.fork,
+      title: PLAYBACK.fork,
       onclick: () => send({ type: "ForkRun" }),
     });
     const time = html(
@@ -73,7 +73,7 @@ class TransportBar {
       this.load.node,
       this.faults.node,
     );
-    const opener = button("More", { "data-do": "more-controls", title: TRANSPORT.more });
+    const opener = button("More", { "data-do": "more-controls", title: PLAYBACK.more });
     const more = makePopover(opener, run, this.help.opener, this.help.panel);
     this.more = more;
     more.classList.add("rl-more-controls");
@@ -87,19 +87,19 @@ class TransportBar {
     this.confirmFrame = confirmFrames(model, root);
   }
 
-  /** @param {TransportState} state */
+  /** @param {PlaybackState} state */
   update(state) {
     this.play.update(state.playing);
     const atEnd = !state.can_continue && !state.past;
     setAvailability(
       this.step,
-      state.playing ? TRANSPORT.pauseFirst : atEnd ? TRANSPORT.recordingEnds : "",
-      TRANSPORT.forward,
+      state.playing ? PLAYBACK.pauseFirst : atEnd ? PLAYBACK.recordingEnds : "",
+      PLAYBACK.forward,
     );
     setAvailability(
       this.back,
-      state.playing ? TRANSPORT.pauseFirst : state.now_ms > 0 ? "" : TRANSPORT.atBeginning,
-      TRANSPORT.back,
+      state.playing ? PLAYBACK.pauseFirst : state.now_ms > 0 ? "" : PLAYBACK.atBeginning,
+      PLAYBACK.back,
     );
     this.speed.update(state.speed);
     this.load.update(state.workload_rate, state.can_continue);
@@ -139,4 +139,4 @@ function clickOrExplain(button) {
   else button.click();
 }
 
-export default defineView("transport", (root, send, model) => new TransportBar(root, send, model));
+export default defineView("playback", (root, send, model) => new PlaybackBar(root, send, model));

@@ -1,7 +1,7 @@
 // The play button and the speed, for the lab and for an exported page.
 
 import { button, html, icon, setAttributes, viewOf } from "../../js/nodes.js";
-import { TRANSPORT } from "../../text/views.js";
+import { PLAYBACK } from "../../text/views.js";
 
 /** @import { Attributes } from "../../js/nodes.js" */
 
@@ -64,7 +64,7 @@ export class PlayButton {
   /** @param {boolean} playing */
   update(playing) {
     this.playing = playing;
-    const name = playing ? TRANSPORT.pause : TRANSPORT.play;
+    const name = playing ? PLAYBACK.pause : PLAYBACK.play;
     setAttributes(this.node, {
       "data-do": playing ? "pause" : "play",
       "aria-label": name,
@@ -83,7 +83,7 @@ export class SpeedSelect {
     const onchange = () => change(Number(this.node.value));
     const attributes = {
       "aria-label": "speed",
-      title: TRANSPORT.speedTitle,
+      title: PLAYBACK.speedTitle,
       "data-do": "speed",
       onchange,
     };

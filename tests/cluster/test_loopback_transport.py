@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore.cluster.clock import VirtualClock
-from raftcore.cluster.network import SimNetwork
+from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageDropped, MessageSent
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import RequestVoteReply
@@ -24,7 +24,7 @@ class Net:
         self.clock = VirtualClock()
         self.events: list[Event] = []
         self.arrived: list[tuple[float, int]] = []
-        self.transport = SimNetwork(
+        self.transport = LoopbackTransport(
             self.clock,
             seed,
             HEALTHY,

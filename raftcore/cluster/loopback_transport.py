@@ -1,7 +1,8 @@
-"""The simulated network. Each direction of each link has its own state and its own random streams.
+"""The loopback transport: a simulated network that passes messages within one process.
 
-Delays and each kind of fault have separate streams, so removing a fault does not change the random
-numbers of the rest of the run.
+Each direction of each link has its own state and its own random streams. Delays and each kind of
+fault have separate streams, so removing a fault does not change the random numbers of the rest of
+the run.
 """
 
 from collections import deque
@@ -80,7 +81,7 @@ class _DirectedLink:
         "streams",
     )  # fmt: skip
 
-    def __init__(self, net: "SimNetwork", source: Address, target: Address) -> None:
+    def __init__(self, net: "LoopbackTransport", source: Address, target: Address) -> None:
         self.net = net
         self.receive: Receive | None
         if target not in net.receivers:
@@ -167,7 +168,7 @@ class _DirectedLink:
         self.net.drop(flight, Reason.LINK_CUT)
 
 
-class SimNetwork:
+class LoopbackTransport:
     """Carries messages between the addresses that have joined. `emit` receives events, or is None.
 
     has_ids: whether actions can name messages. Without a trace, a run is faster without ids; set

@@ -14,7 +14,7 @@ const ZOOM_STEP = 2;
 const FOLLOW_SHARE = 0.5; // of the width: where a moment that left the window appears again
 
 export class Scrubber {
-  /** @type {TransportState} */
+  /** @type {PlaybackState} */
   state;
 
   /** @param {Send} send @param {Model} model */
@@ -172,7 +172,7 @@ export class Scrubber {
 
   // ---- drawing
 
-  /** @param {TransportState} state */
+  /** @param {PlaybackState} state */
   update(state) {
     const before = this.state ?? state;
     this.state = state;
@@ -182,7 +182,7 @@ export class Scrubber {
 
   /**
    * Shows the current moment, unless a person has moved the window away from it.
-   * @param {TransportState} before
+   * @param {PlaybackState} before
    */
   follow(before) {
     if (this.isWhole) Object.assign(this.time, { begin: 0, span: this.room });

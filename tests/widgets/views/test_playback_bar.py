@@ -1,4 +1,4 @@
-"""The transport bar stops time when no browser confirms the frames any more."""
+"""The playback bar stops time when no browser confirms the frames any more."""
 
 import weakref
 from collections.abc import Iterator
@@ -10,31 +10,31 @@ from raftcore import Cluster
 from widgets import Lab
 from widgets.jupyter import cell_outputs
 from widgets.play.schedule import DRAWING_SHARE
-from widgets.views.transport import transport_bar
-from widgets.views.transport.transport_bar import (
+from widgets.views.playback import playback_bar
+from widgets.views.playback.playback_bar import (
     FRAMES_PER_CONFIRMATION,
     MAX_SILENCE_S,
     PROBE_INTERVAL_S,
-    TransportBar,
+    PlaybackBar,
 )
 
-Screen = tuple[Lab, TransportBar]
+Screen = tuple[Lab, PlaybackBar]
 
 
 @pytest.fixture
 def shown() -> Iterator[Screen]:
-    """A lab that plays, and its transport bar, which a browser shows."""
+    """A lab that plays, and its playback bar, which a browser shows."""
     with Lab(Cluster(size=3, seed=2)) as lab:
-        (bar,) = (one for one in lab._player.playhead.observers if isinstance(one, TransportBar))
+        (bar,) = (one for one in lab._player.playhead.observers if isinstance(one, PlaybackBar))
         confirm(bar)
         yield lab, bar
 
 
-def confirm(bar: TransportBar) -> None:
+def confirm(bar: PlaybackBar) -> None:
     bar._handle_custom_msg({"type": "ConfirmFrame", "frame": bar.state["frame"]}, [])
 
 
-def pass_seconds(bar: TransportBar, seconds: int) -> None:
+def pass_seconds(bar: PlaybackBar, seconds: int) -> None:
     for second in range(seconds):
         bar.beat(second)
 
@@ -87,7 +87,7 @@ def test_frames_wait_for_a_slow_browser_while_time_goes_on(
     shown: Screen, monkeypatch: pytest.MonkeyPatch
 ):
     lab, bar = shown
-    monkeypatch.setattr(transport_bar, "MAX_UNCONFIRMED", 2)
+    monkeypatch.setattr(playback_bar, "MAX_UNCONFIRMED", 2)
     lab.speed = 1
     wait_until(lambda: bar.is_behind)
     with bar._lock:  # the last frame may still be on its way into the state
@@ -119,7 +119,7 @@ def test_few_frames_are_sent_ahead_of_a_browser_that_draws_slowly(shown: Screen)
 
 def test_time_passes_without_any_browser():
     with Lab(Cluster(size=3, seed=2)) as lab:
-        (bar,) = (one for one in lab._player.playhead.observers if isinstance(one, TransportBar))
+        (bar,) = (one for one in lab._player.playhead.observers if isinstance(one, PlaybackBar))
         pass_seconds(bar, 10 * MAX_SILENCE_S)
         assert lab.playing
 

@@ -18,7 +18,7 @@ class RecipeState(TypedDict):
     watch: str
 
 
-class TransportState(TypedDict):
+class PlaybackState(TypedDict):
     """The moment shown, and the run around it. frame: its number.
 
     seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run

@@ -1,4 +1,4 @@
-"""The transport bar: play, pause, single events, speed, and the scrubber, which shows the whole
+"""The playback bar: play, pause, single events, speed, and the scrubber, which shows the whole
 run.
 """
 
@@ -23,8 +23,8 @@ from widgets.play.run_checker import CheckReport
 from widgets.play.traits import PlayerTraits
 from widgets.text.events import event_text
 from widgets.views.base import View, json_dict
-from widgets.views.transport.overview import Overview
-from widgets.views.transport.state import OverviewState, RecipeState, TransportState
+from widgets.views.playback.overview import Overview
+from widgets.views.playback.state import OverviewState, PlaybackState, RecipeState
 
 FRAMES_PER_OVERVIEW = 5
 """While time passes, a changed overview is sent with every fifth frame only."""
@@ -56,7 +56,7 @@ def recipe_state(recipe: Recipe) -> RecipeState:
     return {"name": recipe.name, "group": recipe.group, "watch": recipe.watch}
 
 
-class TransportBar(View, PlayerTraits):
+class PlaybackBar(View, PlayerTraits):
     """The playback controls: play, pause, step, speed, the scrubber, recipes, forks and sharing.
 
     Use it to advance time for views outside a lab. It has the traits of a `Lab`: `playing`,
@@ -71,11 +71,11 @@ class TransportBar(View, PlayerTraits):
     recipes = traitlets.List([dict(recipe_state(recipe)) for recipe in RECIPES.values()]).tag(
         sync=True
     )
-    _esm = read_assets("js/dist/transport_bar.js")
+    _esm = read_assets("js/dist/playback_bar.js")
     _css = read_assets(
-        "views/transport/transport_bar.css",
-        "views/transport/scrubber.css",
-        "views/transport/recipes.css",
+        "views/playback/playback_bar.css",
+        "views/playback/scrubber.css",
+        "views/playback/recipes.css",
     )
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
@@ -140,7 +140,7 @@ class TransportBar(View, PlayerTraits):
         if (
             player
             and not player.closed
-            and not any(isinstance(other, TransportBar) for other in player.playhead.observers)
+            and not any(isinstance(other, PlaybackBar) for other in player.playhead.observers)
         ):
             player.note_shown(False)
 
@@ -174,7 +174,7 @@ class TransportBar(View, PlayerTraits):
             case _:
                 super()._on_message(widget, content, buffers)
 
-    def view_state(self, frame: Frame) -> TransportState:
+    def view_state(self, frame: Frame) -> PlaybackState:
         return {
             "frame": frame.number,
             "now_ms": frame.view.at_ms,

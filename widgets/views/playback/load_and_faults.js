@@ -1,7 +1,7 @@
 // Starts and stops the run's workload and its nemesis.
 
 import { html, setAttributes, setAvailability } from "../../js/nodes.js";
-import { TRANSPORT } from "../../text/views.js";
+import { PLAYBACK } from "../../text/views.js";
 import { makeSelect } from "./speed.js";
 
 /** @import { Send } from "../../js/runtime.js" */
@@ -33,7 +33,7 @@ class LevelSelect {
 
   /** @param {number} level @param {boolean} canContinue */
   update(level, canContinue) {
-    setAvailability(this.node, canContinue ? "" : TRANSPORT.readOnly, this.about);
+    setAvailability(this.node, canContinue ? "" : PLAYBACK.readOnly, this.about);
     if (level === this.level) return;
     this.level = level;
     setAttributes(this.node, { class: level ? "rl-on" : null });
@@ -47,7 +47,7 @@ class LevelSelect {
 export function loadSelect(send) {
   return new LevelSelect(
     "Load",
-    TRANSPORT.load,
+    PLAYBACK.load,
     [0, 5, 20, 50],
     (rate) => `${Number(rate.toFixed(3))}/s`,
     (rate) => send(rate ? { type: "StartWorkload", rate } : { type: "StopWorkload" }),
@@ -58,7 +58,7 @@ export function loadSelect(send) {
 export function faultsSelect(send) {
   return new LevelSelect(
     "Faults",
-    TRANSPORT.faults,
+    PLAYBACK.faults,
     [0, 5000, 2000, 1000],
     (ms) => `every ${Math.round(ms) / 1000} s`,
     (ms) => send(ms ? { type: "StartNemesis", every_ms: ms } : { type: "StopNemesis" }),

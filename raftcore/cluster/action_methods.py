@@ -1,12 +1,18 @@
 """The methods of Cluster that each take exactly one action immediately."""
 
+import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import Literal, cast
 
+from msgspec.structs import replace
+
+from raftcore.cluster.workload import clients_needed, why_too_few_clients
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.keywords import checks_keywords, without_none
+from raftcore.vocabulary.validation import check_action
 
 WORKLOAD, NEMESIS = actions.StartWorkload(0.0), actions.StartNemesis(0.0)
 """The default settings."""
@@ -14,6 +20,16 @@ WORKLOAD, NEMESIS = actions.StartWorkload(0.0), actions.StartNemesis(0.0)
 
 class ActionMethods(ABC):
     """Faults and operator requests. Each method raises what `Cluster.act` raises."""
+
+    @property
+    @abstractmethod
+    def config(self) -> Config:
+        """The current configuration."""
+
+    @property
+    @abstractmethod
+    def server_ids(self) -> tuple[ServerId, ...]:
+        """The names of all servers."""
 
     @abstractmethod
     def _act_now(self, action: actions.Action) -> object:
@@ -25,7 +41,7 @@ class ActionMethods(ABC):
     def start_workload(
         self,
         *,
-        clients: int = WORKLOAD.clients,
+        clients: int | None = None,
         rate: float = WORKLOAD.rate,
         read_share: float = WORKLOAD.read_share,
         keys: int = WORKLOAD.keys,
@@ -34,12 +50,24 @@ class ActionMethods(ABC):
 
         Args:
             clients: The number of clients, named C101, C102 and so on. Each sends one command at a
-                time and queues the rest, so a high rate needs many clients.
+                time and queues the rest, so a high rate needs many clients. The default is as many
+                as the rate needs with the delays in `config`, and at least 10.
             rate: Commands per simulated second, from all clients together, at random times.
             read_share: The fraction of commands that are GET. The others SET a unique value.
             keys: The number of keys, named order:1, order:2 and so on.
+
+        Warns:
+            UserWarning: There are too few clients for the rate.
         """
-        self._act_now(actions.StartWorkload(0.0, clients, rate, read_share, keys))
+        given = without_none(clients=clients)
+        asked = actions.StartWorkload(0.0, rate=rate, read_share=read_share, keys=keys, **given)
+        workload = cast("actions.StartWorkload", check_action(asked))
+        size = len(self.server_ids)
+        if clients is None:
+            workload = replace(workload, clients=clients_needed(workload, self.config, size))
+        if warning := why_too_few_clients(workload, self.config, size):
+            warnings.warn(warning, stacklevel=3)  # the caller of the decorator's wrapper
+        self._act_now(workload)
 
     def stop_workload(self) -> None:
         """Stop the workload. Its clients still finish the commands that were submitted."""

@@ -167,7 +167,9 @@ def _call(action: Action, rule_names: RuleNames) -> str:
     arguments = []
     for field in fields(type(action))[1:]:
         value = getattr(action, field.name)
-        if field.default is NODEFAULT or value != field.default:
+        # without it, start_workload would choose the number itself
+        is_needed = isinstance(action, act.StartWorkload) and field.name == "clients"
+        if is_needed or field.default is NODEFAULT or value != field.default:
             arguments.append(
                 f"{field.name}=" * (field.default is not NODEFAULT)
                 + _argument(field.name, value, rule_names)

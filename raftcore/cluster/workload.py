@@ -3,13 +3,78 @@
 The commands follow from the seed, so a scenario has only the workload's start and stop.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from itertools import pairwise
+from math import ceil
+from statistics import fmean
 
 from raftcore.cluster.world import SimWorld
-from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWorkload, Submit
-from raftcore.vocabulary.commands import Get, Set
+from raftcore.vocabulary.actions import (
+    FIRST_WORKLOAD_CLIENT,
+    MAX_WORKLOAD_CLIENTS,
+    Action,
+    StartWorkload,
+    Submit,
+)
+from raftcore.vocabulary.commands import Get, ReadMode, Set
+from raftcore.vocabulary.config import Config
 
 STATUSES = ("new", "paid", "packed", "shipped", "arrived")
+
+USUAL_BUSY_SHARE = 1 / 3
+"""By default a client is busy for at most this share of the time, so most commands don't wait."""
+
+MAX_BUSY_SHARE = 0.8
+"""Above this share, a command waits at its client at least twice as long as Raft takes for it."""
+
+
+def clients_needed(workload: StartWorkload, config: Config, size: int) -> int:
+    """The default number of clients for the workload's rate."""
+    needed = ceil(_commands_in_progress(workload, config, size) / USUAL_BUSY_SHARE)
+    return min(max(needed, StartWorkload(0.0).clients), MAX_WORKLOAD_CLIENTS)
+
+
+def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> str | None:
+    """A warning if the workload's clients would be its bottleneck."""
+    busy_share = _commands_in_progress(workload, config, size) / workload.clients
+    if busy_share <= MAX_BUSY_SHARE:
+        return None
+    needed = clients_needed(workload, config, size)
+    advice = "Lower the rate."
+    if needed < MAX_WORKLOAD_CLIENTS:
+        advice = f"Leave out `clients` to get {needed}, or lower the rate."
+    return (
+        f"clients={workload.clients} is too few for {workload.rate:g} commands a second. Each "
+        "client sends one command at a time, so together they manage at most about "
+        f"{workload.rate / busy_share:.0f} a second, and latencies will mostly be time spent "
+        f"waiting in a client. {advice}"
+    )
+
+
+def _commands_in_progress(workload: StartWorkload, config: Config, size: int) -> float:
+    """Estimate how many clients are busy at a time in a cluster without faults (Little's law)."""
+    shortest_ms, longest_ms = config.delay_ms
+    request_ms = shortest_ms + (longest_ms - shortest_ms) * _mean(config.delay_quantiles, 0.5)
+    reply_ms = _mean(config.reply_delays_ms, request_ms) + _mean(config.late_replies_ms, 0.0)
+    round_trip_ms = request_ms + reply_ms
+    # a lost request or reply costs a timeout
+    retries = 1 / max((1 - config.loss) ** 2, 1e-9) - 1
+    to_leader_ms = round_trip_ms + retries * config.client_retry_ms
+    to_majority_ms = round_trip_ms if size > 1 else 0.0
+    write_ms = to_leader_ms + to_majority_ms + min(size, 2) * config.sync_ms
+    read_ms = to_leader_ms + to_majority_ms
+    has_lease = config.reads is ReadMode.LEASE and config.leader_guard
+    if config.reads is ReadMode.LOG:
+        read_ms = write_ms
+    elif config.reads is ReadMode.STALE or has_lease:
+        read_ms = to_leader_ms
+    command_ms = workload.read_share * read_ms + (1 - workload.read_share) * write_ms
+    return workload.rate * min(command_ms, config.client_limit_ms) / 1_000
+
+
+def _mean(quantiles: Sequence[float], default: float) -> float:
+    """The mean of a distribution that is given as evenly spaced quantiles, if it is given."""
+    return fmean(map(fmean, pairwise(quantiles))) if quantiles else default
 
 
 class Workload:

@@ -19,7 +19,7 @@ def under_load(
     rules: AnyRules = None,
     node: AnyNode = None,
     run_ms: float = 10_000.0,
-    clients: int = 5,
+    clients: int | None = None,
     commands_per_s: float = 50.0,
     read_share: float = 0.0,
     crash_every_ms: float = inf,
@@ -36,7 +36,8 @@ def under_load(
         rules: Custom rules, as for Cluster.
         node: Another Raft, as for Cluster.
         run_ms: The simulated time after the first election.
-        clients: The number of clients. Each sends one command at a time, and queues the rest.
+        clients: The number of clients. Each sends one command at a time, and queues the rest. The
+            default is as many as the rate needs.
         commands_per_s: The mean rate for all clients together (a Poisson process).
         read_share: The fraction of commands that are reads, from 0 to 1.
         crash_every_ms: How often the leader crashes. It restarts after half of this time.

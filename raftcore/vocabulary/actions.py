@@ -243,6 +243,9 @@ class SwapRules(TimedAction, frozen=True, tag=True):
 FIRST_WORKLOAD_CLIENT = 101
 """C1, C2 … stay free, so that a person's command does not wait behind the workload's."""
 
+MAX_WORKLOAD_CLIENTS = 9_000
+"""The names of clients end at C9999."""
+
 
 class StartWorkload(TimedAction, frozen=True, tag=True):
     """Have clients send `rate` commands a second in total, in place of any earlier workload."""

@@ -414,7 +414,7 @@ def _within(name: str, value: object, least: float, most: float, unit: str) -> f
 
 
 def _workload(action: act.StartWorkload) -> dict[str, Any]:
-    _within("clients", action.clients, 1, 9_000, "clients")  # their names end at C9999
+    _within("clients", action.clients, 1, act.MAX_WORKLOAD_CLIENTS, "clients")
     _within("keys", action.keys, 1, 1e9, "keys")
     return {
         "clients": check_count("clients", action.clients),

@@ -1,8 +1,21 @@
 """A workload sends commands until it is stopped, and everything that repeats a run repeats them."""
 
+import re
+
 import pytest
 
-from raftcore import Cluster, ConfigError, ControlError, Get, Recording, Set, Submit
+from raftcore import (
+    Cluster,
+    Config,
+    ConfigError,
+    ControlError,
+    Get,
+    ReadMode,
+    Recording,
+    Set,
+    StartWorkload,
+    Submit,
+)
 from raftcore.cluster.internals import begin_fork
 from raftcore.vocabulary.actions import FAULT_KINDS
 from raftcore.vocabulary.events import Acted
@@ -23,7 +36,8 @@ def busy(seed=1, **options):
 def test_the_latest_settings_hold_until_it_is_stopped():
     cluster = Cluster(3)
     cluster.start_workload(clients=9)
-    cluster.start_workload(clients=2, rate=400, read_share=0.25, keys=3)
+    with pytest.warns(UserWarning, match="clients=2"):
+        cluster.start_workload(clients=2, rate=400, read_share=0.25, keys=3)
     cluster.run_for(1_000)
     cluster.stop_workload()
     cluster.run_for(500)
@@ -35,6 +49,55 @@ def test_the_latest_settings_hold_until_it_is_stopped():
     values = [command.value for command in commands if isinstance(command, Set)]
     assert len(set(values)) == len(values)
     assert cluster.client("C1").set("x", "1").latency_ms < 300, "it does not wait for the backlog"
+
+
+@pytest.mark.parametrize(
+    "rate, config", [(1_000, Config()), (200, Config(delay_ms=(40, 50), sync_ms=10))]
+)
+def test_by_default_there_are_enough_clients_for_the_rate(rate, config):
+    cluster = Cluster(3, seed=1, config=config)
+    cluster.run_until_elected()
+    cluster.start_workload(rate=rate)
+    cluster.run_for(2_000)
+    operations = cluster.recording.operations
+    last_second = operations[operations["returned_at_ms"] > cluster.now_ms - 1_000]
+    assert len(last_second) == pytest.approx(rate, rel=0.2)
+    assert (last_second["called_at_ms"] - last_second["submitted_at_ms"]).median() == 0
+
+
+@pytest.mark.parametrize(
+    "size, config",
+    [
+        (3, Config()),
+        (1, Config(sync_ms=10)),
+        (3, Config(reads=ReadMode.STALE)),
+        (3, Config(reads=ReadMode.LOG, sync_ms=20)),
+        (3, Config(delay_ms=(0, 40), delay_quantiles=(0, 0.1, 0.2, 1), reply_delays_ms=(1, 3))),
+    ],
+)
+def test_too_few_clients_get_one_warning_with_the_rate_that_they_manage(size, config):
+    cluster = Cluster(size, seed=1, config=config)
+    cluster.run_until_elected()
+    with pytest.warns(UserWarning, match="clients=4 .* 300 ") as caught:
+        cluster.start_workload(clients=4, rate=300)
+    [warning] = caught
+    assert warning.filename == __file__
+    cluster.run_for(2_000)
+    cluster.fork(cluster.now_ms)  # another warning would be an error
+    answered = (cluster.recording.operations["outcome"] == "ok").sum()
+    promised = int(re.search(r"about (\d+)", str(warning.message))[1])
+    assert answered / 2 == pytest.approx(promised, rel=0.25)
+
+
+def test_an_action_without_clients_keeps_its_ten_also_in_generated_code():
+    """Scenario files may leave the field out."""
+    cluster = Cluster(3)
+    cluster.act(StartWorkload(0.0, rate=100))
+    cluster.run_for(1_000)
+    assert len({action.client for action in submitted(cluster)}) == 10
+    cell = {}
+    exec(cluster.as_code(), cell)
+    assert submitted(cell["cluster"]) == submitted(cluster)
 
 
 def test_forks_links_code_and_recordings_repeat_load_and_faults(tmp_path):
@@ -76,6 +139,7 @@ def test_the_run_depends_on_the_seed_but_not_on_slices_or_the_trace():
     "method, arguments, named",
     [
         ("start_workload", {"rate": 0}, "rate"),
+        ("start_workload", {"rate": "fast"}, "rate"),
         ("start_workload", {"clients": 10_000}, "clients"),
         ("start_workload", {"keys": 1.5}, "keys"),
         ("start_workload", {"read_share": 50}, "read_share"),

@@ -62,7 +62,8 @@ def test_a_failover_lasts_from_the_crash_of_the_only_leader_to_the_next_heartbea
 
 def test_throughput_is_the_same_without_a_trace():
     run, untraced = (
-        constant(3, crash_every_ms=600, loss=0.1, trace=trace) for trace in (True, False)
+        constant(3, clients=None, crash_every_ms=600, loss=0.1, trace=trace)
+        for trace in (True, False)
     )
     assert measures.throughput(run) == measures.throughput(untraced)
     assert run.totals.messages == measures.traffic(run)["messages"]
@@ -121,7 +122,7 @@ def test_sweep_varies_configuration_links_workload_and_rules():
     )
     with ThreadPoolExecutor(1) as thread:
         table = campaign(
-            constant,
+            partial(constant, clients=None),
             measure=measures.traffic,
             seeds=1,
             parameters=points,
@@ -206,7 +207,8 @@ def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered(
 
 @pytest.mark.slow
 def test_on_a_lossy_network_the_unanswered_share_is_that_of_all_submitted_commands():
-    run = under_load(0, loss=0.3)
+    with pytest.warns(UserWarning, match="clients=5"):
+        run = under_load(0, loss=0.3, clients=5)
     answered = run.recording.operations["outcome"].isin(["ok", "failed"]).sum()
     unanswered = measures.client_latency(run)["unanswered"]
     submitted = sum(type(getattr(event, "action", None)) is Submit for event in run.trace)

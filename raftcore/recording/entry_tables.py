@@ -5,7 +5,7 @@ import pandas as pd
 
 from raftcore.recording.event_columns import decode_events
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.table_schemas import ENTRIES, interval_columns, to_frame
+from raftcore.recording.table_schemas import ENTRIES, TEXT, interval_columns, to_frame
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
 
@@ -46,7 +46,7 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
     rivals = rivals[status == "overwritten"]
     return table.assign(
         status=status,
-        overwritten_by=rivals["command"].fillna(rivals["operation"].astype("string")),
+        overwritten_by=rivals["command"].fillna(rivals["operation"].astype(TEXT)),
         overwritten_by_term=rivals["term"],
         **interval_columns(
             table["proposed_at_ms"].fillna(table["appended_at_ms"]), ended_ms, now_ms

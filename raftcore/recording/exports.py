@@ -28,7 +28,7 @@ def csv_bytes(table: pd.DataFrame) -> bytes:
     """Encode a table as CSV, escaping formulas because a recording's text is untrusted."""
     texts = {
         str(name): table[name].map(escape_formula, na_action="ignore")
-        for name in table.select_dtypes(["string", "category"])
+        for name in table.select_dtypes(["str", "category"])
     }
     table = table.assign(**texts)
     # RFC 4180; otherwise a \r in a value would end its row

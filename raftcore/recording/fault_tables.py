@@ -7,11 +7,12 @@ until all of them are repaired or affected by another fault instead.
 from math import inf
 from typing import Any, TypeAlias
 
+import numpy as np
 import pandas as pd
 from msgspec import Struct
 from msgspec.structs import asdict
 
-from raftcore.recording.event_rows import EventRows
+from raftcore.recording.event_rows import Array, EventRows
 from raftcore.recording.outage_tables import find_outages
 from raftcore.recording.table_schemas import FAULTS, OUTAGES, intervals_to_frame, natural_sort_key
 from raftcore.vocabulary import actions as act
@@ -61,6 +62,7 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
         outage["fault"] = max(active, default=None)
     outages = intervals_to_frame(OUTAGES, found, "from_ms", "to_ms", rows.now_ms)
     outage_ms = outages.groupby("fault")["duration_ms"].sum()
+    commits_ms = _commit_times(rows)
     faults = [
         asdict(fault)
         | {
@@ -68,6 +70,7 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
             "servers": _join({name for name in fault.names if not is_client_name(name)}),
             "hit_leader": bool(fault.names & fault.leaders),
             "outage_ms": outage_ms.get(number, 0.0),
+            "longest_commit_gap_ms": _longest_gap(commits_ms, fault, rows.now_ms),
         }
         for number, fault in numbered
     ]
@@ -75,6 +78,21 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
         "faults": intervals_to_frame(FAULTS, faults, "from_ms", "to_ms", rows.now_ms),
         "outages": outages,
     }
+
+
+def _commit_times(rows: EventRows) -> Array:
+    """The times at which the highest commit index of all servers rose."""
+    at = rows.where(ev.Committed)
+    highest = np.maximum.accumulate(rows.numbers("index")[at])
+    rose = np.diff(highest, prepend=0) > 0
+    return rows.numbers("at_ms")[at[rose]]
+
+
+def _longest_gap(times_ms: Array, fault: _Fault, now_ms: float) -> float:
+    """The longest part of the fault that contains none of these sorted times."""
+    to_ms = now_ms if fault.to_ms is None else fault.to_ms
+    first, last = times_ms.searchsorted([fault.from_ms, to_ms])
+    return float(np.diff(times_ms[first:last], prepend=fault.from_ms, append=to_ms).max())
 
 
 def _join(names: set[Address]) -> str:

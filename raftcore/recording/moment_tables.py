@@ -44,9 +44,9 @@ def sample(table: pd.DataFrame, start: str, times_ms: Array, order: list[str]) -
 
 
 def with_lag(states: pd.DataFrame) -> pd.DataFrame:
-    """Add the leader of the highest term at each moment, and how much longer its log is."""
+    """Add the leader of the highest term at each moment, and how far each member is behind it."""
     leaders = states[states["role"] == "leader"].sort_values("term", kind="stable")
     latest = leaders.drop_duplicates("at_ms", keep="last").set_index("at_ms")
     leader = latest.reindex(states["at_ms"]).reset_index(drop=True)
     lag = (leader["last_index"] - states["last_index"]).clip(lower=0)
-    return states.assign(leader=leader["server"], lag=lag)
+    return states.assign(leader=leader["server"], lag=lag.where(states["member"]))

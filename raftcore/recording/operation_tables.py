@@ -30,10 +30,19 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
     table = intervals_to_frame(
         OPERATIONS, list(found.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
     )
-    same = ["client", "sequence_num", "command"]
-    committed = entries[entries["status"] == "committed"].groupby(same, as_index=False)
+    # not the text of the command: a read's entry also names the mode that its client chose
+    same = ["client", "sequence_num", "operation", "key", "value"]
+    is_committed = entries["status"] == "committed"
+    committed = entries[is_committed].groupby(same, as_index=False, dropna=False)
     effects = table[same].merge(committed.agg({"index": "min", "took_effect": "any"}), how="left")
-    return table.assign(index=effects["index"], took_effect=effects["took_effect"].eq(True))
+    # a session answers the retry of a read with what its first entry saw
+    retries = entries.loc[entries["repeated"], "index"]
+    was_repeated = effects["index"].notna() & table["read_index"].isin(retries)
+    return table.assign(
+        index=effects["index"],
+        read_index=table["read_index"].mask(was_repeated, effects["index"]),
+        took_effect=effects["took_effect"].eq(True),
+    )
 
 
 def _submitted(event: ev.Queued | ev.Invoked | ev.Completed) -> dict[str, Any]:

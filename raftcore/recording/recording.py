@@ -286,7 +286,8 @@ class Recording:
         Returns:
             One row for each `at_ms` and `server`, with its state as in `servers`. `leader` is the
             leader of the highest term, and `lag` is the number of entries by which the server's
-            log is shorter than that leader's. Both are missing while there is no leader.
+            log is shorter than that leader's. Both are missing while there is no leader, and
+            `lag` also for a server that is not a member.
 
         Raises:
             ConfigError: The moment is outside the run, the step is too small, or both are given.

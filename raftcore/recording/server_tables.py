@@ -1,5 +1,6 @@
 """The table of servers' states over time."""
 
+from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
@@ -17,7 +18,7 @@ from raftcore.recording.table_schemas import (
     to_frame,
 )
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import FOLLOWER, Role
+from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Role, ServerId
 
 ROLES = (*(role.value for role in Role), "down")
 
@@ -30,6 +31,7 @@ STATE_EVENTS = (
     ev.Applied,
     ev.EntriesAppended,
     ev.LogTruncated,
+    ev.SnapshotTaken,
     ev.SnapshotInstalled,
     ev.Crashed,
     ev.Halted,
@@ -42,8 +44,42 @@ STATE_EVENTS = (
 The first event of a server is Started, ConfigurationChanged or Created.
 """
 
-STATE = ("alive", "paused", "role", "term", "commit_index", "last_applied", "last_index")
-INITIAL_STATE = {"alive": 1}
+STATE = (
+    "alive",
+    "paused",
+    "role",
+    "term",
+    "commit_index",
+    "last_applied",
+    "last_index",
+    "snapshot_index",
+    "member",
+)
+INITIAL_STATE = {"alive": 1, "member": 1}
+
+
+def _membership_changes(rows: EventRows) -> Iterator[tuple[int, int, bool]]:
+    """Each change of `member`: the position of its event, the server's code, and the new value.
+
+    The latest leader decides, since a removed server may never receive the entry that removes it.
+    Until there is a leader, each server's own configuration does.
+    """
+    members_at: dict[ServerId, tuple[ServerId, ...]] = {}
+    outsiders: set[ServerId] = set()
+    leader: ServerId | None = None
+    term = 0
+    for position, event in rows.events(ev.ConfigurationChanged, ev.Created, ev.RoleChanged):
+        if type(event) is ev.ConfigurationChanged:
+            members_at[event.server] = event.configuration.members
+        elif type(event) is ev.Created:
+            members_at[event.server] = ()
+        elif event.role is LEADER and event.term >= term:
+            leader = event.server
+            term = event.term
+        before = outsiders
+        outsiders = {name for name in members_at if name not in members_at.get(leader or name, ())}
+        for name in sorted(before ^ outsiders):
+            yield position, rows.words("server").index(name), name not in outsiders
 
 
 class _Changes:
@@ -53,10 +89,18 @@ class _Changes:
     """
 
     def __init__(self, rows: EventRows) -> None:
-        self.rows = rows
-        self.positions = rows.where(*STATE_EVENTS)
+        own = rows.where(*STATE_EVENTS)
+        # An event of the leader can change `member` of other servers. Those changes follow its own.
+        others = np.array(list(_membership_changes(rows)), dtype=np.int64).reshape(-1, 3)
+        positions, servers, is_member = others.T
+        positions = np.concatenate([own, positions])
+        order = np.argsort(positions, kind="stable")
+        self.positions = positions[order]
+        self.servers = np.concatenate([rows.codes("server")[own], servers])[order]
         self.state = {name: np.zeros(len(self.positions), dtype=np.int64) for name in STATE}
         self.known = {name: np.zeros(len(self.positions), dtype=bool) for name in STATE}
+        self.known["member"] = order >= len(own)
+        self.state["member"][self.known["member"]] = is_member
 
     def set(self, positions: Array | list[int], **state: Any) -> None:
         """Set fields at these positions."""
@@ -68,8 +112,8 @@ class _Changes:
     def fill(self) -> None:
         """Fill in the previous value where a field was not set."""
         count = len(self.positions)
-        order = np.argsort(self.rows.codes("server")[self.positions], kind="stable")
-        servers = self.rows.codes("server")[self.positions][order]
+        order = np.argsort(self.servers, kind="stable")
+        servers = self.servers[order]
         first = np.ones(count, dtype=bool)
         first[1:] = servers[1:] != servers[:-1]
         changed = first.copy()
@@ -101,11 +145,13 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
     changes.set(at, last_index=index[at] + entries[at] - 1)
     at = rows.where(ev.LogTruncated)
     changes.set(at, last_index=index[at])
+    at = rows.where(ev.SnapshotTaken)
+    changes.set(at, snapshot_index=index[at])
     changes.set(rows.where(ev.Paused), paused=1)
     changes.set(rows.where(ev.Resumed), paused=0)
     down = {"paused": 0, "role": ROLES.index(FOLLOWER.value)}
     changes.set(rows.where(ev.Crashed, ev.Halted), alive=0, commit_index=0, last_applied=0, **down)
-    changes.set(rows.where(ev.Created), alive=1, term=0, last_index=0)
+    changes.set(rows.where(ev.Created), alive=1, term=0, last_index=0, snapshot_index=0)
     for position, event in rows.events(ev.Restarted):
         base = event.snapshot_index
         last_index = max(event.kept_index, base) + len(event.entries)
@@ -116,6 +162,7 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
             commit_index=base,
             last_applied=base,
             last_index=last_index,
+            snapshot_index=base,
             **down,
         )
     for position, event in rows.events(ev.SnapshotInstalled):
@@ -124,6 +171,7 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
             [position],
             commit_index=included,
             last_applied=included,
+            snapshot_index=included,
             **({} if event.kept else {"last_index": included}),
         )
     changes.fill()
@@ -134,15 +182,15 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     changed = np.flatnonzero(changes.changed)
     at = changes.positions[changed]
     from_ms = pd.Series(rows.numbers("at_ms")[at])
-    to_ms = from_ms.groupby(rows.codes("server")[at]).shift(-1).to_numpy()
+    to_ms = from_ms.groupby(changes.servers[changed]).shift(-1).to_numpy()
     lasts = from_ms.to_numpy() != to_ms
     at, shown = at[lasts], changed[lasts]
     data: dict[str, Any] = {name: values[shown] for name, values in changes.state.items()}
-    data |= {name: data[name].astype(bool) for name in ("alive", "paused")}
+    data |= {name: data[name].astype(bool) for name in ("alive", "paused", "member")}
     data["role"] = CategoryValues(np.where(data["alive"], data["role"], ROLES.index("down")), ROLES)
     for name in ("commit_index", "last_applied"):
         data[name] = NullableIntegers(data[name], data["alive"])
-    data["server"] = CategoryValues(rows.codes("server")[at], rows.words("server"))
+    data["server"] = CategoryValues(changes.servers[shown], rows.words("server"))
     data["at_ms"] = rows.numbers("at_ms")[at]
     data["to_ms"] = to_ms[lasts]
     return to_frame(SERVERS, data | interval_columns(data["at_ms"], data["to_ms"], rows.now_ms))

@@ -20,7 +20,7 @@ from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.messages import Message
 from raftcore.vocabulary.reasons import Reason
 
-CATEGORY, TEXT, COUNT, TIME, BOOLEAN = "category", "string", "Int64", "float64", "bool"
+CATEGORY, TEXT, COUNT, TIME, BOOLEAN = "category", "str", "Int64", "float64", "bool"
 
 
 class Column(NamedTuple):
@@ -137,6 +137,15 @@ SERVERS: Columns = {
     "last_applied": Column(COUNT, "the index of its last applied entry; none while it is down"),
     "last_index": Column(
         COUNT, "the index of its last log entry, including entries in its snapshot"
+    ),
+    "snapshot_index": Column(
+        COUNT,
+        "the index of the last entry in its snapshot, or 0; its log holds the entries after that",
+    ),
+    "member": Column(
+        BOOLEAN,
+        "True if it is a voter or a learner in the configuration of the latest leader; a removed "
+        "server may not know that it was removed",
     ),
     "to_ms": Column(TIME, "when the server left this state"),
     **INTERVAL,
@@ -388,6 +397,11 @@ FAULTS: Columns = {
     **INTERVAL,
     "outage_ms": Column(
         TIME, "the total duration of the outages that name this fault; 0 if there is none"
+    ),
+    "longest_commit_gap_ms": Column(
+        TIME,
+        "the longest time without a new commit while it lasted; this includes time in which "
+        "there was nothing to commit",
     ),
 }
 

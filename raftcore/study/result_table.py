@@ -33,7 +33,11 @@ _POINT = "(point)"
 
 _KINDS = {bool: "booleans", float: "numbers", str: "texts"}
 
-DTYPES = {pa.int64(): pd.Int64Dtype(), pa.bool_(): pd.BooleanDtype(), pa.string(): pd.StringDtype()}
+DTYPES = {
+    pa.int64(): pd.Int64Dtype(),
+    pa.bool_(): pd.BooleanDtype(),
+    pa.string(): pd.api.types.pandas_dtype("str"),
+}
 
 
 class ResultTable:

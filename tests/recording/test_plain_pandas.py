@@ -1,15 +1,18 @@
 """Plain sums, pivots and joins give the numbers that the views of the trace give."""
 
 import re
+from itertools import pairwise
 from pathlib import Path
 
 import pandas as pd
+import plotly.express as px
 import pytest
 from helpers.recorded_runs import every_run, plain, run_of
 
 from raftcore import Cluster, Config, Recording
 from raftcore.recording.table_schemas import KEYS, TABLES
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.events import Committed
 
 
 @every_run
@@ -35,6 +38,11 @@ def test_each_moment_equals_its_view(seed: int) -> None:
         assert set(plain(states[["server", "term", "last_index"]])) == {
             (it.id, it.current_term, it.log.last_index) for it in servers
         }
+        assert set(plain(states[["server", "snapshot_index"]])) == {
+            (it.id, it.log.base_index) for it in servers
+        }
+        if view.leader and view.servers[view.leader].current_term == states["term"].max():
+            assert set(states.query("member")["server"]) == set(view.configuration.members)
         assert {row[1:4] for row in stores if row[0] == at_ms} == {
             (it.id, *item) for it in servers for item in it.kv_store.items()
         }
@@ -46,6 +54,78 @@ def test_each_moment_equals_its_view(seed: int) -> None:
         for it in servers:
             for index in range(it.log.base_index + 1, it.commit_index + 1):
                 assert entries[index, it.log[index].term].committed_at_ms <= at_ms
+
+
+def test_plotly_express_colors_by_each_column_that_is_not_a_number() -> None:
+    run = run_of(3).recording
+    tables = [getattr(run, name) for name in TABLES]
+    tables += [run.servers_at(every_ms=100), run.stores_at(every_ms=100)]
+    # plotly is slow, and what matters is the dtype and whether a value is missing
+    columns = [table[name] for table in tables for name in table.select_dtypes(exclude="number")]
+    kinds = {(str(column.dtype), column.hasnans): column for column in columns if column.count()}
+    assert {("str", True), ("category", True), ("bool", False)} <= kinds.keys()
+    for column in kinds.values():
+        sample = column[~column.isna().duplicated()].to_frame("color")
+        figure = px.scatter(sample.assign(x=1), x="x", color="color")
+        assert str(column.dropna().iloc[0]) in [trace.name for trace in figure.data]
+
+
+def test_the_length_of_a_log_follows_from_where_its_snapshot_ends() -> None:
+    cluster = Cluster(size=3, seed=2, config=Config(snapshot_every=20))
+    cluster.start_workload(rate=40)
+    cluster.run_for(3_000)
+    states = cluster.recording.servers_at()
+    assert states["snapshot_index"].min() >= 20
+    lengths = [len(cluster.servers[name].log) for name in states["server"]]
+    assert list(states["last_index"] - states["snapshot_index"]) == lengths
+
+
+def test_only_members_lag_even_if_a_removed_server_never_learns_of_it() -> None:
+    cluster = Cluster(size=5, seed=1)
+    cluster.start_workload()
+    cluster.run_for(1_000)
+    removed = next(name for name in cluster.server_ids if name != cluster.leader)
+    cluster.crash(removed)
+    cluster.remove_server(removed)
+    outsider = cluster.create_server()
+    cluster.run_for(3_000)
+    run = cluster.recording
+    assert run.servers_at(999)["member"].all()
+    states = run.servers_at().set_index("server")
+    assert set(states.index[~states["member"]]) == {removed, outsider}
+    assert states["lag"].notna().equals(states["member"])
+    assert run.servers_at(every_ms=50)["lag"].max() < 10
+
+
+def test_lost_messages_cause_no_outage_but_a_gap_between_commits() -> None:
+    cluster = Cluster(size=3, seed=1, config=Config(election_timeout_ms=(1_000, 2_000)))
+    cluster.run_until_elected()
+    cluster.start_workload(rate=200, read_share=0)
+    cluster.run_for(500)
+    cluster.set_clock_rate(cluster.leader, 1.01)  # a harmless fault
+    cluster.run_for(500)
+    cluster.set_clock_rate(cluster.leader, 1)
+    for follower in set(cluster.server_ids) - {cluster.leader}:
+        cluster.set_link(cluster.leader, follower, loss=0.6)
+    cluster.run_for(2_000)
+    harmless, loss = cluster.recording.faults.itertuples()
+    assert loss.outage_ms == harmless.outage_ms == 0
+    assert loss.longest_commit_gap_ms > 3 * harmless.longest_commit_gap_ms
+
+
+@every_run
+def test_the_longest_commit_gap_of_a_fault_follows_from_the_trace(seed: int) -> None:
+    run = run_of(seed).recording
+    commits_ms = []
+    highest = 0
+    for event in run.trace:
+        if isinstance(event, Committed) and event.index > highest:
+            highest = event.index
+            commits_ms.append(event.at_ms)
+    for fault in run.faults.fillna({"to_ms": run.now_ms}).itertuples():
+        within = [at_ms for at_ms in commits_ms if fault.from_ms < at_ms < fault.to_ms]
+        gaps = pairwise([fault.from_ms, *within, fault.to_ms])
+        assert fault.longest_commit_gap_ms == max(end - start for start, end in gaps)
 
 
 def test_open_intervals_grow_even_without_events() -> None:

@@ -7,7 +7,7 @@ import pytest
 from helpers.paths import ROOT
 from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
-from raftcore import Cluster, Config, Role
+from raftcore import Cluster, Config, ReadMode, Role
 from raftcore.recording import InMemorySource, Recording
 from raftcore.recording.log_tables import compact_configuration
 from raftcore.recording.table_schemas import TABLES
@@ -16,9 +16,9 @@ from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Submit
-from raftcore.vocabulary.commands import Get
+from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.messages import ClientRequest, Entry
 
 SORTED_BY = {
     "messages": "sent_at_ms",
@@ -176,13 +176,17 @@ def test_servers_equal_the_views(seed: int) -> None:
             server.commit_index if server.alive else None,
             server.last_applied if server.alive else None,
             server.log.last_index,
+            server.log.base_index,
         )
         if last.get(server.id) != state:
             last[server.id] = state
             expected[event.at_ms, server.id] = (event.at_ms, server.id, *state)
-    assert sorted(plain(cluster.recording.servers.loc[:, :"last_index"])) == sorted(
-        expected.values()
-    )
+    table = cluster.recording.servers
+    # a change of `member` alone, which the leader decides, begins a row too
+    is_new = table["member"] != table.groupby("server")["member"].shift()
+    rows = plain(table.loc[:, :"snapshot_index"])
+    own = [row for row, new in zip(rows, is_new, strict=True) if not new or row[:2] in expected]
+    assert sorted(own) == sorted(expected.values())
 
 
 @pytest.mark.slow
@@ -328,6 +332,51 @@ def test_operations_equal_the_client_events(seed: int) -> None:
             )
     table = run_of(seed).recording.operations.loc[:, :"latency_ms"]
     assert plain(table.drop(columns=["index", "read_index", "took_effect"])) == expected
+
+
+@pytest.mark.parametrize("sessions", [True, False])
+@pytest.mark.parametrize("mode", ReadMode)
+def test_operations_agree_with_the_log_and_the_messages(mode: ReadMode, sessions: bool) -> None:
+    config = Config(
+        reads=mode,
+        client_sessions=sessions,
+        leader_guard=True,
+        loss=0.1,
+        client_retry_ms=100,
+        client_limit_ms=400,
+        snapshot_every=0,
+    )
+    cluster = Cluster(size=3, seed=1, config=config, checks=False)
+    cluster.start_workload(rate=40, keys=2)
+    cluster.start_nemesis(["crash", "partition"], every_ms=1_000, leader_share=1)
+    cluster.run_for(3_500)
+    server = max(cluster.view.servers.values(), key=lambda it: it.known_committed)
+    indexes = defaultdict(list)
+    stores: list[dict[str, str]] = [{}]
+    for index in range(1, server.known_committed + 1):
+        entry = server.log[index]
+        earlier = indexes[entry.client_id, entry.sequence_num]
+        stores.append(dict(stores[-1]))
+        if isinstance(entry.command, Set) and not (sessions and earlier):
+            stores[-1][entry.command.key] = entry.command.value
+        earlier.append(index)
+    requests = Counter(
+        (event.source, event.message.sequence_num)
+        for event in cluster.trace
+        if isinstance(event, ev.MessageSent) and isinstance(event.message, ClientRequest)
+    )
+    table = cluster.recording.operations
+    assert table["attempts"].max() > 1
+    assert any(len(found) > 1 for (client, number), found in indexes.items() if number > 0)
+    columns = ["client", "sequence_num", "operation", "index", "took_effect", "attempts"]
+    for client, number, operation, index, took_effect, attempts in plain(table[columns]):
+        assert index == min(indexes[client, number], default=None)
+        assert took_effect == (operation == "set" and index is not None)
+        assert attempts in (None, requests[client, number])
+    reads = table.query("operation == 'get' and outcome == 'ok'")
+    assert set(reads["index"].notna()) == {mode is ReadMode.LOG}
+    for key, result, read_index in plain(reads[["key", "result", "read_index"]]):
+        assert result == stores[read_index].get(key)
 
 
 @pytest.mark.slow

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import duckdb
 import pandas as pd
+import plotly.express as px
 import polars as pl
 import pyarrow.parquet as pq
 import pytest
@@ -170,3 +171,9 @@ def test_other_readers_find_each_run_once_during_a_campaign_and_after_it_was_con
     assert values() == [0, 1, 0.5, 0], "the lost run stays until it is tried again"
     mixed(seeds=5)
     assert values() == [0, 1, 0.5, 3, 4]
+
+
+def test_plotly_express_colors_by_a_text_that_some_runs_lack(in_order):
+    table = in_order(measure=lambda run: {"winner": "S1" if run.scenario.seed else None})
+    assert table["winner"].dtype == table["failure"].dtype == "str"
+    assert [trace.name for trace in px.scatter(table, x="seed", color="winner").data] == ["S1"]

@@ -114,7 +114,7 @@ class CommitIndexes(Lines):
 
     def table(self, view: ClusterView) -> pd.DataFrame:
         long = super().table(view).melt("at_ms", var_name="server", value_name="commit_index")
-        return long.astype({"server": "string", "commit_index": "Int64"})
+        return long.astype({"server": "str", "commit_index": "Int64"})
 
     def forget(self) -> None:
         super().forget()

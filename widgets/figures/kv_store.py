@@ -102,7 +102,7 @@ class Stores(Panel):
         )
 
     def table(self, view: ClusterView) -> pd.DataFrame:
-        types = dict.fromkeys(("server", "key", "value"), "string")
+        types = dict.fromkeys(("server", "key", "value"), "str")
         return cell_table(view, store_cells(view, self._shown), types)
 
 

@@ -143,10 +143,10 @@ class Logs(Panel):
 
     def table(self, view: ClusterView) -> pd.DataFrame:
         types = {
-            "server": "string",
+            "server": "str",
             "index": "Int64",
             "term": "Int64",
-            "command": "string",
+            "command": "str",
             "committed": "boolean",
         }
         return cell_table(view, _cells(view, fit_columns(view, CHARACTERS, self._first)), types)

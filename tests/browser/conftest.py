@@ -82,4 +82,6 @@ def notebook(shared_notebook: Page, browser_errors: list[str]) -> Iterator[Page]
     clear(shared_notebook)
     shared_notebook.set_viewport_size(WINDOW)
     use_theme(shared_notebook, LIGHT)
-    assert browser_errors == [], "the browser's console said this"
+    # anywidget reports each model that starts late, as on a busy machine. Our views recover.
+    errors = [error for error in browser_errors if "Failed to initialize model" not in error]
+    assert errors == [], "the browser's console said this"

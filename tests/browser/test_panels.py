@@ -5,7 +5,7 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from browser.lab_page import LAB, button, leader, open_tab, opened, wait_until
+from browser.lab_page import LAB, button, clock_ms, leader, open_tab, opened, wait_until
 from browser.notebook_page import put
 
 LIMIT_MS = 30_000
@@ -114,7 +114,10 @@ def test_a_message_is_held_selected_and_dropped_and_an_event_opens_its_moment(la
 
     open_tab(lab, "Space-time")
     # the end of the election, which the diagram then shows
-    lab.get_by_role("button", name="Previous notable event").click()
+    lab.locator(".rl-playback [aria-label=moment]").press("Home")
+    wait_until(lab, lambda: clock_ms(lab) == 0)
+    lab.get_by_role("button", name="Next notable event").dblclick()
+    leader(lab)
     event = lab.locator(".rl-space-time .point").first
     expect(event).to_be_attached(timeout=LIMIT_MS)
     event.focus()

@@ -14,6 +14,7 @@ def choice(page: Page, name: str) -> Locator:
 def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebook: Page):
     lab = opened(notebook, LAB.replace("1 / 3", "1 / 20"))  # the split vote must last to be seen
     first = leader(lab)
+    button(lab, "more-controls").click()
     button(lab, "recipes").click()
     choice(lab, "Split vote").click()
     note = lab.get_by_role("note", name="what to watch")
@@ -28,6 +29,7 @@ def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebo
             "aria-label", re.compile("candidate, term 2"), timeout=LIMIT_MS
         )
 
+    button(lab, "more-controls").press("Enter")
     button(lab, "recipes").press("Enter")
     expect(choice(lab, "Leader crash")).to_be_focused(timeout=LIMIT_MS)
     lab.keyboard.press("ArrowDown")

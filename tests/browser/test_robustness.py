@@ -24,6 +24,11 @@ CLOSE = """async (path) => {
     await opened.context.save();
     opened.close();
 }"""
+SHOW_OUTPUTS_AGAIN = """async (path) => {
+    const opened = await window.jupyterapp.commands.execute("docmanager:open", { path });
+    const { outputs } = opened.content.model.cells.get(0);
+    outputs.fromJSON(outputs.toJSON());
+}"""
 SAVE_WITH_WIDGET_STATE = """import nbformat.sign
 from ipywidgets import Widget
 view = {"application/vnd.jupyter.widget-view+json": lab.get_view_spec()}
@@ -124,14 +129,24 @@ def test_a_notebook_with_saved_widget_state_says_that_its_kernel_stopped(
     notebook.evaluate(EXECUTE, [SAVE_WITH_WIDGET_STATE, LIMIT_MS])
     notebook.evaluate(OPEN_BESIDE, "saved.ipynb")
     live, saved = notebook.locator(".jp-NotebookPanel").all()
-    expect(saved.locator(".rl-ring > .rl-overlay")).to_contain_text(
-        "The kernel stopped.", timeout=LIMIT_MS
-    )
-    expect(server(saved, "S1")).to_be_visible()
-    expect(live.locator(".rl-stopped")).to_have_count(0)
-    notebook.evaluate(CLOSE, "saved.ipynb")
-    browser_errors.clear()  # JupyterLab reports the requests that closing has interrupted
-    jupyter.end_kernels(but=SHARED)
+
+    def is_shown() -> bool:
+        # On a busy machine, JupyterLab may look for a saved widget before it has loaded it.
+        if saved.get_by_text("model not found").count():
+            notebook.evaluate(SHOW_OUTPUTS_AGAIN, "saved.ipynb")
+        return saved.locator(".rl-ring").count() > 0
+
+    try:
+        wait_until(notebook, is_shown)
+        expect(saved.locator(".rl-ring > .rl-overlay")).to_contain_text(
+            "The kernel stopped.", timeout=LIMIT_MS
+        )
+        expect(server(saved, "S1")).to_be_visible()
+        expect(live.locator(".rl-stopped")).to_have_count(0)
+    finally:
+        notebook.evaluate(CLOSE, "saved.ipynb")
+        browser_errors.clear()  # JupyterLab reports the requests that closing has interrupted
+        jupyter.end_kernels(but=SHARED)
 
 
 def test_a_click_is_confirmed_while_the_kernel_is_busy(notebook: Page, jupyter: Jupyter):

@@ -5,7 +5,6 @@ Each stall hits a lab, a live plot, a story and a challenge in one notebook.
 
 import os
 import signal
-from collections.abc import Iterator
 
 import pytest
 from helpers.needs import needs_posix
@@ -64,12 +63,10 @@ DELAY_FIRST_CODE = """(ms) => {
 
 
 @pytest.fixture
-def page(notebook: Page, browser_errors: list[str]) -> Iterator[Page]:
+def page(notebook: Page) -> Page:
     """The notebook, before the first lab of its kernel."""
     execute(notebook, CLOSE_SHARED_MODELS)
-    yield notebook
-    # anywidget reports each late model, and JupyterLab each message that it has rejected
-    browser_errors[:] = [error for error in browser_errors if "Failed to initialize" not in error]
+    return notebook
 
 
 def execute(page: Page, code: str) -> None:

@@ -66,7 +66,7 @@ from raftcore.vocabulary.commands import (
     Result,
     Set,
 )
-from raftcore.vocabulary.config import BASIC, FIGURE_2, Config
+from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
 from raftcore.vocabulary.errors import (
     ConditionNotReached,
     ConfigError,
@@ -120,8 +120,8 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
     )
 
 __all__ = [
-    "BASIC",
     "FIGURE_2",
+    "PRODUCTION",
     "RECIPES",
     "Append",
     "AppendEntries",

@@ -14,14 +14,15 @@ from collections.abc import Callable
 from typing import Literal, TypeAlias
 
 from msgspec import Struct
+from msgspec.structs import replace
 
-from raftcore.cluster.cluster import DEFAULTS, Cluster
+from raftcore.cluster.cluster import Cluster
 from raftcore.staging import RECIPE_SEED, led_by_s1, lose_answer
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import SetLink
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.reprs import summary
@@ -108,7 +109,7 @@ def leader_crash() -> Cluster:
     ),
 )
 def split_vote() -> Cluster:
-    cluster = led_by_s1(config=Config(pre_vote=False))
+    cluster = led_by_s1(config=Config(check_quorum=True, leader_guard=True))
     cluster.crash("S1")
     cluster.run_for(140)
     cluster.set_timers({"S2": LEAD_MS, "S3": LEAD_MS})
@@ -134,7 +135,7 @@ def s5_returns(config: Config) -> Cluster:
     ),
 )
 def disruptive_server() -> Cluster:
-    return s5_returns(Config(pre_vote=False, leader_guard=False))
+    return s5_returns(Config(check_quorum=True))
 
 
 @recipe(
@@ -146,7 +147,7 @@ def disruptive_server() -> Cluster:
     ),
 )
 def pre_vote() -> Cluster:
-    return s5_returns(DEFAULTS)
+    return s5_returns(PRODUCTION)
 
 
 # ---- partitions
@@ -161,7 +162,7 @@ def pre_vote() -> Cluster:
     ),
 )
 def minority_leader() -> Cluster:
-    cluster = led_by_s1(config=Config(check_quorum=False))
+    cluster = led_by_s1(config=Config(pre_vote=True, leader_guard=True))
     for client in ("C1", "C2"):
         cluster.client(client).set("x", "0")
     cluster.partition(["S1", "S2", "C1"], ["S3", "S4", "S5", "C2"])
@@ -197,7 +198,7 @@ def one_way_partition() -> Cluster:
     ),
 )
 def flapping_link() -> Cluster:
-    cluster = led_by_s1(config=Config(pre_vote=False, leader_guard=False))
+    cluster = led_by_s1(config=Config(check_quorum=True))
     for change in range(20):
         for source, target in (("S1", "S2"), ("S2", "S1")):
             cluster.act(SetLink(cluster.now_ms + 300 * change, source, target, up=change % 2 == 1))
@@ -265,7 +266,7 @@ def slow_follower() -> Cluster:
     ),
 )
 def figure_7() -> Cluster:
-    cluster = Cluster(7, seed=42, logs=FIGURE_7)  # only S1 times out
+    cluster = Cluster(7, seed=42, logs=FIGURE_7, config=PRODUCTION)  # only S1 times out
     run_to_next_election(cluster)
     return cluster
 
@@ -279,7 +280,7 @@ def figure_7() -> Cluster:
     ),
 )
 def figure_8() -> Cluster:
-    cluster = Cluster(5, RECIPE_SEED, logs=FIGURE_8_C)
+    cluster = Cluster(5, RECIPE_SEED, logs=FIGURE_8_C, config=PRODUCTION)
     cluster.crash("S1")
     run_to_next_election(cluster)
     return cluster
@@ -291,7 +292,7 @@ def figure_8() -> Cluster:
     "S3 was down, and S1 has compacted the entries that it needs. S1 sends it a snapshot (§7).",
 )
 def snapshot_for_a_follower() -> Cluster:
-    cluster = led_by_s1(3, Config(snapshot_every=5, snapshot_chunk_bytes=64))
+    cluster = led_by_s1(3, replace(PRODUCTION, snapshot_every=5, snapshot_chunk_bytes=64))
     cluster.crash("S3")
     for number in range(8):
         cluster.client("C1").set(f"x{number}", "1")
@@ -311,7 +312,7 @@ def snapshot_for_a_follower() -> Cluster:
     ),
 )
 def lost_answer() -> Cluster:
-    cluster = led_by_s1(3, Config(client_retry_ms=100))
+    cluster = led_by_s1(3, replace(PRODUCTION, client_retry_ms=100))
     cluster.client("C1").append("x", "a")
     cluster.submit("C1", "APPEND x b")
     lose_answer(cluster)
@@ -327,7 +328,7 @@ def lost_answer() -> Cluster:
     ),
 )
 def stale_lease_read() -> Cluster:
-    cluster = led_by_s1(3, Config(reads=ReadMode.LEASE))
+    cluster = led_by_s1(3, replace(PRODUCTION, reads=ReadMode.LEASE))
     for client in ("C1", "C2"):
         cluster.client(client).set("x", "1")
     cluster.set_clock_rate("S1", 0.1)

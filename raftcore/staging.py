@@ -9,11 +9,11 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import DEFAULTS, Cluster
+from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import as_list
@@ -26,13 +26,7 @@ S5 is elected.
 NO_TIMEOUTS = replace(FIGURE_2, election_timeout_ms=(600_000.0, 600_000.0))
 """Figure 2, and no election timer runs out within a challenge: only a person starts elections."""
 
-BY_HAND = Config(
-    election_timeout_ms=(500_000, 900_000),
-    heartbeat_ms=400_000,
-    pre_vote=False,
-    check_quorum=False,
-    leader_guard=False,
-)
+BY_HAND = Config(election_timeout_ms=(500_000, 900_000), heartbeat_ms=400_000)
 """Figure 2 of the paper, in which no timer runs out and no heartbeat is sent for several minutes of
 simulated time.
 """
@@ -43,9 +37,6 @@ MANUAL_ELECTIONS = Config(
     election_timeout_ms=(10_000.0, 20_000.0),
     heartbeat_ms=100.0,
     delay_ms=(10.0, 10.0),
-    pre_vote=False,
-    check_quorum=False,
-    leader_guard=False,
     snapshot_every=0,
     client_sessions=False,
     client_retry_ms=60_000.0,
@@ -62,7 +53,7 @@ ROUND_TRIP_MS = 25
 def cluster_with_leader(
     seed: int,
     size: int = 5,
-    config: Config = DEFAULTS,
+    config: Config = PRODUCTION,
     rules: Rules | Rulebook | None = None,
     clients: int = 0,
 ) -> Cluster:
@@ -71,7 +62,7 @@ def cluster_with_leader(
     Args:
         seed: The run's seed, which also decides which server leads.
         size: The number of servers.
-        config: The cluster's settings.
+        config: The cluster's settings. Unlike for `Cluster`, the default is `PRODUCTION`.
         rules: Custom rules, or None for the built-in Raft.
         clients: How many clients already have a session, from `SET x 0`.
     """
@@ -101,7 +92,7 @@ def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGUR
     return cluster
 
 
-def led_by_s1(size: int = 5, config: Config = DEFAULTS) -> Cluster:
+def led_by_s1(size: int = 5, config: Config = PRODUCTION) -> Cluster:
     cluster = Cluster(size, RECIPE_SEED, config)
     cluster.run_for(350)
     return cluster

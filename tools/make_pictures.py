@@ -95,10 +95,7 @@ def animate(page: Page) -> None:
     """An election, two writes, a failover, and a partition with a write on each side."""
     execute(
         page,
-        (
-            "lab.close(); cluster = Cluster(seed=2, config=BASIC); lab = Lab(cluster, "
-            "playing=False).dock()"
-        ),
+        "lab.close(); cluster = Cluster(seed=2); lab = Lab(cluster, playing=False).dock()",
         3_000,
     )
     clip = page.locator(".rl-lab").bounding_box()

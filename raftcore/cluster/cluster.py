@@ -7,6 +7,7 @@ at a time, puts their actions in order.
 """
 
 import re
+import warnings
 import weakref
 from collections.abc import Callable, Container, Iterable, Mapping
 from collections.abc import Set as AbstractSet
@@ -41,7 +42,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term
-from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.commands import Command, Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import (
@@ -52,7 +53,7 @@ from raftcore.vocabulary.errors import (
     RuleError,
     UnknownRulesError,
 )
-from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reprs import summary
@@ -78,7 +79,8 @@ class Cluster(ActionMethods):
     Args:
         size: The number of servers, from 1 to 9. They are named S1, S2 and so on.
         seed: The integer from which all random choices follow.
-        config: Timeouts, network delays and Raft's extensions.
+        config: Timeouts, network delays and Raft's extensions. The default is the paper's Raft;
+            `PRODUCTION` adds pre-vote, check-quorum and leader stickiness.
         rules: Replacements for Raft's rules: one `Rules` for all servers, a dict of them by server
             name, or a `Rulebook`.
         trace: Whether to keep the events. False is faster, but leaves no `view`, tables or checks.
@@ -632,7 +634,22 @@ class Cluster(ActionMethods):
     def _act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
         self._before_change()
-        return self._simulation.act_now(action)
+        submitted = self._simulation.act_now(action)
+        if isinstance(action, actions.StartWorkload) and action.read_share > 0:
+            self._warn_without_leases(self.config.reads)
+        return submitted
+
+    def _warn_without_leases(self, mode: ReadMode) -> None:
+        """Warn whoever measures lease reads in a cluster that has no leases.
+
+        Such reads are safe, so `submit` does not warn: hunts send them on purpose.
+        """
+        if mode is ReadMode.LEASE and not self.config.leader_guard and not self._rules.nodes:
+            warnings.warn(
+                "lease reads work like ReadMode.READ_INDEX in this cluster, since leases need "
+                "leader stickiness; use config=PRODUCTION, or Config(leader_guard=True)",
+                stacklevel=1,  # one place, so that a loop of reads warns once
+            )
 
     def partition(self, *groups: Iterable[Address]) -> None:
         """Split the network, so that messages pass only within each group.
@@ -816,7 +833,12 @@ class Cluster(ActionMethods):
         """
         with self._lock, Uninterrupted(), self._simulation.step_guard:
             self._world.client(name)
-        return Client(name, self.submit, self._simulation.finish)
+        return Client(name, self.submit, self._finish)
+
+    def _finish(self, submitted: SubmittedCommand) -> Completed:
+        if isinstance(submitted.command, Get):
+            self._warn_without_leases(submitted.command.mode or self.config.reads)
+        return self._simulation.finish(submitted)
 
 
 def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:

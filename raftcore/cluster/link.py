@@ -3,6 +3,7 @@
 "-" and "_" are percent-encoded, since mail programs and Markdown take them for punctuation.
 zlib's checksum detects damage. A link has no version number: it is from another version if it is
 intact, and this lab does not understand it or computes another trace from it.
+So a link omits the settings that equal those of `PRODUCTION`, as it did in 0.2.0.
 """
 
 import re
@@ -23,11 +24,11 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import SwapRules
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.keywords import short_repr, shortened
-from raftcore.vocabulary.scenario import Scenario, check_scenario
+from raftcore.vocabulary.scenario import Scenario, based_on_production, check_scenario
 from raftcore.vocabulary.validation import check_time
 
 LARGEST_LINK = 1 << 20
@@ -104,7 +105,7 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
 
     def fragment(self) -> str:
         """The end of an address, from "#" on. Raises ControlError if the run is too large."""
-        data, usual = msgspec.to_builtins(self), msgspec.to_builtins(Config())
+        data, usual = msgspec.to_builtins(self), msgspec.to_builtins(PRODUCTION)
         config = data["scenario"]["config"]
         data["scenario"]["config"] = {
             key: value for key, value in config.items() if value != usual[key]
@@ -132,7 +133,8 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
         try:
             link = msgspec.json.decode(text, type=cls)
             check_time("open a link at", link.at_ms)
-            scenario = replace(link.scenario, actions=check_scenario(link.scenario))
+            scenario = based_on_production(link.scenario, text)
+            scenario = replace(scenario, actions=check_scenario(scenario))
         except (
             msgspec.DecodeError,
             ConfigError,

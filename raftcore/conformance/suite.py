@@ -26,7 +26,7 @@ from raftcore.fuzz.hunt import Counterexample, minimize
 from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.fuzz.workload import RandomRun
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_int
@@ -56,7 +56,9 @@ MAX_HANGS = 3
 MAX_STEPS = 2_500
 """Of a server in one simulated second of a named scenario. Correct Rafts take up to about 500."""
 
-CONFIG = Config(snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_000_000)
+CONFIG = replace(
+    PRODUCTION, snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_000_000
+)
 """No client gives up, so each command must get an answer."""
 
 SNAPSHOT_EVERY = 8

@@ -112,9 +112,6 @@ class Counterexample(Struct, frozen=True):
         return any(self.violation.property == invariant.name for invariant in STATE_INVARIANTS)
 
     def _code(self, scenario: Scenario, until_ms: float, refused: Refused = NONE_REFUSED) -> str:
-        usual = replace(scenario.config, pre_vote=True)
-        if self.rules.fitted(usual) == scenario.config:  # Cluster switches it off for this node
-            scenario = replace(scenario, config=usual)
         reference = self.rules.reference_names()
         return as_code(scenario, until_ms, True, self._is_of_state_invariants, reference, refused)
 
@@ -236,7 +233,8 @@ def hunt(
         on_progress: Called with each progress message, instead of showing it. The summary names the
             properties that no run exercised, and the situations that never occurred.
         size: The number of servers. By default, each seed draws its own.
-        config: The servers' configuration. By default, each seed draws its own.
+        config: The servers' configuration. By default, each seed draws its own. Progress while
+            some links are cut is checked only with the three extensions of `PRODUCTION`.
         node: Another Raft to test: a subclass of Node, or a Program.
         seconds: A wall-clock limit for the search, not counting shrinking. The number of runs then
             depends on the machine.

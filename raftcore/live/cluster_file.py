@@ -15,6 +15,7 @@ from typing import Any
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_atomically, sync_directory
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
@@ -24,7 +25,7 @@ from raftcore.live.trace_writer import VERSION as TRACE_VERSION
 from raftcore.live.trace_writer import TraceWriter, latest_event
 from raftcore.live.wire import MAX_FRAME_BYTES
 from raftcore.vocabulary.basic_types import ClientId, ServerId, is_server_name
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
 from raftcore.vocabulary.keywords import short_repr, shortened
@@ -62,7 +63,7 @@ A trace is less exact: a slow disk may delay the writing of an event.
 
 ONLY_WHOLE_RUNS = "and only a whole run can be recorded; create another cluster"
 
-DEFAULTS = Config(max_entries_per_message=1_000, snapshot_every=10_000)
+DEFAULTS = replace(PRODUCTION, max_entries_per_message=1_000, snapshot_every=10_000)
 """The configuration of a new cluster.
 
 Its messages and files are larger than in a simulation, where a person looks at each of them.

@@ -14,13 +14,7 @@ from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
 from raftcore.vocabulary.scalars import as_bool, as_int
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
-UNTIMED = Config(
-    pre_vote=False,
-    check_quorum=False,
-    leader_guard=False,
-    snapshot_every=0,
-    max_messages_in_flight=1,
-)
+UNTIMED = Config(snapshot_every=0, max_messages_in_flight=1)
 """Raft as in Figure 2.
 
 Pre-vote, check-quorum and the leader guard depend on time, which a model does not have.

@@ -12,6 +12,8 @@ clocks. Here all read the simulated time.
 from collections.abc import Mapping
 from random import Random
 
+from msgspec.structs import replace
+
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus import replication
 from raftcore.consensus.extensions import reads
@@ -21,7 +23,7 @@ from raftcore.study.parameters import Value
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Get, ReadMode, Set
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, RequestVote
 
@@ -96,15 +98,17 @@ LEASE_GUARD = Rules(
     answer_read=answer_read,
 )
 
-LONG_TIMEOUTS = Config(election_timeout_ms=(1.1 * LEASE_MS, 1.2 * LEASE_MS), reads=ReadMode.LEASE)
+LONG_TIMEOUTS = replace(
+    PRODUCTION, election_timeout_ms=(1.1 * LEASE_MS, 1.2 * LEASE_MS), reads=ReadMode.LEASE
+)
 """The lease of thesis 6.4.1 lasts as long as the shortest election timeout, less the drift of the
 clocks.
 """
 
 METHODS: Mapping[str, tuple[Config, Rules]] = {
-    "ReadIndex": (Config(reads=ReadMode.READ_INDEX), Rules()),
+    "ReadIndex": (replace(PRODUCTION, reads=ReadMode.READ_INDEX), Rules()),
     "lease": (LONG_TIMEOUTS, Rules()),
-    "LeaseGuard": (Config(reads=ReadMode.LEASE), LEASE_GUARD),
+    "LeaseGuard": (replace(PRODUCTION, reads=ReadMode.LEASE), LEASE_GUARD),
 }
 """Ways to answer reads, as the configuration and the rules of a cluster.
 

@@ -6,9 +6,11 @@ from itertools import permutations
 from math import inf
 from typing import Any
 
+from msgspec.structs import asdict
+
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.custom_rules.rulebook import AnyNode
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.scalars import check_positive, check_probability
 
 
@@ -44,7 +46,7 @@ def under_load(
         duplication: The probability that a message between servers is duplicated.
         reordering: The probability that a message between servers is reordered.
         trace: False is faster, and enough for the measure `throughput`.
-        **config: Any options of Config.
+        **config: Any options of Config. The others are those of `PRODUCTION`.
 
     Raises:
         ConfigError: An argument is not valid.
@@ -54,7 +56,8 @@ def under_load(
         >>> throughput(under_load(seed=1, run_ms=500))["committed_per_s"] > 0
         True
     """
-    cluster = Cluster(size, seed, Config(**config), rules, trace=trace, node=node)
+    settings = Config(**asdict(PRODUCTION) | config)
+    cluster = Cluster(size, seed, settings, rules, trace=trace, node=node)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
     if crash_every_ms != inf:
         check_positive(crash_every_ms=crash_every_ms)

@@ -15,7 +15,8 @@ class ReadMode(Enum):
     Attributes:
         LOG: The read becomes a log entry, like a write.
         READ_INDEX: The leader first confirms with a majority that it still leads (6.4).
-        LEASE: The leader relies on clocks instead (6.4.1).
+        LEASE: The leader relies on clocks instead (6.4.1). This needs `Config.leader_guard`, as in
+            `PRODUCTION`; without it, the read works like READ_INDEX.
         STALE: Any server answers from its own store, which may be out of date.
     """
 

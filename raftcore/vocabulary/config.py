@@ -40,8 +40,9 @@ _SWITCHES = ("pre_vote", "check_quorum", "leader_guard", "client_sessions")
 class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """A cluster's timeouts, network delays and Raft extensions.
 
-    Pass settings by keyword. Times are simulated milliseconds. The defaults turn on the extensions
-    that production systems use; `FIGURE_2` turns them off.
+    Pass settings by keyword. Times are simulated milliseconds. The defaults are the paper's Raft,
+    with snapshots (§7) and client sessions (§8). `FIGURE_2` leaves those two out. `PRODUCTION` adds
+    `pre_vote`, `check_quorum` and `leader_guard`.
 
     Attributes:
         election_timeout_ms: The range from which each server draws its election timeout (§9.3).
@@ -71,7 +72,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
             only on request. One is taken earlier if the entries' values reach both 16 MB and four
             times the size of the store.
         snapshot_chunk_bytes: The size of the chunk in one InstallSnapshot.
-        reads: The default mode for reads (thesis ch. 6).
+        reads: The default mode for reads (thesis ch. 6). `ReadMode.LEASE` needs `leader_guard`.
         max_clock_drift: How much faster one clock may run than another without making leases
             unsafe; 0.1 means 10 %.
         client_sessions: Whether servers remember each client's latest result, so that a retry is
@@ -97,7 +98,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
 
     Examples:
         >>> from raftcore import Cluster
-        >>> cluster = Cluster(config=Config(delay_ms=(1, 5), pre_vote=False))
+        >>> cluster = Cluster(config=Config(delay_ms=(1, 5), pre_vote=True))
     """
 
     election_timeout_ms: tuple[float, float] = (150.0, 300.0)
@@ -111,9 +112,9 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     max_entries_per_message: int = 64
     max_bytes_per_message: int = 1 << 20
     max_messages_in_flight: int = 8
-    pre_vote: bool = True
-    check_quorum: bool = True
-    leader_guard: bool = True
+    pre_vote: bool = False
+    check_quorum: bool = False
+    leader_guard: bool = False
     snapshot_every: int = 1_000
     snapshot_chunk_bytes: int = 1 << 16
     reads: ReadMode = ReadMode.READ_INDEX
@@ -219,12 +220,11 @@ def _as_quantiles(values: object) -> tuple[float, ...] | None:
     return numbers if len(numbers) == len(given) != 1 and rising else None
 
 
-FIGURE_2 = Config(
-    pre_vote=False, check_quorum=False, leader_guard=False, snapshot_every=0, client_sessions=False
-)
-"""Raft as in Figure 2 of the paper, without the extensions that production systems use."""
+FIGURE_2 = Config(snapshot_every=0, client_sessions=False)
+"""Raft as in Figure 2 of the paper, without snapshots and client sessions."""
 
-BASIC = Config(pre_vote=False, check_quorum=False, leader_guard=False, snapshot_every=0)
-"""FIGURE_2 with client sessions (§8), so that a command that a client sends again is applied only
-once.
+PRODUCTION = Config(pre_vote=True, check_quorum=True, leader_guard=True)
+"""The paper's Raft with pre-vote, check-quorum and leader stickiness, as production systems run it.
+
+To change a setting, use `msgspec.structs.replace(PRODUCTION, heartbeat_ms=20)`.
 """

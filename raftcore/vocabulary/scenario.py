@@ -13,7 +13,7 @@ from msgspec.structs import force_setattr, replace
 from raftcore._support.atomic_files import save_atomically
 from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
@@ -288,7 +288,17 @@ def _read(text: bytes, name: str) -> Scenario:
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged scenario: {shortened(error)}") from None
-    return scenario
+    return based_on_production(scenario, text) if kind.version == 1 else scenario
+
+
+def based_on_production(scenario: Scenario, text: bytes) -> Scenario:
+    """The scenario, with the values of `PRODUCTION` for the settings that its JSON omits.
+
+    `text` is a link or a file of version 1. Both formats date from when those were the defaults.
+    """
+    given = msgspec.json.decode(text, type=_GivenScenario).scenario.config
+    settings = {name: getattr(scenario.config, name) for name in given}
+    return replace(scenario, config=replace(PRODUCTION, **settings))
 
 
 _TUPLES: tuple[tuple[str, frozenset[type], str], ...] = (
@@ -297,12 +307,20 @@ _TUPLES: tuple[tuple[str, frozenset[type], str], ...] = (
 )
 
 FORMAT = "raftlab scenario"
-VERSION = 1
+VERSION = 2
 
 
 class _FileKind(Struct):
     format: str
     version: int
+
+
+class _GivenSettings(Struct):
+    config: dict[str, msgspec.Raw] = {}
+
+
+class _GivenScenario(Struct):
+    scenario: _GivenSettings
 
 
 class ScenarioFile(Struct, kw_only=True):

@@ -10,7 +10,7 @@ import cloudpickle
 import pytest
 from helpers.recorded_runs import run_of
 
-from raftcore import Cluster, Config, Rules
+from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
 from raftcore.fuzz import hunt, silent
@@ -51,7 +51,7 @@ def test_a_recording_comes_back_with_all_its_data(
 
 
 def test_the_recording_of_a_run_that_goes_on_comes_back_as_it_was_when_it_was_sent() -> None:
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.run_for(500)
     run = sent(cluster.recording)
     cluster.run_for(500)
@@ -98,7 +98,7 @@ def test_what_was_found_with_a_local_rule_goes_by_cloudpickle_as_in_joblib_and_d
         me.voted_for = None
         return election.answer_request_vote(me, request)
 
-    config = Config(pre_vote=False, leader_guard=False)
+    config = Config(check_quorum=True)
     found = hunt(
         Rules(answer_request_vote=vote_twice), seeds=300, cores=1, config=config, on_progress=silent
     )
@@ -125,7 +125,7 @@ def test_an_error_comes_back_with_its_sentence(kind: type[Exception]) -> None:
 
 @pytest.mark.parametrize("how", [pickle.dumps, cloudpickle.dumps, copy.copy, copy.deepcopy])
 def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) -> None:
-    cluster = Cluster(size=3)
+    cluster = Cluster(size=3, config=PRODUCTION)
     for value in (cluster, [cluster], cluster.client("C1")):
         if how is copy.copy and value is not cluster:
             continue  # the copy of a list has the cluster itself
@@ -140,7 +140,7 @@ def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) ->
 @pytest.mark.slow
 @pytest.mark.parametrize("how", [pickle.dumps, cloudpickle.dumps, copy.copy, copy.deepcopy])
 def test_a_lab_and_its_parts_say_what_to_send_instead(how: Callable[[object], object]) -> None:
-    cluster = Cluster(size=3)
+    cluster = Cluster(size=3, config=PRODUCTION)
     cluster.run_for(500)
     with Lab(cluster) as lab:
         for screen in (lab, Ring(cluster), ModelExplorer(ModelPath(Bounds()))):

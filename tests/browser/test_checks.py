@@ -16,7 +16,7 @@ def grant_always(me, ask):
     me.vote_for(ask.candidate_id)
     return RequestVoteReply(me.current_term, me.id, vote_granted=True)
 
-cluster = Cluster(size=3, seed=3, config=Config(pre_vote=False, leader_guard=False),
+cluster = Cluster(size=3, seed=3, config=Config(check_quorum=True),
                   rules=Rules(answer_request_vote=grant_always))
 cluster.run_for(140)
 for name in ("S1", "S2"):
@@ -34,10 +34,10 @@ lab
 """
 
 CUT_OFF = """
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from widgets import Lab
 
-cluster = Cluster(size=5, seed=1)
+cluster = Cluster(size=5, seed=1, config=PRODUCTION)
 cluster.run_until(lambda view: view.leader is not None)
 leader = cluster.leader
 cluster.client("C1").set("x", "1")
@@ -50,13 +50,13 @@ lab
 
 
 NOBODY_LEADS = """
-from raftcore import Cluster, Rules
+from raftcore import PRODUCTION, Cluster, Rules
 from raftcore.consensus import election
 from raftcore.vocabulary.reasons import Reason
 from widgets import Lab
 
 rules = Rules(answer_request_vote=lambda me, ask: election.deny_vote(me, Reason.ALREADY_VOTED))
-cluster = Cluster(size=3, rules=rules)
+cluster = Cluster(size=3, rules=rules, config=PRODUCTION)
 cluster.run_for(10_000)
 lab = Lab(cluster, playing=False)
 lab

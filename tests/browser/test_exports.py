@@ -18,8 +18,8 @@ from widgets.views.static_output import NO_KERNEL_TEXT
 LIMIT_MS = 60_000
 CELLS = (
     (
-        "from raftcore import Cluster\nfrom widgets import Lab, figures\nc = Cluster(size=3, "
-        "seed=7)\nlab = Lab(c, playing=False); lab"
+        "from raftcore import PRODUCTION, Cluster\nfrom widgets import Lab, figures\n"
+        "c = Cluster(size=3, seed=7, config=PRODUCTION)\nlab = Lab(c, playing=False); lab"
     ),
     (
         "c.run_for(2_000); c.client('C1').set('x', '</script><b>'); lab.close(); "

@@ -12,8 +12,8 @@ from browser.lab_page import LIMIT_MS, button, open_tab, opened, printed, server
 FIGURE_2 = """
 from raftcore import Cluster, Config
 from widgets import Lab
-config = Config(election_timeout_ms=(500_000, 1_000_000), heartbeat_ms=50_000, pre_vote=False,
-                check_quorum=False, leader_guard=False, max_entries_per_message=1)
+config = Config(election_timeout_ms=(500_000, 1_000_000), heartbeat_ms=50_000,
+                max_entries_per_message=1)
 cluster = Cluster(size=5, seed=1, config=config)
 cluster.time_out("S3")
 cluster.run_for(200)

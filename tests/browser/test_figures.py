@@ -5,9 +5,9 @@ from playwright.sync_api import Page, expect
 from browser.notebook_page import put
 
 LIMIT_MS = 60_000
-RUN = """from raftcore import Cluster
+RUN = """from raftcore import PRODUCTION, Cluster
 from widgets import figures
-cluster = Cluster(size=3, seed=7)
+cluster = Cluster(size=3, seed=7, config=PRODUCTION)
 cluster.run_for(2_000)
 run = cluster.recording"""
 

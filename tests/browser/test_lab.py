@@ -23,8 +23,8 @@ from browser.lab_page import (
 from browser.notebook_page import SHARED, put
 
 ALONE = (
-    "from raftcore import Cluster\nfrom widgets.views.ring.ring import Ring\nRing(Cluster(size=5, "
-    "seed=7))"
+    "from raftcore import PRODUCTION, Cluster\nfrom widgets.views.ring.ring import Ring\n"
+    "Ring(Cluster(size=5, seed=7, config=PRODUCTION))"
 )
 
 
@@ -155,12 +155,7 @@ def test_moving_messages_are_drawn_and_are_nodes_once_time_stands_still(lab: Pag
 
 
 def test_two_leaders_at_once_are_reported(notebook: Page):
-    lab = opened(
-        notebook,
-        LAB.replace("seed=7", "seed=7, config=Config(check_quorum=False)").replace(
-            "import Cluster", "import Cluster, Config"
-        ),
-    )
+    lab = opened(notebook, LAB.replace(", config=PRODUCTION", ""))
     first = leader(lab)
     server(lab, first).click()
     button(lab, "isolate").click()

@@ -5,9 +5,9 @@ from playwright.sync_api import Locator, Page, expect
 from browser.lab_page import LIMIT_MS, button, opened, wait_until
 from browser.notebook_page import DARK, run_all, use_theme
 
-DOCKED = """from raftcore import Cluster
+DOCKED = """from raftcore import PRODUCTION, Cluster
 from widgets import Lab, LivePlot
-cluster = Cluster(size=3, seed=1)
+cluster = Cluster(size=3, seed=1, config=PRODUCTION)
 cluster.run_for(2_000)
 lab = Lab(cluster, playing=False).dock()"""
 # Any other figure in the notebook may bring its own copy of plotly.js.

@@ -22,13 +22,13 @@ SPECIAL = {
 PUBLIC = sorted({*widgets.__all__, *widgets.course.__all__} - {"Step"})  # a step is not a widget
 NAMES = [name for name in PUBLIC if name[0].isupper() or name in SPECIAL]
 SETUP = f"""from ipywidgets import *
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.modelcheck import Bounds, ModelPath
 from widgets import *
 from widgets.course import *
 
 def led():
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     cluster.run_for(500)
     return cluster
 

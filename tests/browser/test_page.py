@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from browser.jupyter_server import WINDOW
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from widgets import to_html
 
@@ -49,7 +49,7 @@ def open_page(
 @pytest.fixture
 def failover() -> Cluster:
     """A leader crashes at 2,000 ms; a command before, and one after."""
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     cluster.run_for(1_500)
     cluster.submit("C1", "SET colour <b>green</b>")
     cluster.run_for(500)
@@ -287,7 +287,7 @@ def test_the_scenario_can_be_copied_and_the_theme_changed(open_page, failover):
 
 
 def test_a_run_of_100_000_events_opens_and_can_be_navigated(open_page):
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     while len(cluster.trace) < 100_000:
         cluster.submit("C1", "SET x 1")
         cluster.run_for(1_000)
@@ -333,7 +333,7 @@ def test_on_a_phone_servers_do_not_overlap_and_nothing_scrolls_sideways(open_pag
 
 
 def test_a_commit_index_at_the_end_of_a_snapshot_is_marked(open_page):
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.client("C1").set("city", "Paris")
     cluster.run_for(200)
     for name in cluster.server_ids:
@@ -345,7 +345,7 @@ def test_a_commit_index_at_the_end_of_a_snapshot_is_marked(open_page):
 
 
 def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     for key in (*(f"account:{number}" for number in range(12)), "total"):
         cluster.client("C1").set(key, "first")
     cluster.run_for(200)

@@ -8,9 +8,9 @@ from playwright.sync_api import Page, expect
 from browser.lab_page import LIMIT_MS, button, leader, open_tab, opened, server
 from browser.notebook_page import DARK, use_theme
 
-LAB = """from raftcore import Cluster
+LAB = """from raftcore import PRODUCTION, Cluster
 from widgets import Lab
-cluster = Cluster(size=5, seed=7)
+cluster = Cluster(size=5, seed=7, config=PRODUCTION)
 cluster.run_until(lambda view: view.leader is not None)
 Lab(cluster, playing=False)"""
 TOO_WIDE = (

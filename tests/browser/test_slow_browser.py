@@ -15,10 +15,10 @@ def write(*numbers):
         cluster.run_for(100)
 """
 LAB = f"""
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from widgets import Lab
 {WRITE}
-cluster = Cluster(size=5, seed=7)
+cluster = Cluster(size=5, seed=7, config=PRODUCTION)
 cluster.run_until(lambda view: view.leader)
 write(*range(30))
 lab = Lab(cluster).dock()

@@ -15,13 +15,13 @@ from browser.lab_page import LIMIT_MS, button, clock_ms, wait_until
 from browser.notebook_page import EXECUTE, put
 
 CELLS = (
-    """from raftcore import Cluster
+    """from raftcore import PRODUCTION, Cluster
 from widgets import Lab, LivePlot, Step, Story
 from widgets.course import Challenge
-lab = Lab(Cluster(size=3, seed=2))
+lab = Lab(Cluster(size=3, seed=2, config=PRODUCTION))
 lab""",
     'LivePlot(lab.cluster, "commit_index")',
-    """past = Cluster(size=3)
+    """past = Cluster(size=3, config=PRODUCTION)
 past.run_for(20)
 Story("A story", past, [Step(10, "The first step."), Step(20, "The second step.")])""",
     'Challenge("Two leaders", seed=3)',

@@ -7,9 +7,9 @@ from playwright.sync_api import Browser, Page, expect
 from browser.lab_page import LIMIT_MS, button, clock_ms, opened, server
 
 STORY = """
-from raftcore import BASIC, Cluster
+from raftcore import Cluster
 from widgets import Step, Story
-cluster = Cluster(seed=2, config=BASIC)
+cluster = Cluster(seed=2)
 cluster.run_for(300)
 story = Story("An election", cluster, [
     Step(10, "No <b>leader</b> yet. " * 8),

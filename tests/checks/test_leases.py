@@ -8,8 +8,9 @@ from pathlib import Path
 import pytest
 from helpers.histories import read_edn
 from helpers.mentions import Mentions
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.leases import LeasePolicy
 from raftcore.checks.linearizability import Verdict, check, history
@@ -39,10 +40,11 @@ LEASES = Config(
     delay_ms=(0.1, 0.1),
     sync_ms=0.0,
     reads=ReadMode.LEASE,
-    pre_vote=False,
     client_sessions=False,
     client_retry_ms=60.0,
     max_clock_drift=0.1,
+    check_quorum=True,
+    leader_guard=True,
 )
 
 
@@ -148,7 +150,9 @@ class Clocks:
 
     def change_timeouts(self, shortest_ms: float) -> None:
         self.leases.absorb(
-            ConfigChanged(self.now_ms, Config(election_timeout_ms=(shortest_ms, 9_000.0)))
+            ConfigChanged(
+                self.now_ms, replace(PRODUCTION, election_timeout_ms=(shortest_ms, 9_000.0))
+            )
         )
 
     def hold(self, for_ms: float = 0.0) -> bool:
@@ -263,7 +267,7 @@ def test_a_forced_timeout_makes_no_wrong_clock_right() -> None:
 
 
 def test_leases_hold_again_at_the_end_of_the_last_one() -> None:
-    clocks = Clocks(Config(election_timeout_ms=(300, 600), max_clock_drift=0))
+    clocks = Clocks(replace(PRODUCTION, election_timeout_ms=(300, 600), max_clock_drift=0))
     clocks.time_out("S1")
     clocks.now_ms = 300
     assert clocks.hold()
@@ -379,7 +383,7 @@ def test_a_generated_test_follows_the_policy() -> None:
 def test_timer_that_could_have_run_out_by_itself_breaks_no_lease(
     at_ms: float, guaranteed: bool
 ) -> None:
-    policy = LeasePolicy(("S1",), Config())
+    policy = LeasePolicy(("S1",), PRODUCTION)
     policy.absorb(TimerSet(100.0, "S1", 300.0))
     policy.absorb(Acted(at_ms, TimeOut(at_ms, "S1")))
     assert policy.held_since(at_ms) is guaranteed

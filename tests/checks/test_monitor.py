@@ -5,8 +5,9 @@ from helpers.broken_rules import first_violation, trace_violations, vote_twice
 from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
 from helpers.trace_builder import TraceBuilder, no_op, put
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config, Rules
+from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.checks.monitor import MAX_VIOLATIONS_PER_PROPERTY, Monitor, check_trace
@@ -46,9 +47,7 @@ def test_every_invariant_has_a_name_a_section_and_a_docstring() -> None:
 
 
 def test_a_cluster_reports_violations_and_continues() -> None:
-    cluster = Cluster(
-        3, seed=1, rules=VOTES_TWICE, config=Config(pre_vote=False, leader_guard=False)
-    )
+    cluster = Cluster(3, seed=1, rules=VOTES_TWICE, config=Config(check_quorum=True))
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(100)
@@ -149,8 +148,8 @@ def test_check_trace_uses_the_configuration_of_the_run() -> None:
         *read,
     ]
     assert (
-        len(check_trace(Trace(["S1"], events)))
-        == len(check_trace(Trace(["S1"], events), Config(reads=ReadMode.STALE))) + 1
+        len(check_trace(Trace(["S1"], events), PRODUCTION))
+        == len(check_trace(Trace(["S1"], events), replace(PRODUCTION, reads=ReadMode.STALE))) + 1
     )
 
 
@@ -166,7 +165,7 @@ def test_logs_share_their_entries() -> None:
 
 
 def test_why_not_converged() -> None:
-    cluster = Cluster(3, seed=7)
+    cluster = Cluster(3, seed=7, config=PRODUCTION)
     assert why_not_converged(cluster.view) == Mentions("no leader … majority")
     cluster.run_for(2_000)
     assert why_not_converged(cluster.view) == ""

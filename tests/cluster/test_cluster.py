@@ -1,8 +1,9 @@
 """The public interface of Cluster, and the effect of each action."""
 
 import pytest
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config, Role
+from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
@@ -23,7 +24,7 @@ from raftcore.vocabulary.messages import AppendEntries
 
 
 def led(size: int = 5, seed: int = 7, config: Config | None = None) -> tuple[Cluster, str]:
-    cluster = Cluster(size, seed, config or Config())
+    cluster = Cluster(size, seed, config or PRODUCTION)
     cluster.run_until(lambda view: view.leader is not None)
     leader = cluster.leader
     assert leader is not None
@@ -38,7 +39,7 @@ def others(cluster: Cluster, *names: str) -> list[str]:
 
 
 def test_time_passes_only_when_the_cluster_runs() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     before = len(cluster.trace)
     assert (cluster.now_ms, cluster.view.at_ms, cluster.leader) == (0.0, 0.0, None)
     cluster.run_for(0)
@@ -48,7 +49,7 @@ def test_time_passes_only_when_the_cluster_runs() -> None:
 
 
 def test_step_runs_until_the_next_event() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     for _ in range(300):
         before, at_ms = len(cluster.trace), cluster.now_ms
         assert cluster.step()
@@ -59,7 +60,7 @@ def test_step_runs_until_the_next_event() -> None:
 
 
 def test_steps_and_run_for_make_the_same_run() -> None:
-    stepped, strode = Cluster(3, seed=3), Cluster(3, seed=3)
+    stepped, strode = Cluster(3, seed=3, config=PRODUCTION), Cluster(3, seed=3, config=PRODUCTION)
     strode.run_for(800)
     while stepped.now_ms < 800 and len(stepped.trace) < len(strode.trace):
         stepped.step()
@@ -67,7 +68,7 @@ def test_steps_and_run_for_make_the_same_run() -> None:
 
 
 def test_run_until_stops_at_the_event_that_makes_it_true() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     cluster.run_until(lambda view: view.servers["S1"].current_term == 1)
     views = cluster.view
     assert views.servers["S1"].current_term == 1
@@ -75,21 +76,21 @@ def test_run_until_stops_at_the_event_that_makes_it_true() -> None:
 
 
 def test_run_until_checks_only_after_events_of_the_given_types() -> None:
-    cluster, asked = Cluster(3), []
+    cluster, asked = Cluster(3, config=PRODUCTION), []
 
     def has_leader(view: ClusterView) -> bool:
         asked.append(len(cluster.trace))
         return view.leader is not None
 
     cluster.run_until(has_leader, after={RoleChanged, LeaderRecognized})
-    often = Cluster(3)
+    often = Cluster(3, config=PRODUCTION)
     often.run_until(lambda view: view.leader is not None)
     assert cluster.trace.to_bytes() == often.trace.to_bytes()
     assert len(asked) < len(cluster.trace) / 4
 
 
 def test_a_condition_that_never_holds_raises_an_error_and_the_run_can_continue() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
 
     def pigs_fly(_view: object) -> bool:
         return False
@@ -128,7 +129,7 @@ def test_a_crashed_leader_is_replaced_and_restarts_as_a_follower() -> None:
 
 def test_the_restart_event_shows_which_entries_were_lost() -> None:
     """The leader crashes with an entry that its disk has not synced yet."""
-    cluster, leader = led(3, config=Config(sync_ms=40))
+    cluster, leader = led(3, config=replace(PRODUCTION, sync_ms=40))
     cluster.run_for(500)
     kept = cluster.view.servers[leader].log.last_index
     cluster.submit("C1", Set("x", "lost"), leader)
@@ -178,7 +179,7 @@ def test_a_paused_server_processes_its_messages_when_it_resumes() -> None:
 
 
 def test_a_server_that_is_timed_out_starts_an_election() -> None:
-    cluster, leader = led(config=Config(pre_vote=False, leader_guard=False))
+    cluster, leader = led(config=Config(check_quorum=True))
     follower = others(cluster, leader)[0]
     term = cluster.view.servers[leader].current_term
     cluster.run_for(100)
@@ -203,7 +204,7 @@ def test_a_timed_out_server_does_not_depose_a_leader_that_others_hear() -> None:
 
 
 def test_a_minority_commits_nothing_and_its_entries_are_truncated() -> None:
-    cluster, leader = led(config=Config(check_quorum=False))
+    cluster, leader = led(config=Config(pre_vote=True, leader_guard=True))
     minority = [leader, others(cluster, leader)[0]]
     cluster.partition(minority)
     cluster.submit("C1", Set("x", "minority"), leader)
@@ -221,7 +222,7 @@ def test_a_minority_commits_nothing_and_its_entries_are_truncated() -> None:
 
 
 def test_a_partition_cuts_exactly_the_links_between_groups() -> None:
-    cluster = Cluster(5)
+    cluster = Cluster(5, config=PRODUCTION)
     cluster.partition({"S1", "S2", "C2"}, {"S3", "C1"})
     down = {ends for ends, link in cluster.view.links.items() if not link.up}
     group = {"S1": 1, "S2": 1, "C2": 1, "S3": 2, "C1": 2, "S4": 3, "S5": 3}
@@ -242,7 +243,7 @@ def test_a_partition_cuts_exactly_the_links_between_groups() -> None:
 
 
 def test_a_client_that_the_next_partition_does_not_name_reaches_every_server() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     cluster.partition({"S1", "C1"}, {"S2", "S3"})
     cluster.partition({"S1"}, {"S2", "S3"})
     assert not [ends for ends, link in cluster.view.links.items() if "C1" in ends and not link.up]
@@ -259,7 +260,7 @@ def test_isolate_cuts_all_links_of_a_server_and_heal_restores_them() -> None:
 
 
 def test_cut_and_mend_work_both_ways_and_leave_other_faults_alone() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     cluster.set_link("S1", "S2", loss=0.5)
     cluster.cut("S1", "S2")
     cluster.cut("S1", "S2")
@@ -290,7 +291,7 @@ def test_a_leader_can_send_over_one_way_links_without_receiving_replies() -> Non
 
 
 def test_a_scheduled_action_takes_effect_after_all_events_of_its_time() -> None:
-    cluster = Cluster(3, config=Config(delay_ms=(10, 10), sync_ms=0))
+    cluster = Cluster(3, config=replace(PRODUCTION, delay_ms=(10, 10), sync_ms=0))
     cluster.run_for(400)
     at_ms = cluster.now_ms + 73
     cluster.act(act.Crash(at_ms, "S1"))
@@ -301,7 +302,7 @@ def test_a_scheduled_action_takes_effect_after_all_events_of_its_time() -> None:
 
 
 def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     cluster.run_for(10)
     cluster.crash("S1")
     with pytest.raises(ControlError):
@@ -320,7 +321,7 @@ def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
 
 
 def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
-    cluster = Cluster(3, trace=False)
+    cluster = Cluster(3, trace=False, config=PRODUCTION)
     assert cluster.client("C1").set("x", "1").ok
     assert cluster.leader in cluster.server_ids
     for look in (lambda: cluster.view, lambda: cluster.trace):
@@ -332,7 +333,7 @@ def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
 
 
 def test_a_client_reads_what_it_wrote() -> None:
-    client = Cluster(3).client("C1")
+    client = Cluster(3, config=PRODUCTION).client("C1")
     assert client.set("x", "1").ok
     assert client.append("x", "2").value == "12"
     assert client.cas("x", "12", "3").ok
@@ -344,7 +345,7 @@ def test_a_client_reads_what_it_wrote() -> None:
 
 
 def test_without_an_answer_the_outcome_is_unknown() -> None:
-    cluster = Cluster(3, config=Config(client_limit_ms=1_000))
+    cluster = Cluster(3, config=replace(PRODUCTION, client_limit_ms=1_000))
     for name in cluster.server_ids:
         cluster.crash(name)
     answer = cluster.client("C1").set("x", "1")
@@ -352,7 +353,10 @@ def test_without_an_answer_the_outcome_is_unknown() -> None:
 
 
 def test_run_until_elected_stops_at_the_next_leader_with_and_without_a_trace() -> None:
-    traced, untraced = Cluster(5, seed=4), Cluster(5, seed=4, trace=False)
+    traced, untraced = (
+        Cluster(5, seed=4, config=PRODUCTION),
+        Cluster(5, seed=4, trace=False, config=PRODUCTION),
+    )
     for _ in range(3):
         winner = traced.run_until_elected()
         assert untraced.run_until_elected() == winner
@@ -367,7 +371,7 @@ def test_run_until_elected_stops_at_the_next_leader_with_and_without_a_trace() -
 
 
 def test_leader_without_a_trace_needs_a_majority() -> None:
-    cluster = Cluster(5, seed=4, trace=False)
+    cluster = Cluster(5, seed=4, trace=False, config=PRODUCTION)
     old = cluster.run_until_elected()
     cluster.run_for(100)
     cluster.isolate(old)

@@ -8,7 +8,7 @@ from typing import Any, get_args
 import pytest
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Cluster, Config, ReadMode, Role, Rules, diff
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, ReadMode, Role, Rules, diff
 from raftcore.cluster.codegen import as_code
 from raftcore.consensus.extensions import stickiness
 from raftcore.vocabulary import actions as act
@@ -22,7 +22,7 @@ def everything_done() -> Cluster:
     cluster = Cluster(
         3,
         seed=7,
-        config=Config(reads=ReadMode.LEASE, sync_ms=2),
+        config=replace(PRODUCTION, reads=ReadMode.LEASE, sync_ms=2),
         rules={"S3": Rules(hears_leader=stickiness.hears_leader)},
     )
     cluster.run_until(lambda view: view.leader)
@@ -113,7 +113,7 @@ def assertions(cluster: Cluster) -> str:
 
 
 def test_generated_test_asserts_leader_committed_entries_and_answers() -> None:
-    cluster = Cluster(5, seed=7)
+    cluster = Cluster(5, seed=7, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", "1")
     cluster.client("C1").get("x")
@@ -145,7 +145,7 @@ assert sorted(view.pending) == ['C2']
 
 def test_generated_test_of_a_run_between_two_events_of_one_moment_passes() -> None:
     """The answers of the followers arrive together, and the second one commits the entry."""
-    cluster = Cluster(5, seed=1, config=Config(delay_ms=(10, 10)))
+    cluster = Cluster(5, seed=1, config=replace(PRODUCTION, delay_ms=(10, 10)))
     leader = cluster.run_until_elected()
     cluster.run_until(
         lambda view: any(
@@ -164,7 +164,7 @@ def test_generated_test_of_a_run_without_delays_passes() -> None:
 
 
 def test_generated_test_shows_two_leaders() -> None:
-    cluster = Cluster(5, seed=7, config=Config(check_quorum=False))
+    cluster = Cluster(5, seed=7, config=Config(pre_vote=True, leader_guard=True))
     cluster.run_until(lambda view: view.leader)
     cluster.isolate(cluster.leader)
     cluster.run_for(900)
@@ -175,7 +175,7 @@ def test_generated_test_shows_two_leaders() -> None:
 
 
 def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() -> None:
-    cluster = Cluster(3, seed=7)
+    cluster = Cluster(3, seed=7, config=PRODUCTION)
     assert assertions(cluster) == "view = cluster.view\nassert view.leader is None\n"
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", "1")
@@ -187,7 +187,7 @@ def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() ->
 
 
 def test_assertions_do_not_grow_with_the_run() -> None:
-    cluster = Cluster(3, seed=7)
+    cluster = Cluster(3, seed=7, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     for number in range(100):
         cluster.client("C1").set(f"key {number}", 'a "quoted"\n\x00 value' * 3)
@@ -202,6 +202,7 @@ def test_generated_code_names_the_rules_to_define() -> None:
                 me.current_term, me.id, vote_granted=False
             )
         ),
+        config=PRODUCTION,
     )
     assert "# The rule answer_request_vote was" in cluster.as_code()
 
@@ -221,7 +222,9 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(
     (tmp_path / "own_rules.py").write_text(OWN_RULES)
     monkeypatch.syspath_prepend(tmp_path)
     own = import_module("own_rules")
-    cluster = Cluster(3, rules=Rules(answer_request_vote=own.cluster, start_election=own.Rules))
+    cluster = Cluster(
+        3, rules=Rules(answer_request_vote=own.cluster, start_election=own.Rules), config=PRODUCTION
+    )
     cluster.run_for(500)
     cell: dict[str, Any] = {}
     exec(as_code(cluster.scenario, cluster.now_ms, trusted=True), cell)
@@ -238,7 +241,8 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(
 )
 def test_a_name_that_leads_out_of_the_package_is_neither_pasted_nor_imported(function: str) -> None:
     scenario = replace(
-        Cluster(3).scenario, rules=(CustomRule(None, "start_election", function, importable=True),)
+        Cluster(3, config=PRODUCTION).scenario,
+        rules=(CustomRule(None, "start_election", function, importable=True),),
     )
     code = as_code(scenario, 500.0)
     assert "from raftcore." not in code
@@ -252,4 +256,4 @@ def test_a_class_is_not_imported_as_a_rule() -> None:
         None, "start_election", "raftcore.vocabulary.keywords:KeywordsOnly", importable=True
     )
     with pytest.raises(UnknownRulesError, match="not a function defined there"):
-        Cluster.from_scenario(replace(Cluster(3).scenario, rules=(rule,)))
+        Cluster.from_scenario(replace(Cluster(3, config=PRODUCTION).scenario, rules=(rule,)))

@@ -1,11 +1,12 @@
 """Each switch of Config prevents a problem that occurs without it."""
 
 import pytest
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.commands import Append, Command, Get, ReadMode
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Completed, SnapshotInstalled
 
 off_and_on = pytest.mark.parametrize("on", [False, True], ids=["off", "on"])
@@ -43,7 +44,7 @@ def finish(cluster: Cluster, client: str, command: Command, through: ServerId) -
 
 @off_and_on
 def test_pre_vote_keeps_a_returning_server_from_deposing_the_leader(on: bool) -> None:
-    cluster, leader, followers = led(Config(pre_vote=on))
+    cluster, leader, followers = led(Config(pre_vote=on, check_quorum=True, leader_guard=True))
     before = term(cluster, leader)
     cluster.isolate(followers[0])
     cluster.run_for(3_000)
@@ -55,7 +56,7 @@ def test_pre_vote_keeps_a_returning_server_from_deposing_the_leader(on: bool) ->
 
 @off_and_on
 def test_check_quorum_makes_a_leader_without_a_quorum_step_down(on: bool) -> None:
-    cluster, leader, _ = led(Config(check_quorum=on))
+    cluster, leader, _ = led(Config(check_quorum=on, pre_vote=True, leader_guard=True))
     cluster.isolate(leader)
     another_leads(cluster, leader)
     cluster.run_for(1_000)
@@ -65,7 +66,7 @@ def test_check_quorum_makes_a_leader_without_a_quorum_step_down(on: bool) -> Non
 
 @off_and_on
 def test_the_leader_guard_keeps_a_server_that_hears_no_leader_from_deposing_it(on: bool) -> None:
-    cluster, leader, (deaf, _) = led(Config(leader_guard=on, pre_vote=False))
+    cluster, leader, (deaf, _) = led(Config(leader_guard=on, check_quorum=True))
     before = term(cluster, leader)
     cluster.set_link(leader, deaf, up=False)
     cluster.run_for(3_000)
@@ -76,7 +77,7 @@ def test_the_leader_guard_keeps_a_server_that_hears_no_leader_from_deposing_it(o
 
 @off_and_on
 def test_sessions_keep_a_retry_from_being_applied_again(on: bool) -> None:
-    cluster, leader, _ = led(Config(client_sessions=on))
+    cluster, leader, _ = led(replace(PRODUCTION, client_sessions=on))
     cluster.set_link(leader, "C1", up=False)
     cluster.submit("C1", Append("x", "+"), leader)
     cluster.run_for(100)
@@ -88,7 +89,7 @@ def test_sessions_keep_a_retry_from_being_applied_again(on: bool) -> None:
 
 @off_and_on
 def test_snapshots_keep_the_log_short_and_replace_entries_for_a_slow_follower(on: bool) -> None:
-    cluster, leader, (laggard, _) = led(Config(snapshot_every=10 if on else 0))
+    cluster, leader, (laggard, _) = led(replace(PRODUCTION, snapshot_every=10 if on else 0))
     cluster.crash(laggard)
     for number in range(60):
         cluster.client("C1").set("x", str(number))
@@ -125,7 +126,7 @@ CASES = [
 def test_a_stale_read_or_a_lease_with_a_slow_clock_misses_a_write(
     mode: ReadMode, rate: float, old_value: bool
 ) -> None:
-    cluster, old, _ = led(Config(reads=mode))
+    cluster, old, _ = led(replace(PRODUCTION, reads=mode))
     cluster.set_clock_rate(old, rate)
     cluster.run_for(110)  # a heartbeat more, by which the lease is counted
     assert cluster.leader == old
@@ -143,7 +144,7 @@ def test_a_stale_read_or_a_lease_with_a_slow_clock_misses_a_write(
 @off_and_on
 def test_a_disk_that_syncs_keeps_acknowledged_writes(on: bool) -> None:
     """Without it, a crash of all servers loses a write that was acknowledged."""
-    cluster, _, _ = led(Config())
+    cluster, _, _ = led(PRODUCTION)
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=not on)
     assert cluster.client("C1").set("x", "2").ok

@@ -4,13 +4,13 @@ from pathlib import Path
 
 import pytest
 
-from raftcore import Cluster, Config, Recording
+from raftcore import PRODUCTION, Cluster, Config, Recording
 from raftcore.vocabulary.errors import ControlError
 
 
 def with_removed_server(trace: bool = True, reply_ms: float = 10) -> Cluster:
     """S3 has voted for S1, and is crashed and removed."""
-    config = Config(pre_vote=False, leader_guard=False)
+    config = Config(check_quorum=True)
     cluster = Cluster(3, config=config, trace=trace, checks="full" if trace else False)
     cluster.time_out("S1")
     cluster.run_for(300)
@@ -61,7 +61,7 @@ def test_a_name_is_taken_while_a_server_may_not_know_of_the_removal() -> None:
 
 
 def test_the_name_of_a_former_sole_voter_stays_taken() -> None:
-    cluster = Cluster(1)
+    cluster = Cluster(1, config=PRODUCTION)
     cluster.run_for(500)
     cluster.change_membership([cluster.create_server()])
     cluster.run_for(2_000)

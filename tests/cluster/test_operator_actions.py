@@ -6,8 +6,9 @@ What can't be is refused with a sentence, and changes nothing.
 from collections.abc import Callable
 
 import pytest
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config, ReadMode, Rules
+from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, ServerNotFound
 from raftcore.vocabulary.events import DiskChanged, Halted, MembershipChangeEnded, SnapshotInstalled
@@ -16,7 +17,7 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 
 
 def led(size: int = 3, seed: int = 7, config: Config | None = None) -> Cluster:
-    cluster = Cluster(size, seed, config or Config())
+    cluster = Cluster(size, seed, config or PRODUCTION)
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(200)
     return cluster
@@ -151,7 +152,7 @@ def test_the_last_voter_cannot_be_removed() -> None:
 
 
 def test_the_membership_can_not_change_without_a_leader() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     with pytest.raises(ControlError, match="there is no leader now"):
         cluster.add_server()
     assert cluster.server_ids == ("S1", "S2", "S3")
@@ -208,7 +209,7 @@ def test_all_voters_can_be_replaced_in_one_joint_change() -> None:
 
 
 def test_a_slow_disk_slows_its_server_and_not_the_others() -> None:
-    cluster = led(config=Config(delay_ms=(10, 10)))
+    cluster = led(config=replace(PRODUCTION, delay_ms=(10, 10)))
     cluster.client("C1").set("x", "0")
     healthy = cluster.client("C1").set("x", "1").latency_ms
     cluster.set_disk(follower(cluster), sync_ms=100)
@@ -219,7 +220,7 @@ def test_a_slow_disk_slows_its_server_and_not_the_others() -> None:
 
 
 def test_a_follower_catches_up_by_a_snapshot_and_no_log_grows_meanwhile() -> None:
-    cluster = led(config=Config(snapshot_every=50))
+    cluster = led(config=replace(PRODUCTION, snapshot_every=50))
     name = follower(cluster)
     cluster.crash(name)
     longest = 0
@@ -273,7 +274,7 @@ def test_a_server_created_later_has_the_same_rules() -> None:
         asked.append(me.id)
         return Rules().answer_append_entries(me, request)
 
-    cluster = Cluster(1, 7, rules=Rules(answer_append_entries=answer))
+    cluster = Cluster(1, 7, rules=Rules(answer_append_entries=answer), config=PRODUCTION)
     cluster.run_for(1_000)
     cluster.add_server()
     cluster.run_for(500)
@@ -303,7 +304,7 @@ def test_a_membership_change_ends_with_its_leader(
 
 
 def test_a_lease_holds_when_all_clocks_change_by_the_same_rate() -> None:
-    cluster = led(config=Config(max_clock_drift=0.0, reads=ReadMode.LEASE))
+    cluster = led(config=replace(PRODUCTION, max_clock_drift=0.0, reads=ReadMode.LEASE))
     cluster.client("C1").set("x", "old")
     old = cluster.leader or ""
     for name in cluster.server_ids:
@@ -321,7 +322,7 @@ def test_a_lease_holds_when_all_clocks_change_by_the_same_rate() -> None:
 
 def test_a_server_with_a_full_disk_halts_and_can_restart_when_there_is_space() -> None:
     for seed in range(6):
-        cluster = led(3, seed, Config(pre_vote=False, leader_guard=False))
+        cluster = led(3, seed, Config(check_quorum=True))
         name = follower(cluster)
         cluster.pause(name)
         cluster.submit("C1", "SET x 1")
@@ -341,7 +342,7 @@ def test_a_server_with_a_full_disk_halts_and_can_restart_when_there_is_space() -
 
 
 def test_files_have_what_a_crash_left():
-    cluster = Cluster(3, 1)
+    cluster = Cluster(3, 1, config=PRODUCTION)
     cluster.client("C1").set("x", "hello")
     synced = cluster.files("S1")["wal.1"]
     assert b"hello" in synced

@@ -5,7 +5,7 @@ from itertools import permutations
 import pytest
 from msgspec.structs import replace
 
-from raftcore import Cluster, Config, ReadMode, Role, Scenario
+from raftcore import PRODUCTION, Cluster, Config, ReadMode, Role, Scenario
 from raftcore.fuzz import FaultMix
 from raftcore.fuzz.runner import run_seed
 from raftcore.recording import Recording
@@ -20,7 +20,7 @@ FAST = {"election_timeout_ms": (150.0, 300.0), "heartbeat_ms": 50.0}
 
 
 def led(seed: int = 1, **more: object) -> Cluster:
-    cluster = Cluster(5, seed=seed, checks="full", **more)
+    cluster = Cluster(5, seed=seed, checks="full", **{"config": PRODUCTION, **more})
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(400)
     return cluster
@@ -38,10 +38,10 @@ def shown_links(cluster: Cluster) -> dict[tuple[str, str], Link]:
 def test_configuration_and_view_have_the_present_values() -> None:
     cluster = led()
     cluster.set_config(loss=0.25, **SLOW)
-    assert cluster.config == cluster.view.config == Config(loss=0.25, **SLOW)
-    assert cluster.scenario.config == cluster.trace.view_at(100).config == Config()
+    assert cluster.config == cluster.view.config == replace(PRODUCTION, loss=0.25, **SLOW)
+    assert cluster.scenario.config == cluster.trace.view_at(100).config == PRODUCTION
     cluster.set_config(loss=0)
-    assert cluster.config == cluster.recording.config == Config(**SLOW)
+    assert cluster.config == cluster.recording.config == replace(PRODUCTION, **SLOW)
 
 
 def test_every_link_gets_the_delay_and_the_loss_and_keeps_its_other_faults() -> None:
@@ -100,7 +100,7 @@ def test_a_leader_survives_a_heartbeat_interval_close_to_the_new_timeouts(after_
 
 @pytest.mark.parametrize("after_ms", range(0, 120, 20))
 def test_a_leader_on_slow_links_survives_a_narrow_range_of_timeouts(after_ms: int) -> None:
-    cluster = led(config=Config(delay_ms=(60, 70), heartbeat_ms=120))
+    cluster = led(config=replace(PRODUCTION, delay_ms=(60, 70), heartbeat_ms=120))
     cluster.run_for(2_000 + after_ms)
     term = cluster.totals.term
     cluster.set_config(election_timeout_ms=(1_000, 1_100), heartbeat_ms=50)
@@ -110,7 +110,10 @@ def test_a_leader_on_slow_links_survives_a_narrow_range_of_timeouts(after_ms: in
 
 @pytest.mark.parametrize("seed", range(8))
 def test_a_leader_on_slow_links_survives_slightly_longer_timeouts(seed: int) -> None:
-    cluster = led(seed, config=Config(delay_ms=(60, 70), heartbeat_ms=120, pre_vote=False))
+    cluster = led(
+        seed,
+        config=Config(delay_ms=(60, 70), heartbeat_ms=120, check_quorum=True, leader_guard=True),
+    )
     cluster.run_for(5_000 + 17 * seed)
     term = cluster.totals.term
     cluster.set_config(election_timeout_ms=(160, 310))
@@ -133,7 +136,9 @@ def test_a_new_server_gets_the_whole_new_time_to_catch_up() -> None:
 
 def test_a_slow_round_of_catching_up_does_not_count_as_fast_after_a_change() -> None:
     cluster = Cluster(
-        1, 1, Config(max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=0)
+        1,
+        1,
+        replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=0),
     )
     cluster.run_for(500)
     cluster.create_server("S2")
@@ -225,7 +230,11 @@ def test_invalid_values_change_nothing(values: dict[str, object], sentence: str)
     events = len(cluster.trace)
     with pytest.raises(ConfigError, match=sentence):
         cluster.set_config(**values)
-    assert (cluster.config, len(cluster.trace), cluster.scenario.actions) == (Config(), events, ())
+    assert (cluster.config, len(cluster.trace), cluster.scenario.actions) == (
+        PRODUCTION,
+        events,
+        (),
+    )
 
 
 def test_a_run_is_repeated_with_its_changes(tmp_path) -> None:
@@ -251,15 +260,17 @@ def test_a_file_with_contradicting_values_is_refused() -> None:
     )
     assert (
         Scenario.from_json(
-            Scenario(size=3, seed=1, actions=actions).to_json()
+            Scenario(size=3, seed=1, actions=actions, config=PRODUCTION).to_json()
         ).latest_config.heartbeat_ms
         == 400
     )
     with pytest.raises(ConfigError, match=r"action 1 \(SetConfig at 20.0 ms\): heartbeat_ms=400"):
-        Scenario(size=3, seed=1, actions=actions[1:]).to_json()
+        Scenario(size=3, seed=1, actions=actions[1:], config=PRODUCTION).to_json()
     with pytest.raises(FileError, match="heartbeat_ms=400 must be shorter"):
         Scenario.from_json(
-            Scenario(size=3, seed=1, actions=actions).to_json().replace("500.0", "300.0")
+            Scenario(size=3, seed=1, actions=actions, config=PRODUCTION)
+            .to_json()
+            .replace("500.0", "300.0")
         )
 
 
@@ -272,10 +283,9 @@ def test_leases_remain_valid_when_timeouts_change(seed: int) -> None:
         heartbeat_ms=100,
         delay_ms=(1, 5),
         sync_ms=0,
-        pre_vote=False,
-        check_quorum=False,
         snapshot_every=0,
         reads=ReadMode.LEASE,
         client_retry_ms=60,
+        leader_guard=True,
     )
     assert run_seed(seed, faults=faults, size=5, config=config).failure is None

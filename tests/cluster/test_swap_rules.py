@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from helpers.interrupt_at_line import at_line
 
-from raftcore import Cluster, Config, Rules, Scenario, diff
+from raftcore import PRODUCTION, Cluster, Config, Rules, Scenario, diff
 from raftcore.cluster.internals import begin_fork
 from raftcore.consensus import election
 from raftcore.consensus.extensions import stickiness, transfer
@@ -36,7 +36,7 @@ def forget_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 
 def running_cluster(**options: Any) -> Cluster:
-    cluster = Cluster(3, seed=7, checks="full", **options)
+    cluster = Cluster(3, seed=7, checks="full", **{"config": PRODUCTION} | options)
     cluster.client("C1").set("x", "1")
     return cluster
 
@@ -56,7 +56,7 @@ def test_the_state_stays_and_the_next_message_is_handled_by_the_new_rule() -> No
 
 
 def test_only_the_named_server_has_the_new_rule_also_after_a_restart() -> None:
-    cluster = running_cluster(config=Config(pre_vote=False))
+    cluster = running_cluster(config=Config(check_quorum=True, leader_guard=True))
     cluster.swap_rules(Rules(answer_request_vote=deny_all), server="S2")
     cluster.crash("S2")
     cluster.restart("S2")
@@ -66,7 +66,7 @@ def test_only_the_named_server_has_the_new_rule_also_after_a_restart() -> None:
 
 
 def test_a_wrong_rule_breaks_an_invariant_only_after_the_swap() -> None:
-    cluster = running_cluster(config=Config(pre_vote=False, leader_guard=False))
+    cluster = running_cluster(config=Config(check_quorum=True))
     swapped_ms = cluster.now_ms
     cluster.swap_rules(Rules(answer_request_vote=forget_vote))
     for _ in range(40):

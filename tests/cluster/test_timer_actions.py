@@ -4,11 +4,11 @@ from typing import Any
 
 import pytest
 
-from raftcore import Cluster, Config, Role, Scenario
+from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
 from raftcore.vocabulary.errors import ConfigError, ControlError, ServerNotFound
 from raftcore.vocabulary.events import PreVoteStarted, RoleChanged, TimerSet
 
-SLOW = Config(election_timeout_ms=(1_000, 2_000), pre_vote=False, leader_guard=False)
+SLOW = Config(election_timeout_ms=(1_000, 2_000), check_quorum=True)
 
 
 def led_by_s1(config: Config = SLOW) -> Cluster:
@@ -34,7 +34,7 @@ def candidates_after(cluster: Cluster, at_ms: float) -> list[tuple[float, str]]:
 
 def test_a_forced_timeout_comes_before_what_waits_for_the_disk() -> None:
     """Else it would come right after a heartbeat, on whose leader's lease reads rely."""
-    cluster = Cluster(3, seed=3)
+    cluster = Cluster(3, seed=3, config=PRODUCTION)
     leader = cluster.run_until_elected()
     slow = next(name for name in cluster.server_ids if name != leader)
     cluster.run_for(500)
@@ -65,7 +65,12 @@ def test_the_timer_runs_out_at_that_time() -> None:
 
 def test_equal_times_split_the_vote() -> None:
     cluster = led_by_s1(
-        Config(election_timeout_ms=(1_000, 2_000), pre_vote=False, delay_ms=(10, 10))
+        Config(
+            election_timeout_ms=(1_000, 2_000),
+            delay_ms=(10, 10),
+            check_quorum=True,
+            leader_guard=True,
+        )
     )
     crash_leader(cluster)
     now_ms = cluster.now_ms

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from helpers.raft_network import WITHOUT_SNAPSHOTS, RaftNetwork, network_led_by_s1
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.consensus import leader_state as leaders_state
@@ -16,7 +17,7 @@ from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.state import STATE_FIELDS, NodeState
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import ReadMode
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import (
     ClockRateChanged,
     QuorumHeard,
@@ -171,7 +172,7 @@ def test_check_quorum_waits_as_long_after_a_clock_rate_change(
 
 # ---- in a cluster
 
-TIMED = Config(election_timeout_ms=(1_000.0, 1_010.0))
+TIMED = replace(PRODUCTION, election_timeout_ms=(1_000.0, 1_010.0))
 
 
 def led_by_s1() -> Cluster:
@@ -213,7 +214,7 @@ def test_running_timer_follows_a_clock_rate_change(rate: float) -> None:
 def test_view_converts_the_transfer_deadline_after_a_clock_rate_change(
     rates: tuple[float, ...],
 ) -> None:
-    cluster = Cluster(3, 7, Config(check_quorum=False))
+    cluster = Cluster(3, 7, Config(pre_vote=True, leader_guard=True))
     cluster.run_until(lambda view: view.leader)
     leader = cluster.leader or ""
     target = next(name for name in cluster.server_ids if name != leader)
@@ -308,7 +309,7 @@ def test_lease_is_safe_while_clocks_drift_within_the_limit(
 
 def test_leader_without_lease_emits_none_after_a_clock_rate_change() -> None:
     me = NodeState(
-        "S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(1, "S1")
+        "S1", Configuration(("S1", "S2", "S3")), PRODUCTION, lambda: 0.5, HardState(1, "S1")
     )
     me.become_candidate()
     me.become_leader()
@@ -329,7 +330,7 @@ def test_leader_without_lease_emits_none_after_a_clock_rate_change() -> None:
 def test_time_does_not_go_back_to_a_deadline_that_passed_during_a_sync(
     act: Callable[[Cluster, str], None],
 ) -> None:
-    cluster = Cluster(3, trace=False)
+    cluster = Cluster(3, trace=False, config=PRODUCTION)
     leader = cluster.run_until_elected()
     cluster.client("C1").set("x", "0")
     cluster.set_disk(leader, sync_ms=5_000)

@@ -4,6 +4,7 @@ from itertools import combinations
 
 import pytest
 from helpers.raft_network import RULES_WITHOUT_NO_OP, RaftNetwork
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.consensus.extensions import pre_vote, stickiness, transfer
@@ -11,7 +12,7 @@ from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Role
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import VoteCounted
 from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply, TimeoutNow
 from raftcore.vocabulary.membership import Configuration
@@ -148,7 +149,7 @@ def test_new_leader_sets_next_index_to_the_end_of_its_log() -> None:
 
 
 def test_concurrent_pre_vote_withdraws_for_the_lower_name() -> None:
-    network = RaftNetwork(3, Rules(), config=Config())
+    network = RaftNetwork(3, Rules(), config=PRODUCTION)
     network.step("S1", DeadlineReached())
     network.step("S2", DeadlineReached())
     network.now_ms = 200.0  # leader stickiness after the start has ended
@@ -159,7 +160,7 @@ def test_concurrent_pre_vote_withdraws_for_the_lower_name() -> None:
 
 def test_pre_vote_is_withdrawn_once_in_a_term() -> None:
     """The other server may reach no majority, and this one may be the only server that does."""
-    network = RaftNetwork(3, Rules(), config=Config())
+    network = RaftNetwork(3, Rules(), config=PRODUCTION)
     network.now_ms = 200.0  # leader stickiness after the start has ended
     network.step("S3", DeadlineReached())
     assert network.request("S3", PreVote(1, "S1", 0, 0)) == PreVoteReply(
@@ -177,7 +178,7 @@ def test_pre_vote_is_withdrawn_once_in_a_term() -> None:
 
 
 def test_pre_vote_can_be_withdrawn_again_in_a_later_term() -> None:
-    network = RaftNetwork(3, Rules(), config=Config())
+    network = RaftNetwork(3, Rules(), config=PRODUCTION)
     network.now_ms = 200.0  # leader stickiness after the start has ended
     for term in range(3):
         network.step("S3", RequestVote(term, "S2", 0, 0))
@@ -197,7 +198,7 @@ def test_only_server_with_a_majority_is_elected_whatever_its_name(centre: str, s
     """A star topology (jgroups-raft#211): a pre-vote takes one election timeout, and the second one
     succeeds.
     """
-    cluster = Cluster(5, seed=seed, config=Config(delay_ms=(30.0, 50.0)))
+    cluster = Cluster(5, seed=seed, config=replace(PRODUCTION, delay_ms=(30.0, 50.0)))
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(500)
     others = [name for name in cluster.server_ids if name != centre]
@@ -211,7 +212,7 @@ def test_only_server_with_a_majority_is_elected_whatever_its_name(centre: str, s
 
 
 def test_pre_vote_event_names_the_requested_term() -> None:
-    me = NodeState("S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(2))
+    me = NodeState("S1", Configuration(("S1", "S2", "S3")), PRODUCTION, lambda: 0.5, HardState(2))
     pre_vote.start_pre_vote(me)
     pre_vote.handle_pre_vote_reply(me, PreVoteReply(2, 3, "S2", vote_granted=True))
 
@@ -224,14 +225,14 @@ def test_pre_vote_event_names_the_requested_term() -> None:
 
 
 def test_follow_without_a_round_keeps_the_latest_round() -> None:
-    me = NodeState("S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(2))
+    me = NodeState("S1", Configuration(("S1", "S2", "S3")), PRODUCTION, lambda: 0.5, HardState(2))
     me.follow("S2")
     assert (me.leader_id, me.leader_round) == ("S2", 0)
 
 
 def test_election_that_the_leader_asked_for_ends_leader_stickiness() -> None:
     """Thesis 3.10, 4.2.3: if the target loses, it may vote for another server at once."""
-    me = NodeState("S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(2))
+    me = NodeState("S1", Configuration(("S1", "S2", "S3")), PRODUCTION, lambda: 0.5, HardState(2))
     me.follow("S2", heard_round=1)
     assert stickiness.hears_leader(me, RequestVote(3, "S3", 0, 0))
     assert transfer.answer_timeout_now(me, TimeoutNow(2, "S2", round=1, answered=1))

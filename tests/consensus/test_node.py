@@ -9,7 +9,7 @@ from raftcore.consensus.node_io import DeadlineReached, Saved, SnapshotReady, St
 from raftcore.consensus.rule_table import Rules
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import (
     AppendRefused,
     Committed,
@@ -223,7 +223,7 @@ def test_a_step_without_effect_asks_for_nothing() -> None:
 
 def follower_of_s2() -> RaftNode:
     """S1 in term 2, which has just heard from S2."""
-    node = RaftNode("S1", THREE, Config(), lambda: 0.5, Rules(), HardState(2), None, [])
+    node = RaftNode("S1", THREE, PRODUCTION, lambda: 0.5, Rules(), HardState(2), None, [])
     node.start(0.0)
     node.step(AppendEntries(2, "S2", 0, 0, (), 0, round=1), 1.0)
     return node
@@ -275,7 +275,7 @@ def test_a_new_leader_has_sent_its_first_round_and_waits_for_a_heartbeat_interva
 
 
 def node_in_term_4() -> RaftNode:
-    node = RaftNode("S2", THREE, Config(), lambda: 0.5, Rules(), HardState(4), None, [])
+    node = RaftNode("S2", THREE, PRODUCTION, lambda: 0.5, Rules(), HardState(4), None, [])
     node.start(0.0)
     return node
 

@@ -213,7 +213,9 @@ def test_without_leader_stickiness_pre_vote_ignores_a_live_leader(guard: bool) -
     """Thesis 9.6 with 4.2.3: the condition that voters have not heard from a leader belongs to
     leader stickiness.
     """
-    network = network_led_by_s1(config=Config(snapshot_every=0, leader_guard=guard))
+    network = network_led_by_s1(
+        config=Config(snapshot_every=0, leader_guard=guard, pre_vote=True, check_quorum=True)
+    )
     network.campaign("S3", heard_by="S1 S2")
 
     assert network.is_leader("S3") is not guard
@@ -316,7 +318,7 @@ def test_check_quorum_lets_an_isolated_leader_step_down() -> None:
 
 def test_without_check_quorum_an_isolated_leader_stays_leader() -> None:
     """§5.2: in the paper only a later term ends a leadership."""
-    network = network_led_by_s1(config=Config(snapshot_every=0, check_quorum=False))
+    network = network_led_by_s1(config=Config(snapshot_every=0, pre_vote=True, leader_guard=True))
     for _ in range(10):
         network.advance_ms(300)
         network.heartbeat("S1", heard_by="")

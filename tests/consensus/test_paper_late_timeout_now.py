@@ -5,7 +5,7 @@ leader.
 import pytest
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import FOLLOWER
 from raftcore.vocabulary.events import TransferEnded
@@ -83,7 +83,7 @@ def test_late_timeout_now_is_ignored_although_late_heartbeats_precede_it(restart
 def test_transfer_over_a_slow_link_fails_and_the_leader_stays(
     delay_ms: float, restarts: bool
 ) -> None:
-    cluster = Cluster(3, seed=1)
+    cluster = Cluster(3, seed=1, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     cluster.run_for(300)
     leader = cluster.leader or ""

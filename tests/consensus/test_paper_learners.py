@@ -1,12 +1,13 @@
 """Servers that catch up as learners before they vote (thesis 4.2.1)."""
 
 from helpers.raft_network import NO_GUARD, network_led_by_s1, objection, outcomes, three_of
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.consensus.extensions.membership import MAX_CATCH_UP_ROUNDS, MAX_TIMEOUTS_PER_ROUND
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import FOLLOWER
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -99,7 +100,7 @@ def test_membership_change_fails_if_one_of_the_new_servers_is_down() -> None:
 
 def test_membership_change_fails_though_nobody_answers_the_leader() -> None:
     """Thesis 4.2.1. With check-quorum, the leader would step down."""
-    network = three_of(4, Config(snapshot_every=0, check_quorum=False))
+    network = three_of(4, Config(snapshot_every=0, pre_vote=True, leader_guard=True))
     network.change_membership("S1", "S1 S2 S3 S4", heard_by="S2 S3")
     network.advance_ms(MAX_TIMEOUTS_PER_ROUND * 300 + 1)
     network.heartbeat("S1", heard_by="")
@@ -170,7 +171,9 @@ def test_created_server_keeps_its_configuration_after_a_restart() -> None:
     must be told.
     """
     cluster = Cluster(
-        3, 1, Config(snapshot_every=0, max_entries_per_message=4, max_messages_in_flight=1)
+        3,
+        1,
+        replace(PRODUCTION, snapshot_every=0, max_entries_per_message=4, max_messages_in_flight=1),
     )
     cluster.run_until(lambda view: view.leader)
     for number in range(40):

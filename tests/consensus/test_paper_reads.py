@@ -93,7 +93,7 @@ def test_read_does_not_use_a_round_that_was_already_answered() -> None:
 
     S2 answered before the read arrived, and may follow another leader now.
     """
-    network = network_led_by_s1(5, Config(snapshot_every=0, pre_vote=False, leader_guard=False))
+    network = network_led_by_s1(5, Config(snapshot_every=0, check_quorum=True))
     network.advance_ms(10)
     network.read("S1")
     asked = round_of(network)
@@ -203,7 +203,7 @@ def test_lease_lasts_for_the_shortest_timeout_less_clock_drift(
 
 def test_lease_needs_leader_stickiness() -> None:
     """Thesis 6.4.1 with 4.2.3: without it a disruptive server could win at once."""
-    network = network_led_by_s1(config=Config(snapshot_every=0, leader_guard=False))
+    network = network_led_by_s1(config=Config(snapshot_every=0, pre_vote=True, check_quorum=True))
     network.read("S1", LEASE)
 
     assert network.served_reads == []

@@ -30,7 +30,7 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.reasons import Reason
 
 VOTERS = Configuration(("S1", "S2", "S3"))
-AT_ONCE = Config(snapshot_every=0, pre_vote=False, leader_guard=False, snapshot_chunk_bytes=4)
+AT_ONCE = Config(snapshot_every=0, snapshot_chunk_bytes=4, check_quorum=True)
 """Whoever stands is voted for."""
 
 OF_TERM_1 = [

@@ -6,13 +6,14 @@ from math import log
 
 import pytest
 from helpers.raft_network import RaftNetwork, network_led_by_s1
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.consensus.extensions import reads
 from raftcore.consensus.leader_state import EXACT_ROUNDS, LeaderState
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch
 from raftcore.vocabulary.commands import Get, ReadMode
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import QuorumHeard
 from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import (
@@ -94,7 +95,7 @@ def test_reply_dates_leadership_with_small_error(rounds: int) -> None:
 
 
 def test_isolated_leader_without_check_quorum_keeps_few_rounds() -> None:
-    network = network_led_by_s1(config=Config(snapshot_every=0, check_quorum=False))
+    network = network_led_by_s1(config=Config(snapshot_every=0, pre_vote=True, leader_guard=True))
     for _ in range(10_000):
         network.advance_ms(50)
         network.step("S1", DeadlineReached())
@@ -111,8 +112,11 @@ def test_isolated_leader_without_check_quorum_keeps_few_rounds() -> None:
 @pytest.mark.parametrize("heartbeat_ms", [1.0, 50.0])
 def test_leader_stays_leader_with_many_rounds_in_flight(heartbeat_ms: float) -> None:
     """Thesis 6.2: replies keep arriving, each after about 100 ms."""
-    config = Config(
-        heartbeat_ms=heartbeat_ms, delay_ms=(45.0, 50.0), election_timeout_ms=(300.0, 400.0)
+    config = replace(
+        PRODUCTION,
+        heartbeat_ms=heartbeat_ms,
+        delay_ms=(45.0, 50.0),
+        election_timeout_ms=(300.0, 400.0),
     )
     cluster = Cluster(3, seed=1, config=config)
     cluster.run_until(lambda view: view.leader)
@@ -145,7 +149,10 @@ def test_a_heartbeat_after_a_burst_of_rounds_is_recorded() -> None:
 def test_leader_stays_leader_after_a_burst_of_reads_on_slow_links(seed: int) -> None:
     """Thesis 6.2: a round trip takes most of an election timeout, so every heartbeat counts."""
     cluster = Cluster(
-        3, seed=seed, config=Config(delay_ms=(50, 60), election_timeout_ms=(150, 200)), trace=False
+        3,
+        seed=seed,
+        config=replace(PRODUCTION, delay_ms=(50, 60), election_timeout_ms=(150, 200)),
+        trace=False,
     )
     cluster.run_for(4_000)
     leader, term = cluster.leader, cluster.totals.term
@@ -240,7 +247,7 @@ def test_leader_deposed_before_its_first_commit_refuses_its_reads() -> None:
 
 @pytest.mark.usefixtures("three_reads")
 def test_clients_retry_refused_reads() -> None:
-    cluster = Cluster(3, seed=1)
+    cluster = Cluster(3, seed=1, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     reading = [
         cluster.submit(f"C{number}", Get("x", ReadMode.READ_INDEX)) for number in range(1, 30)

@@ -19,7 +19,7 @@ from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import STATE_FIELDS, NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, PROBE
 from raftcore.vocabulary.commands import Get
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import (
     LeaderRecognized,
     MembershipChangeEnded,
@@ -53,7 +53,7 @@ def state_in_term_4() -> NodeState:
     me = NodeState(
         "S1",
         Configuration(("S1", "S2")),
-        Config(),
+        PRODUCTION,
         lambda: 0.5,
         HardState(4, "S2"),
         None,
@@ -166,10 +166,10 @@ TRANSITIONS: list[tuple[str, Callable[[NodeState], None], dict[str, object]]] = 
     (
         "set_config",
         lambda me: me.set_config(
-            Config(election_timeout_ms=(300.0, 400.0), heartbeat_ms=60.0), 1_010.0
+            replace(PRODUCTION, election_timeout_ms=(300.0, 400.0), heartbeat_ms=60.0), 1_010.0
         ),
         {
-            "config": Config(election_timeout_ms=(300.0, 400.0), heartbeat_ms=60.0),
+            "config": replace(PRODUCTION, election_timeout_ms=(300.0, 400.0), heartbeat_ms=60.0),
             "now_ms": 1_010.0,
             "deadline_ms": 1_010.0 + 350,
             "leader_heard_ms": 1_010.0 - 2 * 110,
@@ -247,7 +247,7 @@ def test_new_server_has_the_initial_values_of_figure_2() -> None:
     me = NodeState(
         "S1",
         Configuration(("S1", "S2")),
-        Config(),
+        PRODUCTION,
         lambda: 0.5,
         HardState(4, "S2"),
         None,
@@ -282,7 +282,7 @@ def test_new_server_has_the_initial_values_of_figure_2() -> None:
         "id": "S1",
         "current_term": 4,
         "voted_for": "S2",
-        "config": Config(),
+        "config": PRODUCTION,
         "configuration": Configuration(("S1", "S2")),
     }
 
@@ -308,7 +308,7 @@ def test_server_that_an_uncommitted_configuration_removes_may_campaign(
     """Thesis 4.2.2. S2 is removed, S3 was a learner before, and S4 is added."""
     before, after = Configuration(("S1", "S2"), learners=("S3",)), Configuration(("S1", "S4"))
     servers = [
-        NodeState(name, before, Config(), lambda: 0.5, HardState(1), None, [Entry(1, after)])
+        NodeState(name, before, PRODUCTION, lambda: 0.5, HardState(1), None, [Entry(1, after)])
         for name in ("S1", "S2", "S3", "S4")
     ]
     for me in servers:

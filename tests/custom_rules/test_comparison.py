@@ -12,7 +12,7 @@ from helpers.mentions import Mentions
 from helpers.waiting import LIMIT_S
 from msgspec.structs import force_setattr, replace
 
-from raftcore import Cluster, ReadMode, Rules
+from raftcore import PRODUCTION, Cluster, ReadMode, Rules
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import transfer
@@ -122,7 +122,7 @@ def test_a_log_that_is_rewritten_from_the_start_is_reported() -> None:
             me.log.replace_from(1, me.log.after(0, me.log.last_index))
         return reply
 
-    cluster = Cluster(3, seed=7, rules=compared(answer_append_entries=rewrite))
+    cluster = Cluster(3, seed=7, rules=compared(answer_append_entries=rewrite), config=PRODUCTION)
     for value in "1234":
         cluster.client("C1").set("x", value)
     assert str(cluster.rule_difference) == Mentions("wrote … index 1 … Raft … index 4")
@@ -136,7 +136,9 @@ def test_a_lease_that_becomes_valid_again_after_a_transfer_is_reported() -> None
         if me.leader_state and me.leader_state.transfer is None:
             me.leader_state.transferred = False
 
-    cluster = Cluster(3, seed=7, rules=compared(advance_transfer=forget_transfer))
+    cluster = Cluster(
+        3, seed=7, rules=compared(advance_transfer=forget_transfer), config=PRODUCTION
+    )
     leader = cluster.run_until_elected()
     target = "S1" if leader != "S1" else "S2"
     cluster.run_for(100)
@@ -164,7 +166,10 @@ def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run() ->
         (endless, 0.1, "has not returned for"),
     ):
         cluster = Cluster(
-            3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=timeout_s)
+            3,
+            seed=7,
+            rules=replace(compared(answer_request_vote=rule), timeout_s=timeout_s),
+            config=PRODUCTION,
         )
         with pytest.raises(RuleError, match=said):
             cluster.run_for(2_000)
@@ -242,7 +247,7 @@ def test_a_hunt_finds_and_shrinks_the_difference() -> None:
 def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    cluster = Cluster(3, seed=7)
+    cluster = Cluster(3, seed=7, config=PRODUCTION)
     cluster.client("C1").set("x", "1")
     me = cluster._world.servers["S1"].node.state
     before = list(me.log.entries)

@@ -28,7 +28,11 @@ def start_and_expire(me: NodeState) -> None:
 
 @pytest.mark.parametrize("name, pre_vote", [("start_election", False), ("start_pre_vote", True)])
 def test_a_forgotten_timer_is_reported_at_the_first_timeout(name: str, pre_vote: bool) -> None:
-    cluster = Cluster(3, config=Config(pre_vote=pre_vote), rules=forgetful(name))
+    cluster = Cluster(
+        3,
+        config=Config(pre_vote=pre_vote, check_quorum=True, leader_guard=True),
+        rules=forgetful(name),
+    )
     with pytest.raises(RuleError, match=rf"^the rule {name} \(mine\) {SENTENCE}"):
         cluster.run_for(300)
 
@@ -52,12 +56,20 @@ def test_the_model_checker_names_the_timer(rules: Rules) -> None:
 
 @pytest.mark.parametrize("name, pre_vote", [("start_election", False), ("start_pre_vote", True)])
 def test_a_sole_voter_needs_no_new_timeout(name: str, pre_vote: bool) -> None:
-    cluster = Cluster(1, config=Config(pre_vote=pre_vote), rules=forgetful(name))
+    cluster = Cluster(
+        1,
+        config=Config(pre_vote=pre_vote, check_quorum=True, leader_guard=True),
+        rules=forgetful(name),
+    )
     cluster.run_for(1_000)
     assert cluster.leader == "S1"
 
 
 def test_a_timer_that_the_next_pre_vote_resets_is_no_error() -> None:
-    cluster = Cluster(3, config=Config(pre_vote=True), rules=Rules(start_election=start_and_expire))
+    cluster = Cluster(
+        3,
+        config=Config(pre_vote=True, check_quorum=True, leader_guard=True),
+        rules=Rules(start_election=start_and_expire),
+    )
     cluster.run_for(1_000)
     assert cluster.leader

@@ -13,7 +13,7 @@ from helpers.broken_rules import deny_every_vote, read_at_once
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import FIGURE_2, Config, Rules, Scenario
+from raftcore import FIGURE_2, PRODUCTION, Config, Rules, Scenario
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
@@ -289,7 +289,7 @@ def test_hunt_keeps_a_longer_timeout(timeout_s: float, expected_s: float) -> Non
 def test_exception_at_time_0_opens_as_a_cluster() -> None:
     rules = Rulebook(everywhere=Rules(start_pre_vote=wait_at_first))
     failure = replay(
-        Scenario(size=3, seed=1, actions=(TimeOut(0.0, "S1"),)),
+        Scenario(size=3, seed=1, actions=(TimeOut(0.0, "S1"),), config=PRODUCTION),
         rules,
         "ValueError in wait_at_first",
         0,

@@ -5,8 +5,9 @@ answered, each within a time limit.
 import re
 
 import pytest
+from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Cluster, Config, Rules
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
 from raftcore.checks.liveness.eligible_leaders import eligible_leaders, has_disruptive_server
@@ -171,7 +172,7 @@ def cluster_without_member(config: Config) -> Cluster:
 @pytest.mark.parametrize("pre_vote, guard", [(True, True), (True, False), (False, True)])
 def test_removed_server_that_cannot_disrupt_is_no_excuse(pre_vote: bool, guard: bool) -> None:
     not_live = why_not_live_after_heal(
-        cluster_without_member(Config(pre_vote=pre_vote, leader_guard=guard))
+        cluster_without_member(Config(pre_vote=pre_vote, leader_guard=guard, check_quorum=True))
     )
     assert not_live is not None
     assert not_live.property == "Answered"
@@ -179,20 +180,19 @@ def test_removed_server_that_cannot_disrupt_is_no_excuse(pre_vote: bool, guard: 
 
 def test_check_is_not_applicable_with_a_disruptive_server() -> None:
     """Thesis 4.2.3."""
-    assert (
-        check_after_heal(cluster_without_member(Config(pre_vote=False, leader_guard=False)))
-        == NOT_APPLICABLE
-    )
+    assert check_after_heal(cluster_without_member(Config(check_quorum=True))) == NOT_APPLICABLE
 
 
-@pytest.mark.parametrize("config", [Config(loss=0.6), Config(delay_ms=(200, 400))])
+@pytest.mark.parametrize(
+    "config", [replace(PRODUCTION, loss=0.6), replace(PRODUCTION, delay_ms=(200, 400))]
+)
 def test_check_is_not_applicable_with_an_unreliable_network(config: Config) -> None:
     """No leader stays, whatever the rules are."""
     assert check_after_heal(Cluster(3, 1, config)) == NOT_APPLICABLE
 
 
 def test_removed_server_that_is_down_is_not_disruptive() -> None:
-    config = Config(pre_vote=False, leader_guard=False)
+    config = Config(check_quorum=True)
     cluster = cluster_without_member(config)
     assert has_disruptive_server(cluster.view, cluster.config)
     cluster.crash(
@@ -250,7 +250,7 @@ def test_chain_elects_a_server_with_a_majority() -> None:
 
 @pytest.mark.parametrize("switch", ["pre_vote", "check_quorum", "leader_guard"])
 def test_check_is_not_applicable_without_leader_guarantees(switch: str) -> None:
-    cluster = led(config=Config(**{switch: False}))
+    cluster = led(config=replace(PRODUCTION, **{switch: False}))
     assert check_while_connected(cluster) == NOT_APPLICABLE
 
 
@@ -292,13 +292,13 @@ def test_faulty_server_is_not_eligible(inject_fault: object) -> None:
 
 
 def test_time_limit_grows_with_the_number_of_servers() -> None:
-    assert answer_limit_ms(Config(), 5) > answer_limit_ms(Config(), 3)
+    assert answer_limit_ms(PRODUCTION, 5) > answer_limit_ms(PRODUCTION, 3)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("block", range(2))
 def test_raft_answers_clients_in_random_partial_partitions(block: int) -> None:
-    config = Config()
+    config = PRODUCTION
     results = [
         run_seed(seed, faults=ONLY_PARTIAL_PARTITIONS, size=5, config=config)
         for seed in range(block * 10, block * 10 + 10)
@@ -308,7 +308,7 @@ def test_raft_answers_clients_in_random_partial_partitions(block: int) -> None:
 
 
 def test_a_heal_releases_held_messages() -> None:
-    cluster = Cluster(3, seed=1)
+    cluster = Cluster(3, seed=1, config=PRODUCTION)
     cluster.run_until(lambda view: view.messages)
     cluster.hold_message(min(cluster.view.messages))
     heal_all(cluster)
@@ -317,7 +317,8 @@ def test_a_heal_releases_held_messages() -> None:
 
 @pytest.mark.slow
 def test_answers_may_take_longer_while_little_is_in_flight() -> None:
-    config = Config(
+    config = replace(
+        PRODUCTION,
         max_entries_per_message=1,
         max_messages_in_flight=1,
         snapshot_every=2,
@@ -334,7 +335,8 @@ def test_answers_may_take_longer_while_little_is_in_flight() -> None:
     ids=["without a leader at first", "after the heal", "by a later leader"],
 )
 def test_a_backlog_of_impatient_clients_may_be_worked_off(seed: int, sessions: bool) -> None:
-    config = Config(
+    config = replace(
+        PRODUCTION,
         max_entries_per_message=1,
         max_messages_in_flight=1,
         client_retry_ms=10,
@@ -349,7 +351,7 @@ def test_progress_right_after_a_heal_is_no_excuse_for_a_later_standstill() -> No
         if me.log.last_index - me.commit_index < 5:
             advance_commit_index(me)
 
-    config = Config(max_entries_per_message=1, max_messages_in_flight=1)
+    config = replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=1)
     rules = Rules(advance_commit_index=stop_at_five_waiting)
     assert run_seed(8, rules, wanted=CONVERGENCE, config=config, size=3).verdict == CONVERGENCE
 
@@ -357,9 +359,15 @@ def test_progress_right_after_a_heal_is_no_excuse_for_a_later_standstill() -> No
 @pytest.mark.parametrize(
     "size, config",
     [
-        (1, Config(client_sessions=False, client_retry_ms=10)),
-        (3, Config(delay_ms=(1, 2), late_replies_ms=(100, 100), session_timeout_ms=90)),
-        (3, Config(delay_ms=(1, 2), reply_delays_ms=(100, 100), session_timeout_ms=90)),
+        (1, replace(PRODUCTION, client_sessions=False, client_retry_ms=10)),
+        (
+            3,
+            replace(PRODUCTION, delay_ms=(1, 2), late_replies_ms=(100, 100), session_timeout_ms=90),
+        ),
+        (
+            3,
+            replace(PRODUCTION, delay_ms=(1, 2), reply_delays_ms=(100, 100), session_timeout_ms=90),
+        ),
     ],
     ids=[
         "a compare-and-set fails after a retry",
@@ -382,7 +390,11 @@ def test_refused_compare_and_set_is_found_without_sessions() -> None:
         )
 
     not_live = why_not_live_after_heal(
-        led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=refuse_cas))
+        led(
+            3,
+            config=replace(PRODUCTION, client_sessions=False),
+            rules=Rules(answer_client_request=refuse_cas),
+        )
     )
     assert not_live is not None
     assert "no answer to CAS" in not_live.sentence
@@ -396,7 +408,11 @@ def test_compare_and_set_that_a_server_calls_unknown_is_found_without_sessions()
         return unknown if isinstance(request.command, Cas) else answer_client_request(me, request)
 
     not_live = why_not_live_after_heal(
-        led(3, config=Config(client_sessions=False), rules=Rules(answer_client_request=forget_cas))
+        led(
+            3,
+            config=replace(PRODUCTION, client_sessions=False),
+            rules=Rules(answer_client_request=forget_cas),
+        )
     )
     assert not_live is not None
     assert "no answer to CAS" in not_live.sentence
@@ -453,7 +469,9 @@ def test_hunt_finds_a_membership_change_that_never_ends() -> None:
 def test_the_guard_of_a_leader_with_rare_heartbeats_need_not_stop_a_removed_server(
     seed: int,
 ) -> None:
-    cluster = led(3, seed, Config(pre_vote=False, heartbeat_ms=120, delay_ms=(40, 40)))
+    cluster = led(
+        3, seed, Config(heartbeat_ms=120, delay_ms=(40, 40), check_quorum=True, leader_guard=True)
+    )
     removed = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.isolate(removed)
     cluster.remove_server(removed)
@@ -463,4 +481,4 @@ def test_the_guard_of_a_leader_with_rare_heartbeats_need_not_stop_a_removed_serv
 
 def test_liveness_is_not_exercised_where_a_failure_would_not_count() -> None:
     assert check_after_heal(led(3)).checked == ("Convergence", "Answered")
-    assert check_after_heal(led(3, config=Config(loss=0.01))).checked == ()
+    assert check_after_heal(led(3, config=replace(PRODUCTION, loss=0.01))).checked == ()

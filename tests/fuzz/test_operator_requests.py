@@ -16,7 +16,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.fuzz.hunt import hunt
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
-from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.config import FIGURE_2, PRODUCTION
 from raftcore.vocabulary.extension_messages import TimeoutNow
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
@@ -99,7 +99,7 @@ def test_a_request_that_is_never_carried_out_is_reported(rules: Rules, expected:
     assert re.fullmatch(f".*healed.* 3 requests to {expected}", not_live.sentence)
 
 
-@pytest.mark.parametrize("config", [Config(), FIGURE_2, replace(FIGURE_2, delay_ms=(20.0, 30.0))])
+@pytest.mark.parametrize("config", [PRODUCTION, FIGURE_2, replace(FIGURE_2, delay_ms=(20.0, 30.0))])
 @pytest.mark.parametrize("size, changes, transfers", [(1, 0, 0), (2, 2, 1), (5, 4, 1)])
 def test_correct_rules_carry_out_each_request_at_once(
     config: Config, size: int, changes: int, transfers: int
@@ -129,7 +129,7 @@ def test_a_leader_that_refuses_commands_after_a_failed_transfer_is_reported(rule
     )
 
 
-@pytest.mark.parametrize("config", [Config(), FIGURE_2])
+@pytest.mark.parametrize("config", [PRODUCTION, FIGURE_2])
 @pytest.mark.parametrize("size, transfers", [(1, 0), (2, 0), (3, 2)])
 def test_correct_rules_answer_after_a_failed_transfer(
     config: Config, size: int, transfers: int
@@ -157,7 +157,7 @@ def test_counterexample_of_an_ignored_timeout_now_fails_until_the_rule_is_correc
         seeds=1,
         cores=1,
         size=3,
-        config=Config(),
+        config=PRODUCTION,
     )
     assert found is not None
     assert found.violation.property == "Answered"

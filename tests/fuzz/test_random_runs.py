@@ -54,7 +54,7 @@ def test_disruption_by_removed_servers_is_no_violation_without_leader_guard(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Thesis 4.2.3."""
-    unguarded = Config(pre_vote=False, check_quorum=False, leader_guard=False)
+    unguarded = Config()
     assert run_seed(seed, config=unguarded).verdict == "no violation"
     monkeypatch.setattr(liveness_after_heal, "has_disruptive_server", lambda *_: False)
     assert run_seed(seed, config=unguarded).verdict != "no violation", (

@@ -5,8 +5,9 @@ from collections.abc import Callable
 from random import Random
 
 import pytest
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config, Reason, Rules
+from raftcore import PRODUCTION, Cluster, Config, Reason, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
 from raftcore.consensus import election
@@ -48,7 +49,7 @@ def end_with(kind: str, cluster: Cluster) -> str:
 
 
 def three(rules: Rules | None = None, config: Config | None = None) -> Cluster:
-    return Cluster(3, 1, config or Config(), rules, checks="full")
+    return Cluster(3, 1, config or PRODUCTION, rules, checks="full")
 
 
 @pytest.mark.parametrize(
@@ -85,7 +86,8 @@ def test_a_mistake_is_noticed(kind: str, rules: Rules, verdict: str) -> None:
 def test_correct_raft_needs_no_second_snapshot_that_it_could_avoid(
     every: int, chunk_bytes: int, in_flight: int
 ) -> None:
-    config = Config(
+    config = replace(
+        PRODUCTION,
         snapshot_every=every,
         snapshot_chunk_bytes=chunk_bytes,
         max_messages_in_flight=in_flight,
@@ -114,7 +116,7 @@ def test_a_replay_is_not_judged_after_a_loss_that_raft_does_not_tolerate() -> No
 
 
 def test_one_of_two_voters_may_lose_an_entry_whose_acknowledgement_is_on_its_way() -> None:
-    cluster = Cluster(2, 1, checks="full")
+    cluster = Cluster(2, 1, checks="full", config=PRODUCTION)
     leader = cluster.run_until_elected()
     [follower] = set(cluster.server_ids) - {leader}
     cluster.run_for(500)
@@ -163,6 +165,6 @@ def test_few_runs_draw_such_a_fault() -> None:
 
 
 def test_a_random_run_ends_with_the_fault_of_its_mix() -> None:
-    run = RandomRun(1, faults=FaultMix.only(["rejoins"]), size=3, config=Config(), checks=False)
+    run = RandomRun(1, faults=FaultMix.only(["rejoins"]), size=3, config=PRODUCTION, checks=False)
     run.run()
     assert any(type(event) is ev.Created for event in run.cluster.trace)

@@ -1,8 +1,10 @@
 """Clusters that S1 leads, for tests of explanations."""
 
-from raftcore import Cluster, Config
+from msgspec.structs import replace
 
-PLAIN = Config(client_sessions=False)
+from raftcore import PRODUCTION, Cluster, Config
+
+PLAIN = replace(PRODUCTION, client_sessions=False)
 
 
 def led_by_s1(size: int = 5, config: Config = PLAIN) -> Cluster:

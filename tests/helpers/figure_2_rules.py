@@ -17,7 +17,7 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.quorum import quorum_index
 from raftcore.vocabulary.reasons import Reason
 
-FIGURE_2_CONFIG = Config(pre_vote=False, check_quorum=False, leader_guard=False)
+FIGURE_2_CONFIG = Config()
 
 
 def majority_index(me: NodeState) -> int:

@@ -6,7 +6,7 @@ from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, REPLICATE
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
@@ -20,7 +20,7 @@ def follower(name: str = "S1") -> NodeState:
     log = [
         Entry(term, Set("x", str(index)), "C1", index) for index, term in enumerate((1, 1, 2), 1)
     ]
-    me = NodeState(name, THREE, Config(), lambda: 0.5, HardState(2, None), None, log)
+    me = NodeState(name, THREE, PRODUCTION, lambda: 0.5, HardState(2, None), None, log)
     me.commit_index = me.last_applied = 2
     me.now_ms, me.leader_heard_ms, me.deadline_ms = NOW_MS, NOW_MS - 10, NOW_MS + 200
     return me

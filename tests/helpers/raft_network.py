@@ -8,6 +8,8 @@ answer; all others are dropped, or kept if the method says so.
 from collections.abc import Iterable, Mapping
 from typing import TypeVar
 
+from msgspec.structs import replace
+
 from raftcore.consensus.extensions.membership import why_no_change
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import (
@@ -23,7 +25,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId, Term
 from raftcore.vocabulary.commands import Get, ReadMode, Set
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Event, MembershipChangeEnded
 from raftcore.vocabulary.initial_logs import log_of
 from raftcore.vocabulary.membership import Configuration
@@ -32,13 +34,13 @@ from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffi
 
 E = TypeVar("E", bound=Event)
 
-FIGURE_2_CONFIG = Config(pre_vote=False, check_quorum=False, leader_guard=False, snapshot_every=0)
+FIGURE_2_CONFIG = Config(snapshot_every=0)
 """What Figure 2 says, and nothing that came after it."""
 
-WITHOUT_SNAPSHOTS = Config(snapshot_every=0)
+WITHOUT_SNAPSHOTS = replace(PRODUCTION, snapshot_every=0)
 """The defaults, but for snapshots: a network takes them by hand."""
 
-NO_GUARD = Config(snapshot_every=0, leader_guard=False, pre_vote=False, check_quorum=False)
+NO_GUARD = Config(snapshot_every=0)
 FOUNDERS = Configuration(("S1", "S2", "S3"))
 
 

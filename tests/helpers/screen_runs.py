@@ -1,13 +1,11 @@
 """Six runs with real data, all of which must be readable on the screen."""
 
-from msgspec.structs import replace
-
-from raftcore import BASIC, Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.staging import RECIPE_SEED
 
 
-def _after(commands: list[str], size: int = 5, config: Config = BASIC) -> Cluster:
-    cluster = Cluster(size=size, seed=RECIPE_SEED, config=config)
+def _after(commands: list[str], size: int = 5, config: Config | None = None) -> Cluster:
+    cluster = Cluster(size=size, seed=RECIPE_SEED, config=config or Config())
     cluster.run_until_elected()
     return _write(cluster, commands)
 
@@ -33,7 +31,7 @@ def two_leaders() -> Cluster:
     """20 keys. SET city Berlin will be lost, and the stores differ in balance, color and mykey."""
     users = [f"user:{number} customer-{number + 40}@example.org" for number in range(15)]
     writes = [*users, "balance 900", "color red", "name alice", "city Paris"]
-    patient = replace(BASIC, client_retry_ms=5_000)  # a retry would be a second entry
+    patient = Config(client_retry_ms=5_000)  # a retry would be a second entry
     cluster = _after([f"SET {write}" for write in writes[:-1]], config=patient)
     _write(cluster, [f"SET {writes[-1]}"], client="C2")
     cluster.partition({"S1", "S2", "C1"}, {"S3", "S4", "S5", "C2"})
@@ -55,7 +53,7 @@ def nine_servers() -> Cluster:
 
 def long_run(entries: int = 10_000, keys: int = 1_000) -> Cluster:
     """With snapshots. The last commands are still being replicated."""
-    cluster = _after([], config=Config())
+    cluster = _after([], config=PRODUCTION)
     for number in range(entries):
         cluster.submit(f"C{number % 20 + 1}", f"SET order:{number % keys} parcel-{number}")
         cluster.run_for(4)

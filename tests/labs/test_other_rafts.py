@@ -124,7 +124,11 @@ def test_a_hunt_without_choices_finds_the_forgotten_vote_first():
 def test_the_progress_of_the_first_hunt_names_the_mistake_and_its_one_action(answers):
     said: list[str] = []
     found = hunt(
-        node=Tutorial, faults=answers["FAULTS"], on_progress=said.append, **answers["QUICK"]
+        node=Tutorial,
+        faults=answers["FAULTS"],
+        cores=1,
+        on_progress=said.append,
+        **answers["QUICK"],
     )
     assert said[-1] == "seed 0: Entry is applied wrongly after 1 action"
     assert "1 action, shrunk from" in str(found)

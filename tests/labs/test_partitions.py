@@ -5,7 +5,7 @@ from itertools import combinations
 import pytest
 from helpers.notebooks import cluster_of, code_cells, run_cell
 
-from raftcore import Cluster, Role
+from raftcore import PRODUCTION, Cluster, Role
 from raftcore.vocabulary.events import RoleChanged
 
 LAB = "04_partitions.ipynb"
@@ -23,11 +23,11 @@ def stores(cluster: Cluster) -> list[str | None]:
     return [server.kv_store.get("x") for server in cluster.view.servers.values()]
 
 
-def with_extensions(number: int) -> Cluster:
-    """The cluster of this cell without the restriction to Figure 2."""
+def with_production(number: int) -> Cluster:
+    """The cluster of this cell with PRODUCTION in place of FIGURE_2."""
     code = code_cells(LAB)[number - 1]
-    assert ", config=FIGURE_2" in code
-    return run_cell(code.replace(", config=FIGURE_2", ""))
+    assert code.count("FIGURE_2") == 2
+    return run_cell(code.replace("FIGURE_2", "PRODUCTION"))
 
 
 def test_the_minority_leader_answers_nobody_and_its_client_succeeds_later():
@@ -62,10 +62,17 @@ def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
     assert cluster.view.pending
-    cluster = with_extensions(3)
+    cluster = with_production(3)
     cluster.run_for(2_000)
     assert len(leaders(cluster)) == 2
     assert not cluster.view.pending
+
+
+def test_a_leader_that_hears_nobody_blocks_a_plain_cluster_too():
+    cluster = run_cell(code_cells(LAB)[2].replace(", config=FIGURE_2", ""))
+    cluster.run_for(5_000)
+    assert leaders(cluster) == ["S2"]
+    assert cluster.view.pending
 
 
 def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
@@ -75,7 +82,7 @@ def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
     lost = cluster.recording.elections[lambda table: table["winner"].isna()]
     # S3 refuses, and S1 steps down
     assert list(zip(lost["term"], lost["candidates"], strict=True)) == [(3, "S2")]
-    cluster = with_extensions(4)
+    cluster = with_production(4)
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
 
@@ -96,7 +103,7 @@ def test_entries_of_an_earlier_term_are_refused_unless_the_rule_is_missing():
 
 @pytest.mark.parametrize("size, commits", [(5, True), (7, False)])
 def test_a_circle_of_five_can_commit_but_not_one_of_seven(size: int, commits: bool):
-    cluster = Cluster(size=size)
+    cluster = Cluster(size=size, config=PRODUCTION)
     cluster.run_for(500)
     for (place, one), (later, other) in combinations(enumerate(cluster.server_ids), 2):
         if later - place not in (1, size - 1):

@@ -24,7 +24,7 @@ DATA = StateMachine(1_000).snapshot_data()
 
 def leader() -> GuardedNode:
     """S1 leads term 1, and has committed one entry."""
-    config = Config(pre_vote=False)
+    config = Config(check_quorum=True, leader_guard=True)
     node = GuardedNode("S1", BOTH, config, lambda: 0.5, Rules(), HardState(0, None))
     node.start(0.0)
     for stimulus in (

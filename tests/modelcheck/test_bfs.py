@@ -8,7 +8,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from raftcore import Config, Rules
+from raftcore import PRODUCTION, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks import state_invariants as checks_state_invariants
 from raftcore.checks.monitor import check_trace
@@ -475,7 +475,7 @@ def test_trace_checks_hold_on_random_paths(seed: int, slow_disks: bool) -> None:
             "same rules.*S2",
         ),
         (lambda: Bounds(slow_disks=1), "slow_disks=1 must be True or False"),
-        (lambda: Bounds(config=Config()), "pre_vote must be False.*time"),
+        (lambda: Bounds(config=PRODUCTION), "pre_vote must be False.*time"),
         (
             lambda: Bounds(config=replace(UNTIMED, snapshot_every=5)),
             "models do not include snapshots",

@@ -3,9 +3,10 @@
 import pytest
 from helpers.needs import needs
 from helpers.random_runs import random_runs
+from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import Cluster, Config, RuleError
+from raftcore import PRODUCTION, Cluster, Config, RuleError
 from raftcore.nodes import Etcd, Role
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import UnknownRulesError
@@ -23,7 +24,7 @@ needs_etcd = needs(Etcd)
 
 
 def led_by_s1(node=Etcd, **config) -> Cluster:
-    cluster = Cluster(size=3, node=node, config=Config(**config))
+    cluster = Cluster(size=3, node=node, config=replace(PRODUCTION, **config))
     cluster.time_out("S1")
     cluster.run_for(140)
     assert cluster.leader == "S1"
@@ -62,7 +63,9 @@ def test_etcd_panics_if_a_disk_loses_what_it_has_acknowledged():
 
 @needs_etcd
 def test_a_sole_server_commits():
-    with Cluster(size=1, node=Etcd, config=Config(pre_vote=True)) as cluster:
+    with Cluster(
+        size=1, node=Etcd, config=Config(pre_vote=True, check_quorum=True, leader_guard=True)
+    ) as cluster:
         cluster.client("C1").set("x", "1")
         assert cluster.client("C1").get("x").value == "1"
         assert not cluster.violations
@@ -136,7 +139,12 @@ def test_timers_are_those_of_the_config_and_not_one_for_each_tick():
 @needs_etcd
 def test_a_run_repeats_and_another_seed_gives_another_one():
     def run(seed: int) -> list[ev.Event]:
-        with Cluster(size=5, seed=seed, node=Etcd, config=Config(pre_vote=True)) as cluster:
+        with Cluster(
+            size=5,
+            seed=seed,
+            node=Etcd,
+            config=Config(pre_vote=True, check_quorum=True, leader_guard=True),
+        ) as cluster:
             for _ in range(2):
                 cluster.client("C1").set("x", "1")
                 cluster.crash(cluster.leader)
@@ -155,7 +163,7 @@ def test_random_runs_raise_no_alarm(node):
 
 @needs_etcd
 def test_code_imports_it_by_name_and_a_scenario_does_not_start_it():
-    with Cluster(size=3, node={"S1": Etcd}) as cluster:
+    with Cluster(size=3, node={"S1": Etcd}, config=PRODUCTION) as cluster:
         assert "from raftcore.nodes import Etcd\n" in cluster.as_code()
         assert "node={'S1': Etcd}" in cluster.as_code()
         with pytest.raises(UnknownRulesError, match="never starts a node"):

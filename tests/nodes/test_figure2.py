@@ -4,7 +4,7 @@ import pytest
 from helpers.article_raft import ARTICLE, MISTAKES, changed_article
 from helpers.needs import needs_go
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.nodes import MitRaft
 from raftcore.vocabulary import events as ev
@@ -25,7 +25,7 @@ def result_of(node: MitRaft, scenario: str) -> ScenarioResult:
 
 @with_go
 def test_the_lab_shows_entries_that_are_not_applied_and_folds_heartbeats():
-    with Cluster(size=3, node=MitRaft(ARTICLE)) as cluster:
+    with Cluster(size=3, node=MitRaft(ARTICLE), config=PRODUCTION) as cluster:
         leader = cluster.run_until_elected()
         cluster.client("C1").set("x", "1")
         cluster.run_for(1_000)

@@ -9,8 +9,9 @@ from math import isnan
 import pandas as pd
 import pytest
 from helpers.recorded_runs import every_run, plain, run_of
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config, Role, Scenario
+from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
 from raftcore.recording import Recording
 from raftcore.recording.sources import InMemorySource
 from raftcore.recording.table_schemas import TABLES
@@ -83,7 +84,9 @@ def test_every_outcome_of_a_pre_vote_round_occurs() -> None:
 def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(
     winner: str, outcome: str
 ) -> None:
-    cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(10, 10), leader_guard=False))
+    cluster = Cluster(
+        size=3, seed=1, config=Config(delay_ms=(10, 10), pre_vote=True, check_quorum=True)
+    )
     cluster.set_timers({"S1": 3, winner: 2})
     cluster.cut("S1", "S2")
     cluster.run_until(lambda view: view.servers["S1"].role is Role.CANDIDATE)
@@ -100,7 +103,7 @@ def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(
 
 
 def test_a_server_that_refuses_a_duplicated_request_counts_once() -> None:
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     leader = cluster.run_until_elected()
     cluster.run_for(200)
     asking, other = (server for server in cluster.server_ids if server != leader)
@@ -123,7 +126,9 @@ def test_votes_count_only_for_candidates() -> None:
         *(ev.VoteCounted(2.0, server, "S3", 1) for server in ("S1", "S2")),
     ]
     table = Recording(
-        InMemorySource(Trace(("S1", "S2", "S3"), events), Scenario(size=3, seed=0))
+        InMemorySource(
+            Trace(("S1", "S2", "S3"), events), Scenario(size=3, seed=0, config=PRODUCTION)
+        )
     ).elections
     assert plain(table[["candidates", "votes"]]) == [("S1", "1")]
 
@@ -161,7 +166,7 @@ def test_leaderships_equal_the_trace(seed: int) -> None:
 
 
 def test_leaderships_have_a_reason_for_their_end() -> None:
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     cluster.isolate(cluster.leader)
     cluster.run_for(1_000)  # check-quorum
@@ -183,7 +188,7 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
         "crashed",
         "halted",
     ]
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     assert cluster.recording.leaderships["ended_by"].tolist() == ["leads"]
 
@@ -236,7 +241,7 @@ def test_every_reason_for_a_removal_occurs() -> None:
 
 
 def test_the_removal_of_a_conflicting_entry_names_the_leader() -> None:
-    cluster = Cluster(size=5, seed=7, config=Config(check_quorum=False))
+    cluster = Cluster(size=5, seed=7, config=Config(pre_vote=True, leader_guard=True))
     cluster.run_until(lambda view: view.leader)
     old = cluster.leader
     cluster.run_for(200)
@@ -257,7 +262,7 @@ def test_the_removal_of_a_conflicting_entry_names_the_leader() -> None:
 
 @pytest.mark.parametrize("name", TABLES)
 def test_tables_of_several_runs_can_be_concatenated(name: str) -> None:
-    clusters = [Cluster(size=size, seed=size) for size in (1, 3, 5)]
+    clusters = [Cluster(size=size, seed=size, config=PRODUCTION) for size in (1, 3, 5)]
     for cluster in clusters:
         cluster.client(f"C{len(cluster.server_ids)}").set("x", "1")
     tables = [getattr(run.recording, name) for run in (*clusters, run_of(3))]
@@ -269,7 +274,7 @@ def test_tables_of_several_runs_can_be_concatenated(name: str) -> None:
 @pytest.mark.parametrize("name", TABLES)
 def test_seed_and_configuration_become_columns(name: str) -> None:
     runs = [
-        Cluster(size=3, seed=seed, config=Config(heartbeat_ms=beat)).recording
+        Cluster(size=3, seed=seed, config=replace(PRODUCTION, heartbeat_ms=beat)).recording
         for seed, beat in ((1, 50), (2, 20))
     ]
     both = pd.concat([getattr(run, name).assign(**run.parameters) for run in runs])
@@ -280,7 +285,7 @@ def test_seed_and_configuration_become_columns(name: str) -> None:
 
 def test_parameters_include_all_fields_of_the_configuration() -> None:
     parameters = Cluster(
-        size=5, seed=1 << 200, config=Config(delay_ms=(1, 2), pre_vote=False)
+        size=5, seed=1 << 200, config=Config(delay_ms=(1, 2), check_quorum=True, leader_guard=True)
     ).recording.parameters
     assert (
         parameters["size"],
@@ -300,7 +305,9 @@ def test_parameters_include_all_fields_of_the_configuration() -> None:
 
 
 def recorded(*events: ev.Event) -> Recording:
-    return Recording(InMemorySource(Trace(("S1", "S2"), events), Cluster(size=2).scenario))
+    return Recording(
+        InMemorySource(Trace(("S1", "S2"), events), Cluster(size=2, config=PRODUCTION).scenario)
+    )
 
 
 def test_an_entry_that_a_restarted_server_gets_again_is_committed_again() -> None:

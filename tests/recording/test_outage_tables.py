@@ -5,12 +5,13 @@ from itertools import pairwise
 
 import pytest
 from helpers.recorded_runs import SEEDS, every_run, run_of
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import SNAPSHOT
 
-DEFAULTS = Config()
+DEFAULTS = PRODUCTION
 
 
 def led_by(size: int = 3, seed: int = 2, config: Config = DEFAULTS) -> Cluster:
@@ -84,7 +85,7 @@ def test_an_outage_lasts_as_long_as_no_leader_can_commit(seed: int) -> None:
 
 
 def test_outages_have_causes() -> None:
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     first = cluster.leader
     cluster.crash(first)
@@ -147,7 +148,7 @@ def test_only_a_majority_of_stuck_disks_is_an_outage(fault: dict[str, float]) ->
 
 def test_without_check_quorum_a_sync_may_take_until_the_longest_timeout() -> None:
     """A leader then waits for as long as its followers do."""
-    cluster = led_by(config=Config(check_quorum=False))
+    cluster = led_by(config=Config(pre_vote=True, leader_guard=True))
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
         cluster.set_disk(server, sync_ms=200)
@@ -276,7 +277,9 @@ def test_links_that_lose_every_message_count_as_cut():
 def test_a_link_is_too_slow_if_most_of_its_messages_are(
     quantiles: tuple[float, ...], stuck_ms: float
 ) -> None:
-    cluster = led_by(size=2, config=Config(check_quorum=False, delay_quantiles=quantiles))
+    cluster = led_by(
+        size=2, config=Config(delay_quantiles=quantiles, pre_vote=True, leader_guard=True)
+    )
     began_ms, (follower,) = cluster.now_ms, {"S1", "S2"} - {cluster.leader}
     cluster.set_link(follower, cluster.leader, delay_ms=(10, 50_000))
     cluster.submit("C1", "SET x 1")
@@ -306,7 +309,7 @@ def test_an_election_timeout_lasts_longer_on_a_slow_clock(slow: str, cause: str)
 
 
 def test_a_fast_clock_is_no_outage_while_its_server_leads() -> None:
-    cluster = led_by(config=Config(check_quorum=False))
+    cluster = led_by(config=Config(pre_vote=True, leader_guard=True))
     began_ms = cluster.now_ms
     cluster.set_clock_rate(cluster.leader, 30)
     assert cluster.client("C1").set("x", "1").ok
@@ -314,7 +317,9 @@ def test_a_fast_clock_is_no_outage_while_its_server_leads() -> None:
 
 
 def test_slow_replies_are_an_outage_on_the_links_that_have_them() -> None:
-    cluster = Cluster(size=2, config=Config(check_quorum=False, reply_delays_ms=(50_000, 50_000)))
+    cluster = Cluster(
+        size=2, config=Config(reply_delays_ms=(50_000, 50_000), pre_vote=True, leader_guard=True)
+    )
     cluster.set_link("S1", "S2", delay_ms=(5, 5))
     cluster.set_link("S2", "S1", delay_ms=(5, 5))
     cluster.run_for(1_000)
@@ -329,7 +334,10 @@ def test_slow_replies_are_an_outage_on_the_links_that_have_them() -> None:
 def test_late_replies_add_to_the_delay_of_a_link() -> None:
     cluster = led_by(
         config=Config(
-            election_timeout_ms=(1_000, 2_000), late_replies_ms=(400, 400), check_quorum=False
+            election_timeout_ms=(1_000, 2_000),
+            late_replies_ms=(400, 400),
+            pre_vote=True,
+            leader_guard=True,
         )
     )
     began_ms = cluster.now_ms
@@ -339,7 +347,9 @@ def test_late_replies_add_to_the_delay_of_a_link() -> None:
 
 
 def test_replies_that_are_mostly_late_are_no_outage_since_others_overtake_them() -> None:
-    cluster = led_by(config=Config(late_replies_ms=(0, 0, 1_000, 2_000), check_quorum=False))
+    cluster = led_by(
+        config=Config(late_replies_ms=(0, 0, 1_000, 2_000), pre_vote=True, leader_guard=True)
+    )
     began_ms = cluster.now_ms
     assert cluster.client("C1").set("x", "1").ok
     assert outage_ms(cluster, began_ms) == 0
@@ -350,7 +360,7 @@ def test_replies_that_are_mostly_late_are_no_outage_since_others_overtake_them()
 def test_heavy_loss_is_an_outage_although_the_leader_stays(
     loss: float, stuck_ms: float, only_replies: bool
 ) -> None:
-    cluster = led_by(config=Config(check_quorum=False))
+    cluster = led_by(config=Config(pre_vote=True, leader_guard=True))
     began_ms, leader, committed = cluster.now_ms, cluster.leader, cluster.totals.commit_index
     if only_replies:
         for follower in sorted({"S1", "S2", "S3"} - {leader}):
@@ -365,7 +375,7 @@ def test_heavy_loss_is_an_outage_although_the_leader_stays(
 
 
 def test_a_majority_that_waits_for_a_snapshot_is_an_outage() -> None:
-    cluster = led_by(config=Config(snapshot_chunk_bytes=16))
+    cluster = led_by(config=replace(PRODUCTION, snapshot_chunk_bytes=16))
     leader = cluster.leader
     behind, other = (name for name in cluster.server_ids if name != leader)
     cluster.crash(behind)

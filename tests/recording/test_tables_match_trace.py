@@ -7,7 +7,7 @@ import pytest
 from helpers.paths import ROOT
 from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
-from raftcore import Cluster, Config, ReadMode, Role
+from raftcore import PRODUCTION, Cluster, Config, ReadMode, Role
 from raftcore.recording import InMemorySource, Recording
 from raftcore.recording.log_tables import compact_configuration
 from raftcore.recording.table_schemas import TABLES
@@ -40,7 +40,7 @@ SORTED_BY = {
 @pytest.mark.parametrize("name", TABLES)
 def test_an_empty_run_gives_an_empty_table_with_the_same_columns_and_dtypes(name: str) -> None:
     empty, full = (
-        getattr(Cluster(size=3, trace=True).fork(0).recording, name),
+        getattr(Cluster(size=3, trace=True, config=PRODUCTION).fork(0).recording, name),
         getattr(run_of(3).recording, name),
     )
     nothing = getattr(nothing_happened(), name)
@@ -52,7 +52,7 @@ def test_an_empty_run_gives_an_empty_table_with_the_same_columns_and_dtypes(name
 
 
 def nothing_happened() -> Recording:
-    cluster = Cluster(size=3)
+    cluster = Cluster(size=3, config=PRODUCTION)
     cluster.trace._events.clear()
     return Recording(cluster)
 
@@ -75,7 +75,7 @@ def test_a_new_column_does_not_change_the_stored_table() -> None:
 
 
 def test_tables_grow_while_the_run_goes_on() -> None:
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     recording = cluster.recording
     lengths = []
     for _ in range(3):
@@ -252,7 +252,7 @@ def test_an_entry_that_a_power_loss_brings_back_has_a_row_with_its_own_term() ->
     cluster = Cluster(
         3,
         seed=1,
-        config=Config(pre_vote=False, leader_guard=False),
+        config=Config(check_quorum=True),
         logs={"S1": "1 3", "S2": "1 3", "S3": "1 2"},
     )
     cluster.time_out("S1")
@@ -279,7 +279,9 @@ def test_a_snapshot_removes_only_uncommitted_entries() -> None:
             3.0, "S1", last_included_index=3, last_included_term=2, kept=False, data=b""
         ),
     ]
-    log = Recording(InMemorySource(Trace(("S1",), events), Cluster(size=1).scenario)).log
+    log = Recording(
+        InMemorySource(Trace(("S1",), events), Cluster(size=1, config=PRODUCTION).scenario)
+    ).log
     assert log["committed_at_ms"].notna().tolist() == [True, True, False]
     assert log["removed_at_ms"].notna().tolist() == [False, False, True]
 
@@ -345,6 +347,8 @@ def test_operations_agree_with_the_log_and_the_messages(mode: ReadMode, sessions
         client_retry_ms=100,
         client_limit_ms=400,
         snapshot_every=0,
+        pre_vote=True,
+        check_quorum=True,
     )
     cluster = Cluster(size=3, seed=1, config=config, checks=False)
     cluster.start_workload(rate=40, keys=2)
@@ -431,7 +435,7 @@ def test_tables_can_be_joined() -> None:
     """Which messages carried what, who led when a command was answered: by columns of the same
     name.
     """
-    cluster = Cluster(size=5, seed=3)
+    cluster = Cluster(size=5, seed=3, config=PRODUCTION)
     cluster.client("C1").set("x", "1")
     recording = cluster.recording
     answered = recording.operations.merge(recording.log, on=["index", "client", "sequence_num"])
@@ -455,7 +459,7 @@ def test_changing_a_table_leaves_the_recording_as_it_is() -> None:
 
 
 def test_a_read_has_a_read_index_but_no_entry() -> None:
-    cluster = Cluster(size=3, seed=3)
+    cluster = Cluster(size=3, seed=3, config=PRODUCTION)
     cluster.client("C1").set("x", "1")
     answer = cluster.client("C1").get("x")
     read = cluster.recording.operations.iloc[-1]

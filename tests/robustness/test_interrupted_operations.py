@@ -26,7 +26,7 @@ from helpers.interrupt_at_line import (
 from helpers.replayed import is_repeatable
 from helpers.waiting import wait_until
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.monitor import Monitor
 from raftcore.fuzz import hunt
@@ -92,8 +92,10 @@ def ignore(_: object) -> None:
 
 
 def test_an_action_for_later_is_scheduled_in_the_run_and_its_forks_or_in_neither():
-    for line in range(1, lines_of(partial(Cluster(1).act, Crash(5.0, "S1"))) + 1):
-        cluster = Cluster(1)
+    for line in range(
+        1, lines_of(partial(Cluster(1, config=PRODUCTION).act, Crash(5.0, "S1"))) + 1
+    ):
+        cluster = Cluster(1, config=PRODUCTION)
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
             cluster.act(Crash(5.0, "S1"))
         cluster.run_for(10)
@@ -106,7 +108,7 @@ def test_an_action_for_later_is_scheduled_in_the_run_and_its_forks_or_in_neither
 @pytest.mark.slow
 def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
     chance = Random(3)
-    cluster = Cluster(3, 4)
+    cluster = Cluster(3, 4, config=PRODUCTION)
     with Lab(cluster) as lab, timer() as alarm:  # after a failure, nothing interrupts the closing
         lab.speed = 10
         cells: list[Callable[[], object]] = [
@@ -151,7 +153,7 @@ def test_a_lab_that_was_interrupted_while_it_read_new_events_reads_each_once(run
 
 @pytest.mark.slow
 def test_a_lab_whose_making_was_interrupted_makes_room_for_the_next_one():
-    cluster = Cluster(3, 4)
+    cluster = Cluster(3, 4, config=PRODUCTION)
     cluster.run_for(1)  # each lab executes the same lines: none skips to the first election
     for line in moments(lambda: Lab(cluster), 10):
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
@@ -174,7 +176,7 @@ def test_a_lab_whose_making_was_interrupted_makes_room_for_the_next_one():
     ],
 )
 def test_a_player_that_is_interrupted_can_be_closed(act: Callable[[Player], object]):
-    cluster, chance = Cluster(3, 4), Random(4)
+    cluster, chance = Cluster(3, 4, config=PRODUCTION), Random(4)
     cluster.run_for(500)
     with timer() as alarm:
         for _ in range(30):
@@ -242,7 +244,7 @@ def test_a_hunt_on_several_cores_that_was_interrupted_leaves_no_process_and_can_
 
 @pytest.fixture
 def run() -> Cluster:
-    cluster = Cluster(3, 4)
+    cluster = Cluster(3, 4, config=PRODUCTION)
     for number in range(10):
         cluster.submit("C1", f"SET x {number}")
         cluster.run_for(150)
@@ -342,7 +344,7 @@ def test_an_interrupt_inside_the_parquet_writer_is_neither_lost_nor_another_erro
 def test_violations_of_state_invariants_survive_an_interrupted_check(
     monkeypatch: pytest.MonkeyPatch,
 ):
-    cluster = Cluster(size=3, seed=1, checks="full")
+    cluster = Cluster(size=3, seed=1, checks="full", config=PRODUCTION)
     cluster.run_until(lambda view: view.leader)
     cluster._world.servers[cluster.leader].node.state.voted_for = None
     cluster.run_for(cluster.config.heartbeat_ms)

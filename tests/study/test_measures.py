@@ -5,9 +5,9 @@ from functools import partial
 from math import inf
 
 import pytest
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
-from raftcore import Cluster, Config, ReadMode, Rules, Submit
+from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules, Submit
 from raftcore.study import campaign, grid, measures
 from raftcore.study.raft_paper import downtime
 from raftcore.study.thesis import earliest_timeout, expected_downtime
@@ -40,7 +40,7 @@ def test_measures_of_a_run_in_which_the_leader_crashed():
 
 
 def test_a_failover_lasts_from_the_crash_of_the_only_leader_to_the_next_heartbeats():
-    run = Cluster(5, config=Config(check_quorum=False, sync_ms=0))
+    run = Cluster(5, config=Config(sync_ms=0, pre_vote=True, leader_guard=True))
     replaced = run.run_until_elected()
     run.isolate(replaced)
     second = run.run_until_elected()
@@ -81,14 +81,14 @@ def test_throughput_counts_what_was_committed_before_all_servers_restarted():
 
 
 def test_measures_of_a_run_without_anything_to_measure():
-    run = Cluster(3)
+    run = Cluster(3, config=PRODUCTION)
     assert measures.availability(run)["availability"] == 0
     for measure in (measures.commit_latency, measures.client_latency):
         assert set(measure(run).values()) == {None}
 
 
 def test_a_session_is_no_command_and_a_server_without_entries_reads_the_oldest_state():
-    run = Cluster(3, seed=2, config=Config(reads=ReadMode.STALE))
+    run = Cluster(3, seed=2, config=replace(PRODUCTION, reads=ReadMode.STALE))
     leader = run.run_until_elected()
     alone = next(server for server in run.server_ids if server != leader)
     for other in {*run.server_ids} - {alone}:
@@ -105,7 +105,7 @@ def test_a_session_is_no_command_and_a_server_without_entries_reads_the_oldest_s
 
 
 def test_overwritten_entries_are_counted():
-    run = Cluster(3)
+    run = Cluster(3, config=PRODUCTION)
     deposed = run.run_until_elected()
     run.run_for(500)
     run.isolate(deposed)
@@ -135,7 +135,7 @@ def test_sweep_varies_configuration_links_workload_and_rules():
 
 
 def test_each_field_of_config_can_be_a_parameter():
-    point = asdict(Config())
+    point = asdict(PRODUCTION)
     with ThreadPoolExecutor(1) as thread:
         table = campaign(
             under_load,
@@ -192,7 +192,7 @@ def test_wrong_options_are_named(wrong):
 
 
 def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered():
-    run = Cluster(3, 1, Config(delay_ms=(10, 10), sync_ms=0))
+    run = Cluster(3, 1, replace(PRODUCTION, delay_ms=(10, 10), sync_ms=0))
     run.client("C1").set("x", "0")
     begin_ms = run.now_ms
     for value in range(10):

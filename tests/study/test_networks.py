@@ -6,8 +6,9 @@ from statistics import fmean, quantiles, stdev
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config, Scenario
+from raftcore import PRODUCTION, Cluster, Config, Scenario
 from raftcore.study.networks import (
     FIVE_REGIONS,
     MIT_NETWORK,
@@ -32,22 +33,22 @@ def delays(config: Config) -> list[float]:
 
 
 def test_delays_follow_the_distribution():
-    gaussian = delays(Config(**normal(20, 3)))
+    gaussian = delays(replace(PRODUCTION, **normal(20, 3)))
     assert (fmean(gaussian), stdev(gaussian)) == pytest.approx((20, 3), rel=0.05)
-    assert quantiles(delays(Config(**lognormal(10, 0.5))), n=20)[::9] == pytest.approx(
+    assert quantiles(delays(replace(PRODUCTION, **lognormal(10, 0.5))), n=20)[::9] == pytest.approx(
         [4.4, 10, 22.8], rel=0.1
     )
-    assert quantiles(delays(Config(**pareto(5, 3))), n=10)[4::4] == pytest.approx(
+    assert quantiles(delays(replace(PRODUCTION, **pareto(5, 3))), n=10)[4::4] == pytest.approx(
         [6.3, 10.8], rel=0.1
     )
-    assert set(map(round, delays(Config(**empirical([2, 2, 2, 9]))))) >= {2, 9}
-    assert fmean(delays(Config(**normal(0.05, 0.01)))) == pytest.approx(0.05, rel=0.05), (
-        "as in a data centre"
-    )
+    assert set(map(round, delays(replace(PRODUCTION, **empirical([2, 2, 2, 9]))))) >= {2, 9}
+    assert fmean(delays(replace(PRODUCTION, **normal(0.05, 0.01)))) == pytest.approx(
+        0.05, rel=0.05
+    ), "as in a data centre"
 
 
 def test_quantiles_rise_from_0_to_1_and_survive_a_file():
-    config = Config(**normal(5, 3))
+    config = replace(PRODUCTION, **normal(5, 3))
     assert config.delay_quantiles[0] == 0
     assert config.delay_quantiles[-1] == 1
     assert all(one <= other for one, other in pairwise(config.delay_quantiles))
@@ -68,7 +69,7 @@ def test_an_outlier_does_not_change_the_usual_delay(usual_ms):
 
 
 def test_two_thirds_of_the_replies_are_late_in_mits_network():
-    scenario = Scenario(size=5, seed=1, config=Config(**MIT_NETWORK))
+    scenario = Scenario(size=5, seed=1, config=replace(PRODUCTION, **MIT_NETWORK))
     cluster = Cluster.from_scenario(Scenario.from_json(scenario.to_json()))
     cluster.run_for(10_000)
     sent = [event for event in cluster.trace if isinstance(event, MessageSent)]
@@ -82,7 +83,7 @@ def test_two_thirds_of_the_replies_are_late_in_mits_network():
 
 
 def test_replies_have_a_distribution_of_their_own():
-    config = Config(**normal(20, 3), **replies(normal(4, 1)))
+    config = replace(PRODUCTION, **normal(20, 3), **replies(normal(4, 1)))
     cluster, untraced = (
         Cluster(size=5, seed=1, config=config, trace=trace) for trace in (True, False)
     )
@@ -103,7 +104,9 @@ def test_replies_have_a_distribution_of_their_own():
 
 
 def test_regions_are_as_far_apart_as_measured():
-    cluster = Cluster(size=5, seed=1, config=Config(election_timeout_ms=(1_500, 3_000)))
+    cluster = Cluster(
+        size=5, seed=1, config=replace(PRODUCTION, election_timeout_ms=(1_500, 3_000))
+    )
     assert spread_over_regions(cluster) == [
         "Washington",
         "Frankfurt",
@@ -117,27 +120,27 @@ def test_regions_are_as_far_apart_as_measured():
         == pytest.approx((164, 180.4))
     )
     with pytest.raises(ConfigError, match=r"6 servers.*region.* 5"):
-        spread_over_regions(Cluster(size=6), FIVE_REGIONS)
-    two_ways = Cluster(size=2)
+        spread_over_regions(Cluster(size=6, config=PRODUCTION), FIVE_REGIONS)
+    two_ways = Cluster(size=2, config=PRODUCTION)
     spread_over_regions(two_ways, {("A", "B"): 100, ("B", "A"): 300}, jitter=0)
     assert [two_ways.view.links[ends].delay_ms[0] for ends in (("S1", "S2"), ("S2", "S1"))] == [
         50,
         150,
     ]
     with pytest.raises(ConfigError, match="none for A and C"):
-        spread_over_regions(Cluster(size=3), {("A", "B"): 10, ("B", "C"): 20})
+        spread_over_regions(Cluster(size=3, config=PRODUCTION), {("A", "B"): 10, ("B", "C"): 20})
 
 
 @pytest.mark.parametrize("wrong", [(0, 2), (0,), (0.1, 1), (0, 0.5), (0, 0.6, 0.5, 1), ("a", 1), 3])
 def test_wrong_quantiles_are_refused(wrong):
     with pytest.raises(ConfigError, match=r"delay_quantiles=.*from 0 to 1"):
-        Config(delay_quantiles=wrong)
+        replace(PRODUCTION, delay_quantiles=wrong)
 
 
 @pytest.mark.parametrize("wrong", [(5,), (5, 4), (-1, 5), (0, inf), (nan, nan), ("a", 1), 3])
 def test_wrong_delays_of_replies_are_refused(wrong):
     with pytest.raises(ConfigError, match=r"late_replies_ms=.*two or more"):
-        Config(late_replies_ms=wrong)
+        replace(PRODUCTION, late_replies_ms=wrong)
 
 
 @pytest.mark.parametrize(

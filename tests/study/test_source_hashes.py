@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from raftcore import Crash, Scenario
+from raftcore import PRODUCTION, Crash, Scenario
 from raftcore.study import grid
 from raftcore.study.source_hashes import hash_sources
 
@@ -71,7 +71,10 @@ def test_the_text_of_this_lab_does_not_count(monkeypatch: pytest.MonkeyPatch) ->
 
 def test_values_with_the_same_summary_have_different_hashes():
     one, other = (
-        partial(print, {"runs": [Scenario(size=3, seed=1, actions=(Crash(1.0, server),))]})
+        partial(
+            print,
+            {"runs": [Scenario(size=3, seed=1, actions=(Crash(1.0, server),), config=PRODUCTION)]},
+        )
         for server in ("S1", "S2")
     )
     assert hash_sources(one, None, [{}]) != hash_sources(other, None, [{}])

@@ -80,7 +80,7 @@ TEXT = Scenario(size=3, seed=7, actions=ACTIONS).to_json()
             TEXT.replace('"raftlab scenario"', '"raftlab recording"'),
             "has the format 'raftlab recording'",
         ),
-        (TEXT.replace('"version": 1', '"version": 2'), "only up to version 1"),
+        (TEXT.replace('"version": 2', '"version": 3'), "only up to version 2"),
         (
             TEXT.replace('"seed": 7', '"seed": "x"'),
             "damaged scenario: Expected `int`, got `str` - at `$.scenario.seed`",

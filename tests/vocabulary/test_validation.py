@@ -311,7 +311,7 @@ def test_durations_with_a_unit_are_no_numbers(duration: Any) -> None:
 def test_numpy_booleans_are_booleans() -> None:
     assert as_bool(np.True_) is True
     assert repr(Link((1.0, 2.0), up=np.False_)) == repr(Link((1.0, 2.0), up=False))
-    assert repr(Config(pre_vote=np.False_)) == repr(Config(pre_vote=False))
+    assert repr(Config(pre_vote=np.True_)) == repr(Config(pre_vote=True))
     assert repr(DiskState(sync_fails=np.True_)) == repr(DiskState(sync_fails=True))
     assert repr(Bounds(slow_disks=np.True_)) == repr(Bounds(slow_disks=True))
     for wrong in (np.True_, np.float64(1.0), "1", None):

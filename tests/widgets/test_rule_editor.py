@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 from helpers.waiting import wait_until
 
-from raftcore import FIGURE_2, Cluster
+from raftcore import FIGURE_2, PRODUCTION, Cluster
 from widgets import Lab, RuleEditor, rule_editor
 from widgets.rule_editor import RULES, source_of
 
@@ -14,7 +14,7 @@ VOTE = "answer_request_vote"
 
 @pytest.fixture
 def lab() -> Iterator[Lab]:
-    with Lab(Cluster(size=3), playing=False) as lab:
+    with Lab(Cluster(size=3, config=PRODUCTION), playing=False) as lab:
         yield lab
 
 

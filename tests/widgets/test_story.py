@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import BASIC, Cluster
+from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab, Step, Story
@@ -24,7 +24,7 @@ def _time_passes_only_in_play(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def cluster() -> Cluster:
-    cluster = Cluster(seed=2, config=BASIC)
+    cluster = Cluster(seed=2)
     cluster.run_for(400)
     cluster.crash("S2")
     cluster.run_for(500)

@@ -7,7 +7,7 @@ import time
 
 from pysyncobj import SyncObj, SyncObjConf, replicated
 
-from raftcore import Cluster, Set
+from raftcore import PRODUCTION, Cluster, Set
 from tools.bench.measurement import Measurement, best_of, rate
 
 IN_FLIGHT = 100
@@ -22,7 +22,7 @@ def through_clients() -> float:
     """With 100 real clients that have one command in flight each, find the leader, and wait for its
     reply over the network.
     """
-    cluster = Cluster(size=3, seed=3, trace=False)
+    cluster = Cluster(size=3, seed=3, trace=False, config=PRODUCTION)
     cluster.run_for(1_000)
     names = [f"C{number}" for number in range(1, IN_FLIGHT + 1)]
     each = COMMANDS // IN_FLIGHT

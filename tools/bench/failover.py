@@ -10,14 +10,17 @@ from collections.abc import Callable
 from math import floor
 from random import Random
 
-from raftcore import Config, Scenario
+from msgspec.structs import replace
+
+from raftcore import PRODUCTION, Scenario
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from tools.bench.measurement import Measurement
 
 TRIALS = 2_000
 TICK_MS = 10.0
-CONFIG = Config(
+CONFIG = replace(
+    PRODUCTION,
     election_timeout_ms=(10 * TICK_MS, 20 * TICK_MS),
     heartbeat_ms=TICK_MS,
     delay_ms=(TICK_MS, TICK_MS),

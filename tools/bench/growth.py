@@ -2,7 +2,9 @@
 
 from collections.abc import Callable
 
-from raftcore import Cluster, Config, Set
+from msgspec.structs import replace
+
+from raftcore import PRODUCTION, Cluster, Set
 from tools.bench.measurement import Measurement, best_of, processor_s
 from widgets import Lab
 from widgets.play.player import Player
@@ -13,7 +15,7 @@ FRAMES, FRAME_GROWTH = 10, 1.2
 
 def idle_second(events: int) -> Callable[[], object]:
     """One more second for five idle servers whose trace has this many events."""
-    cluster = Cluster(size=5, seed=5)
+    cluster = Cluster(size=5, seed=5, config=PRODUCTION)
     while len(cluster.trace) < events:
         cluster.run_for(1_000)
     return lambda: cluster.run_for(1_000)
@@ -21,7 +23,7 @@ def idle_second(events: int) -> Callable[[], object]:
 
 def command(entries: int) -> Callable[[], object]:
     """One more command for three servers whose logs have this many entries."""
-    cluster = Cluster(size=3, seed=5, config=Config(snapshot_every=0))
+    cluster = Cluster(size=3, seed=5, config=replace(PRODUCTION, snapshot_every=0))
     cluster.run_until(lambda view: view.leader is not None)
     for client in range(1, 101):
         for number in range(entries // 100):
@@ -59,7 +61,7 @@ def frames_per_s(cluster: Cluster, keys: int) -> float:
 
 def filled(entries: int, keys: int) -> Cluster:
     """Five servers that have applied this many writes, and kept them all in their logs."""
-    cluster = Cluster(size=5, seed=5, config=Config(snapshot_every=0))
+    cluster = Cluster(size=5, seed=5, config=replace(PRODUCTION, snapshot_every=0))
     cluster.run_for(20_000)  # in a run's first seconds, the liveness check has nothing to do
     for number in range(entries):
         cluster.client("C1").set(f"order:{number % keys}", f"parcel-{number}")

@@ -40,8 +40,11 @@ RERUNS = 20
 LAPTOP: ViewportSize = {"width": 1366, "height": 657}
 THROTTLING = 4
 
-IMPORTS = "import threading, time\nfrom raftcore import Cluster\nfrom widgets import Lab, LivePlot"
-LAB = "cluster = Cluster(size=5, seed=7)\nlab = Lab(cluster)\nlab"
+IMPORTS = (
+    "import threading, time\nfrom raftcore import PRODUCTION, Cluster\n"
+    "from widgets import Lab, LivePlot"
+)
+LAB = "cluster = Cluster(size=5, seed=7, config=PRODUCTION)\nlab = Lab(cluster)\nlab"
 SLIDER = "import ipywidgets\nipywidgets.IntSlider()"
 LOAD = """
 loading = True
@@ -56,7 +59,7 @@ def load(cluster, clients):
 threading.Thread(target=load, args=(cluster, 5), daemon=True).start()
 """
 CHAOS = """
-cluster = Cluster(size=9, seed=7)
+cluster = Cluster(size=9, seed=7, config=PRODUCTION)
 for source in cluster.view.servers:
     for target in cluster.view.servers:
         if source != target:

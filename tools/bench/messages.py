@@ -4,7 +4,7 @@ simpy processes.
 
 import simpy
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.vocabulary.events import MessageDelivered
 from tools.bench.measurement import Measurement, best_of, processor_s, rate
 
@@ -37,7 +37,7 @@ def ping_pong(messages: int = 3_000) -> float:
 
 def heartbeats() -> float:
     """Messages that five idle servers deliver per second, with a trace."""
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     cluster.run_for(1_000)
     before = len(cluster.trace)
     seconds = processor_s(lambda: cluster.run_for(SPAN_MS))

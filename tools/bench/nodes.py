@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.custom_rules.rulebook import AnyNode
 from tests.helpers.go_raft import build_go_raft
 from tests.solutions.plain_raft import PlainRaft
@@ -22,7 +22,7 @@ ROUNDS = 7
 
 def runs_per_s(node: AnyNode) -> float:
     began = time.perf_counter()
-    with Cluster(size=5, node=node) as cluster:
+    with Cluster(size=5, node=node, config=PRODUCTION) as cluster:
         for number in range(200):
             cluster.submit(f"C{number % 4 + 1}", f"SET x {number}")
             if number % 10 == 0:

@@ -6,7 +6,7 @@ from tempfile import TemporaryDirectory
 
 import pandas as pd
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.commands import Get, Set
@@ -20,7 +20,7 @@ ROUNDS = 3
 
 def idle_and_busy() -> Cluster:
     """Five servers that are idle half of the time, and serve three clients in the other half."""
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     number = 0
     while len(cluster.trace) < EVENTS:
         cluster.run_for(SPAN_MS)
@@ -37,7 +37,7 @@ def idle_and_busy() -> Cluster:
 
 def ten_busy_minutes() -> None:
     """Five servers get 50 writes a second, and the leader crashes every 10 s."""
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     cluster.start_workload(rate=50, read_share=0)
     cluster.start_nemesis("crash", every_ms=10_000, leader_share=1)
     cluster.run_for(600_000)

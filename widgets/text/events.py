@@ -201,7 +201,8 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.QuorumHeard: (
         "elections",
         lambda e: (
-            f"{e.server} heard from a majority; its lease lasts until {e.lease_until_ms:,.0f} ms"
+            f"{e.server} heard from a majority; with leader stickiness, its lease lasts until "
+            f"{e.lease_until_ms:,.0f} ms"
         ),
     ),
     events.ConfigurationChanged: ("membership", role_in_cluster),

@@ -29,6 +29,10 @@ READ_MODES = {
         "only this mode may miss a write (thesis 6.4)."
     ),
 }
+NO_LEASES = (
+    "Here this works like READ_INDEX, since leases need leader stickiness. "
+    "Use config=PRODUCTION (thesis 6.4.1)."
+)
 SERVED_READS = {
     ReadMode.READ_INDEX: "a majority confirmed that it still leads (thesis 6.4)",
     ReadMode.LEASE: "its lease had not ended (thesis 6.4.1)",

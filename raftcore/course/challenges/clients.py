@@ -1,5 +1,7 @@
 """Challenges about what clients see (§8, thesis ch. 6)."""
 
+from msgspec.structs import replace
+
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader, lose_answer
@@ -16,12 +18,12 @@ from raftcore.vocabulary.actions import (
 )
 from raftcore.vocabulary.basic_types import ClientId, Index
 from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import Applied, Completed, Invoked
 
 # ---- an old value
 
-LEASES = Config(reads=ReadMode.LEASE, election_timeout_ms=(800.0, 850.0))
+LEASES = replace(PRODUCTION, reads=ReadMode.LEASE, election_timeout_ms=(800.0, 850.0))
 """The narrow range leaves time for a write between the election of a new leader and the end of the
 old one's lease.
 """
@@ -190,7 +192,10 @@ CLIENTS = (
             "it applied twice."
         ),
         start=lambda seed: cluster_with_leader(
-            seed, size=3, config=Config(client_sessions=False, client_retry_ms=100.0), clients=1
+            seed,
+            size=3,
+            config=replace(PRODUCTION, client_sessions=False, client_retry_ms=100.0),
+            clients=1,
         ),
         allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
         budget=4,
@@ -212,7 +217,10 @@ CLIENTS = (
             "up after a second."
         ),
         start=lambda seed: cluster_with_leader(
-            seed, size=3, config=Config(client_retry_ms=2_000.0, client_limit_ms=1_000.0), clients=1
+            seed,
+            size=3,
+            config=replace(PRODUCTION, client_retry_ms=2_000.0, client_limit_ms=1_000.0),
+            clients=1,
         ),
         allowed=(Submit, SetLink, DropMessage, Partition, Isolate, Heal),
         budget=5,

@@ -174,9 +174,7 @@ MEMBERSHIP = (
             "Make a removed server depose {leader}. These servers have neither pre-vote nor "
             "leader stickiness."
         ),
-        start=lambda seed: cluster_with_leader(
-            seed, size=4, config=Config(pre_vote=False, leader_guard=False)
-        ),
+        start=lambda seed: cluster_with_leader(seed, size=4, config=Config(check_quorum=True)),
         allowed=(ChangeMembership, Isolate, Partition, SetLink, Heal),
         budget=6,
         par=3,

@@ -129,9 +129,7 @@ PARTITIONS = (
     ChallengeSpec(
         name="One cut link",
         goal="Cut a single link, so that the leader changes twice. These servers have no pre-vote.",
-        start=lambda seed: cluster_with_leader(
-            seed, config=Config(pre_vote=False, leader_guard=False)
-        ),
+        start=lambda seed: cluster_with_leader(seed, config=Config(check_quorum=True)),
         allowed=(SetLink,),
         budget=1,
         par=1,

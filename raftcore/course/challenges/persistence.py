@@ -2,18 +2,22 @@
 server answers).
 """
 
+from msgspec.structs import replace
+
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, FlipBit, Restart, SetDisk, Submit
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import Completed, Halted
 
 # ---- a slow disk
 
-SHORT_TIMEOUTS = Config(election_timeout_ms=(40.0, 80.0), heartbeat_ms=10.0, delay_ms=(1.0, 3.0))
+SHORT_TIMEOUTS = replace(
+    PRODUCTION, election_timeout_ms=(40.0, 80.0), heartbeat_ms=10.0, delay_ms=(1.0, 3.0)
+)
 
 
 def judge_slow_disk(start: ClusterView) -> Judge:

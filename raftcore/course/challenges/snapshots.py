@@ -1,5 +1,7 @@
 """Challenges about snapshots (§7)."""
 
+from msgspec.structs import replace
+
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
@@ -15,11 +17,13 @@ from raftcore.vocabulary.actions import (
     TakeSnapshot,
 )
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import Crashed, MessageDelivered, SnapshotInstalled
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 
-FEW_IN_FLIGHT = Config(snapshot_every=0, max_entries_per_message=1, max_messages_in_flight=1)
+FEW_IN_FLIGHT = replace(
+    PRODUCTION, snapshot_every=0, max_entries_per_message=1, max_messages_in_flight=1
+)
 """After a snapshot, a leader keeps as many entries as may be in flight: here one."""
 
 # ---- a follower that is too far behind
@@ -69,7 +73,10 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
 
 def start_interrupted_snapshot(seed: int) -> Cluster:
     cluster = cluster_with_leader(
-        seed, size=3, config=Config(snapshot_every=0, snapshot_chunk_bytes=32), clients=1
+        seed,
+        size=3,
+        config=replace(PRODUCTION, snapshot_every=0, snapshot_chunk_bytes=32),
+        clients=1,
     )
     leader, other, _ = in_ring_order(cluster.view)
     cluster.crash(other)

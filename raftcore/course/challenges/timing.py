@@ -96,7 +96,7 @@ def judge_availability(start: ClusterView) -> Judge:
 
 
 def start_lossy(seed: int) -> Cluster:
-    cluster = cluster_with_leader(seed, config=Config(pre_vote=False, leader_guard=False))
+    cluster = cluster_with_leader(seed, config=Config(check_quorum=True))
     _, one, other, *_ = in_ring_order(cluster.view)
     cluster.crash(one)
     cluster.crash(other)
@@ -170,7 +170,9 @@ TIMING = (
             "Get ten terms in a row without a leader by changing only the timing. These servers "
             "have no pre-vote."
         ),
-        start=lambda seed: cluster_with_leader(seed, config=Config(pre_vote=False)),
+        start=lambda seed: cluster_with_leader(
+            seed, config=Config(check_quorum=True, leader_guard=True)
+        ),
         allowed=(SetConfig,),
         budget=2,
         par=1,

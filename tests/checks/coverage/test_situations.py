@@ -38,6 +38,7 @@ from helpers.coverage_plays import (
     two_writers,
 )
 from helpers.trace_builder import TraceBuilder, no_op, put
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
@@ -48,7 +49,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import TimeOut
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, REPLICATE
 from raftcore.vocabulary.commands import Cas, Get, ReadMode
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.reasons import Reason
 
 PLAYS: dict[str, tuple[Play, Play]] = {
@@ -197,7 +198,7 @@ PLAYS: dict[str, tuple[Play, Play]] = {
         on_a_lossy_link(arrives(1), arrives(2)),
     ),
     "clock rate changed": (emits((ev.ClockRateChanged, "S1", 1.1)), nothing),
-    "timing changed": (emits((ev.ConfigChanged, Config(loss=0.1))), nothing),
+    "timing changed": (emits((ev.ConfigChanged, replace(PRODUCTION, loss=0.1))), nothing),
     "sync failed": (halted(sync_fails=True), halted(capacity_bytes=9)),
     "disk full": (halted(capacity_bytes=9), halted(sync_ms=40.0)),
     "disk damaged": (emits((ev.DiskDamaged, "S1", "a bit")), nothing),
@@ -250,7 +251,7 @@ def test_a_situation_is_kept_with_where_it_first_came_about() -> None:
 
 
 def test_situations_do_not_depend_on_portions() -> None:
-    cluster = Cluster(5, seed=3)
+    cluster = Cluster(5, seed=3, config=PRODUCTION)
     cluster.run_for(1_000)
     cluster.crash(cluster.leader)
     cluster.submit("C1", "SET x 1")

@@ -4,7 +4,7 @@ from helpers.explained_runs import led_by_s1, time_out_s1
 from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
 
-from raftcore import Cluster, Config, Role
+from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.checks.explain import why_no_leader
 from raftcore.checks.explain.election import first_election_timeout
 from raftcore.trace.view import ClusterView
@@ -48,7 +48,7 @@ def test_followers_notice_a_cut_off_leader_later() -> None:
 
 
 def test_timers_still_run() -> None:
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     cluster.run_for(50)
     ends_ms, first = min((ends_ms, name) for name, ends_ms in deadlines(cluster.view).items())
     assert why_no_leader(cluster.view) == Mentions(
@@ -115,7 +115,7 @@ def test_the_links_leave_no_majority() -> None:
 
 
 def test_a_split_vote() -> None:
-    cluster = Cluster(size=4, seed=1, config=Config(pre_vote=False))
+    cluster = Cluster(size=4, seed=1, config=Config(check_quorum=True, leader_guard=True))
     cluster.run_for(150)
     for name in ("S1", "S2"):
         cluster.time_out(name)
@@ -129,7 +129,7 @@ def test_a_split_vote() -> None:
 
 
 def test_each_candidate_votes_for_itself() -> None:
-    cluster = Cluster(size=3, seed=1, config=Config(pre_vote=False))
+    cluster = Cluster(size=3, seed=1, config=Config(check_quorum=True, leader_guard=True))
     for name in ("S1", "S2", "S3"):
         cluster.time_out(name)
     assert why_no_leader(cluster.view) == Mentions(
@@ -138,7 +138,7 @@ def test_each_candidate_votes_for_itself() -> None:
 
 
 def test_a_vote_is_not_split_while_a_candidate_can_still_win() -> None:
-    cluster = Cluster(size=4, seed=1, config=Config(pre_vote=False))
+    cluster = Cluster(size=4, seed=1, config=Config(check_quorum=True, leader_guard=True))
     for name in ("S1", "S2"):
         cluster.time_out(name)
     assert why_no_leader(cluster.view) == Mentions(
@@ -166,7 +166,7 @@ def test_a_vote_in_flight_counts_as_given() -> None:
 
 
 def test_a_candidate_whose_log_is_behind() -> None:
-    cluster = led_by_s1(3, Config(client_sessions=False, pre_vote=False, leader_guard=False))
+    cluster = led_by_s1(3, Config(client_sessions=False, check_quorum=True))
     cluster.isolate("S3")
     cluster.client("C1").set("x", "1")
     cluster.crash("S1")
@@ -197,7 +197,7 @@ def test_a_server_lacks_pre_votes() -> None:
 
 
 def test_a_new_leader_has_no_followers_yet() -> None:
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     time_out_s1(cluster)
     cluster.run_until(lambda view: bool(view.leaders))
     assert why_no_leader(cluster.view) == Mentions(
@@ -206,7 +206,7 @@ def test_a_new_leader_has_no_followers_yet() -> None:
 
 
 def test_a_removed_server_in_a_later_term_does_not_determine_the_configuration() -> None:
-    cluster = led_by_s1(4, Config(client_sessions=False, pre_vote=False))
+    cluster = led_by_s1(4, Config(client_sessions=False, check_quorum=True, leader_guard=True))
     cluster.isolate("S2")
     cluster.remove_server("S2")
     cluster.run_for(1_500)
@@ -224,9 +224,9 @@ def test_a_removed_server_in_a_later_term_does_not_determine_the_configuration()
 def test_refusals_and_missing_answers_differ() -> None:
     refused = "S2 and S3 refused … leader or starting … thesis 4.2.3"
     for config, asks, section in (
-        (Config(), "S1 … pre-votes … term 1 … has 1 … 2 of 3", "Thesis 9.6"),
+        (PRODUCTION, "S1 … pre-votes … term 1 … has 1 … 2 of 3", "Thesis 9.6"),
         (
-            Config(pre_vote=False),
+            Config(check_quorum=True, leader_guard=True),
             "S1 … candidate … term 1 … 1 vote … 2 of 3",
             "§5.2",
         ),

@@ -9,8 +9,9 @@ from helpers.explained_runs import PLAIN, ask_s1, led_by_s1, time_out_s1
 from helpers.golden import Golden
 from helpers.mentions import Mentions
 from helpers.recorded_runs import SEEDS, run_of
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config, ReadMode, Reason, Rules
+from raftcore import PRODUCTION, Cluster, Config, ReadMode, Reason, Rules
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.consensus.election import deny_vote
 from raftcore.consensus.state import NodeState
@@ -62,7 +63,7 @@ def conflicting_logs() -> Cluster:
 
 def slow_client() -> Cluster:
     """A run in which a session expires before its client's next command arrives."""
-    cluster = led_by_s1(3, Config(session_timeout_ms=400))
+    cluster = led_by_s1(3, replace(PRODUCTION, session_timeout_ms=400))
     cluster.client("C1").set("x", "1")
     for server in cluster.server_ids:
         cluster.set_link("C1", server, delay_ms=(900, 900))
@@ -125,7 +126,7 @@ def test_a_refused_vote_names_the_rule() -> None:
 
 
 def test_a_server_that_has_just_started_refuses_to_vote() -> None:
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.time_out("S1")
     cluster.run_for(40)
     denied = [event for event in cluster.trace if isinstance(event, VoteDenied)]
@@ -138,7 +139,10 @@ def test_a_custom_rule_may_refuse_for_an_unusual_reason() -> None:
         return deny_vote(me, Reason.LOG_GAP)
 
     cluster = Cluster(
-        size=3, seed=1, config=Config(pre_vote=False), rules=Rules(answer_request_vote=never)
+        size=3,
+        seed=1,
+        config=Config(check_quorum=True, leader_guard=True),
+        rules=Rules(answer_request_vote=never),
     )
     time_out_s1(cluster)
     cluster.run_until(lambda view: len(view.servers["S1"].denied) == 2)
@@ -176,7 +180,7 @@ def test_a_request_and_its_answer_are_in_flight() -> None:
 
 
 def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
-    cluster = led_by_s1(3, Config())
+    cluster = led_by_s1(3, PRODUCTION)
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(
         lambda view: any(message.target == "C1" for message in view.messages.values())
@@ -220,7 +224,7 @@ def test_a_redirect_is_in_flight() -> None:
 
 
 def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
-    for config, what in ((PLAIN, "the command"), (Config(), "the session that C1 needs first")):
+    for config, what in ((PLAIN, "the command"), (PRODUCTION, "the session that C1 needs first")):
         cluster = led_by_s1(config=config)
         cluster.partition(["S1", "S2"])
         ask_s1(cluster, wait_ms=100)
@@ -231,7 +235,7 @@ def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
 
 
 def test_the_answer_was_lost() -> None:
-    cluster = led_by_s1(3, Config())
+    cluster = led_by_s1(3, PRODUCTION)
     cluster.client("C1").set("x", "1")
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
@@ -253,7 +257,7 @@ def test_a_read_waits_for_a_majority() -> None:
 
 
 def test_a_read_waits_for_an_entry_of_the_leaders_own_term() -> None:
-    cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(20, 20)))
+    cluster = Cluster(size=3, seed=1, config=replace(PRODUCTION, delay_ms=(20, 20)))
     time_out_s1(cluster)
     cluster.run_until(lambda view: bool(view.leaders))
     cluster.set_link("C1", "S1", delay_ms=(0, 0))
@@ -344,9 +348,7 @@ def test_the_request_or_the_answer_was_dropped() -> None:
 
 
 def test_a_stale_read_needs_no_leader() -> None:
-    cluster = led_by_s1(
-        3, Config(client_sessions=False, reads=ReadMode.STALE, pre_vote=False, leader_guard=False)
-    )
+    cluster = led_by_s1(3, Config(client_sessions=False, reads=ReadMode.STALE, check_quorum=True))
     cluster.set_link("S3", "C1", up=False)
     cluster.submit("C1", "GET x", through="S3")
     cluster.run_for(50)

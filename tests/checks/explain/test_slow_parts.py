@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from raftcore import BASIC, Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
 from raftcore.staging import led_by_s1
 
@@ -28,7 +28,7 @@ def stuck(fault: Fault, config: Config) -> Cluster:
 
 
 def test_a_former_leader_waits_for_its_disk_and_its_log_is_not_blamed():
-    cluster = stuck(lambda cluster: cluster.set_disk("S1", sync_ms=60_000), Config())
+    cluster = stuck(lambda cluster: cluster.set_disk("S1", sync_ms=60_000), PRODUCTION)
     cluster.run_for(1_000)
     said = why_no_leader(cluster.view)
     assert "disk" in said
@@ -37,7 +37,7 @@ def test_a_former_leader_waits_for_its_disk_and_its_log_is_not_blamed():
 
 @pytest.mark.parametrize("fault, word", OF_THE_FOLLOWER)
 def test_the_fault_that_prevents_an_election_is_named(fault: Fault, word: str):
-    cluster = stuck(fault, Config())
+    cluster = stuck(fault, PRODUCTION)
     cluster.run_for(1_000)
     assert cluster.leader is None
     assert word in why_no_leader(cluster.view)
@@ -45,13 +45,13 @@ def test_the_fault_that_prevents_an_election_is_named(fault: Fault, word: str):
 
 @pytest.mark.parametrize("fault, word", OF_THE_FOLLOWER)
 def test_the_fault_that_prevents_a_commit_is_named(fault: Fault, word: str):
-    view = stuck(fault, BASIC).view
+    view = stuck(fault, Config(snapshot_every=0)).view
     assert word in why_not_committed(view, view.servers["S1"].log.last_index)
     assert word in why_pending(view, view.pending["C2"])
 
 
 def test_a_fast_clock_that_deposes_leaders_is_named():
-    cluster = stuck(lambda cluster: cluster.set_clock_rate("S2", 50), BASIC)
+    cluster = stuck(lambda cluster: cluster.set_clock_rate("S2", 50), Config(snapshot_every=0))
     cluster.run_for(1_000)
     assert cluster.leader is None
     assert "clock" in why_no_leader(cluster.view)

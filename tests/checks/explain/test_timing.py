@@ -2,8 +2,9 @@
 
 import pytest
 from helpers.mentions import Mentions
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks.explain.election import why_no_leader
 from raftcore.checks.explain.timing import timing_problem
 
@@ -16,35 +17,38 @@ LATE_VOTES = (
 @pytest.mark.parametrize(
     "config, sentence",
     [
-        (Config(), ""),
-        (Config(delay_ms=(10, 100)), LATE_VOTES),
-        (Config(delay_ms=(10, 100), election_timeout_ms=(203, 300)), ""),
+        (PRODUCTION, ""),
+        (replace(PRODUCTION, delay_ms=(10, 100)), LATE_VOTES),
+        (replace(PRODUCTION, delay_ms=(10, 100), election_timeout_ms=(203, 300)), ""),
         (
-            Config(sync_ms=80),
+            replace(PRODUCTION, sync_ms=80),
             "Votes … 200 ms … shortest … 150 ms",
         ),
         (
-            Config(heartbeat_ms=145),
+            replace(PRODUCTION, heartbeat_ms=145),
             ("Heartbeats … 156 ms … shortest … 150 ms"),
         ),
-        (Config(heartbeat_ms=145, delay_ms=(20, 20)), ""),
+        (replace(PRODUCTION, heartbeat_ms=145, delay_ms=(20, 20)), ""),
         (
-            Config(heartbeat_ms=145, delay_ms=(20, 20), sync_ms=5),
+            replace(PRODUCTION, heartbeat_ms=145, delay_ms=(20, 20), sync_ms=5),
             "Heartbeats may arrive 150 ms apart",
         ),
-        (Config(heartbeat_ms=139), "Heartbeats may arrive 150 ms apart"),
-        (Config(delay_ms=(10, 74)), "Votes … 150 ms"),
-        (Config(election_timeout_ms=(150, 150)), ""),
+        (replace(PRODUCTION, heartbeat_ms=139), "Heartbeats may arrive 150 ms apart"),
+        (replace(PRODUCTION, delay_ms=(10, 74)), "Votes … 150 ms"),
+        (replace(PRODUCTION, election_timeout_ms=(150, 150)), ""),
         (
-            Config(election_timeout_ms=(150, 192), pre_vote=False),
+            Config(election_timeout_ms=(150, 192), check_quorum=True, leader_guard=True),
             "differ … 42 ms … votes … 42 ms",
         ),
-        (Config(election_timeout_ms=(150, 193), pre_vote=False), ""),
+        (Config(election_timeout_ms=(150, 193), check_quorum=True, leader_guard=True), ""),
         (
-            Config(election_timeout_ms=(150, 160), heartbeat_ms=80, delay_ms=(20, 50)),
+            replace(PRODUCTION, election_timeout_ms=(150, 160), heartbeat_ms=80, delay_ms=(20, 50)),
             "heartbeat … majority … answered",
         ),
-        (Config(election_timeout_ms=(150, 161), heartbeat_ms=80, delay_ms=(20, 50)), ""),
+        (
+            replace(PRODUCTION, election_timeout_ms=(150, 161), heartbeat_ms=80, delay_ms=(20, 50)),
+            "",
+        ),
     ],
 )
 def test_values_that_violate_the_timing_requirement_are_explained(
@@ -55,7 +59,7 @@ def test_values_that_violate_the_timing_requirement_are_explained(
 
 
 def test_a_missing_leader_is_explained_with_the_present_timing() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     assert "§5.6" not in why_no_leader(cluster.view)
     cluster.set_config(delay_ms=(10, 100))
     assert why_no_leader(cluster.view).startswith(f"{LATE_VOTES} No server is a candidate yet")

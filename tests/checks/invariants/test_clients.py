@@ -5,6 +5,7 @@ runs that are correct.
 import pytest
 from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op, put
+from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
@@ -22,11 +23,11 @@ from raftcore.vocabulary.commands import (
     ReadMode,
     Set,
 )
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.messages import Entry
 
-DEFAULTS = Config()
-NO_SESSIONS = Config(client_sessions=False)
+DEFAULTS = PRODUCTION
+NO_SESSIONS = replace(PRODUCTION, client_sessions=False)
 
 
 def found(trace: TraceBuilder) -> list[str]:
@@ -381,7 +382,7 @@ def test_a_read_in_stale_mode_may_be_stale() -> None:
 def test_lease_reads_are_checked_while_clocks_stay_within_the_drift(
     tampering, is_checked: bool
 ) -> None:
-    trace = written(Config(reads=ReadMode.LEASE))
+    trace = written(replace(PRODUCTION, reads=ReadMode.LEASE))
     trace.complete(2, Set("x", "2"), 3)
     tampering(trace)
     trace.invoke(1, Get("x"), client="C2")
@@ -410,9 +411,10 @@ def test_a_stale_lease_read_is_no_violation_while_clocks_differ_too_much() -> No
         delay_ms=(0.1, 0.1),
         sync_ms=0.0,
         reads=ReadMode.LEASE,
-        pre_vote=False,
         client_sessions=False,
         client_retry_ms=60.0,
+        check_quorum=True,
+        leader_guard=True,
     )
     cluster = Cluster(3, seed=0, config=config)
     cluster.run_for(3_000)

@@ -6,7 +6,7 @@ import pytest
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
-from raftcore import Cluster, Config
+from raftcore import PRODUCTION, Cluster
 from raftcore.checks.liveness.eligible_leaders import (
     all_healthy,
     can_communicate,
@@ -23,7 +23,7 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
-CONFIG = Config()
+CONFIG = PRODUCTION
 HEALTHY = Link(CONFIG.delay_ms)
 
 
@@ -32,7 +32,7 @@ HEALTHY = Link(CONFIG.delay_ms)
     [{"sync_fails": True}, {"loses_writes": True}, {"sync_ms": 2.0}, {"capacity_bytes": 1 << 30}],
 )
 def test_server_with_any_disk_fault_is_not_healthy(fault: dict[str, Any]) -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     cluster.set_disk("S1", **fault)
     assert [is_healthy(server, cluster.config) for server in cluster.view.servers.values()] == [
         False,
@@ -144,12 +144,12 @@ def test_eligible_leaders_have_the_votes_of_a_quorum(
 
 def test_network_must_be_fast_and_lose_nothing() -> None:
     assert has_reliable_network(CONFIG)
-    assert not has_reliable_network(Config(loss=0.01))
-    assert not has_reliable_network(Config(delay_ms=(10, 100)))
-    assert not has_reliable_network(Config(election_timeout_ms=(150, 192))), (
+    assert not has_reliable_network(replace(PRODUCTION, loss=0.01))
+    assert not has_reliable_network(replace(PRODUCTION, delay_ms=(10, 100)))
+    assert not has_reliable_network(replace(PRODUCTION, election_timeout_ms=(150, 192))), (
         "in a joint configuration, votes may be split for ever"
     )
-    assert has_reliable_network(Config(election_timeout_ms=(150, 193)))
+    assert has_reliable_network(replace(PRODUCTION, election_timeout_ms=(150, 193)))
 
 
 @pytest.mark.parametrize(
@@ -158,7 +158,9 @@ def test_network_must_be_fast_and_lose_nothing() -> None:
 def test_timeouts_are_those_of_the_fastest_running_clock(
     rate: float, timeouts_ms: tuple[float, float] | None
 ) -> None:
-    cluster = Cluster(3, config=Config(election_timeout_ms=(150, 300), heartbeat_ms=50))
+    cluster = Cluster(
+        3, config=replace(PRODUCTION, election_timeout_ms=(150, 300), heartbeat_ms=50)
+    )
     cluster.set_clock_rate("S1", rate)
     cluster.set_clock_rate("S2", 100)
     cluster.crash("S2")
@@ -189,7 +191,7 @@ def test_server_may_lead_badly_if_its_quorum_needs_a_faulty_link(
 
 
 def test_server_with_a_slow_disk_may_lead_badly_while_it_runs_with_a_quorum() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     cluster.set_disk("S1", sync_ms=100)
     assert may_lead_badly(cluster.view, CONFIG, cluster.view.servers["S1"])
     cluster.pause("S1")

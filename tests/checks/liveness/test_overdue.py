@@ -9,7 +9,7 @@ from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
-from raftcore import Config
+from raftcore import PRODUCTION, Config
 from raftcore._support.persistent_map import Map
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
@@ -28,7 +28,7 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
-CONFIG = Config()
+CONFIG = PRODUCTION
 WAIT_MS, ANSWER_MS = convergence_limit_ms(CONFIG), answer_limit_ms(CONFIG, 3)
 NOW_MS = 50_000.0
 CUT = Link(CONFIG.delay_ms, up=False)
@@ -159,7 +159,7 @@ def test_follower_may_take_time_to_receive_a_large_snapshot(
     )
     missing = found(
         view(leader, member("S2", 0), entries=5, largest_snapshot_bytes=size_bytes),
-        config=Config(snapshot_chunk_bytes=500),
+        config=replace(PRODUCTION, snapshot_chunk_bytes=500),
     )
     assert (missing is not None) is is_overdue
 
@@ -169,8 +169,8 @@ def test_connected_quorum_must_have_a_leader() -> None:
     missing = found(now)
     assert missing is not None
     assert missing.sentence == Mentions(f"{WAIT_MS:,.0f} ms S1 … quorum … no leader … majority")
-    assert found(now, config=Config(pre_vote=False)) is None
-    assert found(now, config=Config(loss=0.1)) is None
+    assert found(now, config=Config(check_quorum=True, leader_guard=True)) is None
+    assert found(now, config=replace(PRODUCTION, loss=0.1)) is None
     apart = {("S1", "S2"): CUT, ("S1", "S3"): CUT, ("S2", "S3"): CUT}
     assert found(leaderless(links=apart)) is None
     assert found(now, lambda _: leaderless(links=apart)) is None
@@ -283,7 +283,7 @@ def test_command_of_a_cluster_that_had_not_converged_counts_only_after_the_time_
 def test_client_may_give_up_while_it_waits_for_a_crashed_server(
     retry_ms: float, is_alive: bool, is_overdue: bool
 ) -> None:
-    config = Config(client_retry_ms=retry_ms, client_limit_ms=9_000)
+    config = replace(PRODUCTION, client_retry_ms=retry_ms, client_limit_ms=9_000)
     missing = found(view(member("S3", alive=is_alive), completed=(GAVE_UP,)), config=config)
     assert (missing is not None) is is_overdue
 
@@ -300,7 +300,7 @@ def test_new_leader_of_a_connected_quorum_need_not_have_all_followers_yet() -> N
 def test_clients_wait_while_a_leader_works_off_a_backlog(
     waiting_entries: int, is_overdue: bool
 ) -> None:
-    config = Config(max_entries_per_message=1, max_messages_in_flight=2)
+    config = replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=2)
     then = view(*(member(name, 5, applied=5 - waiting_entries) for name in ("S1", "S2", "S3")))
     missing = found(
         view(completed=(GAVE_UP,)),
@@ -312,7 +312,7 @@ def test_clients_wait_while_a_leader_works_off_a_backlog(
 
 @pytest.mark.parametrize("entries, is_overdue", [(2, False), (3, True)])
 def test_clients_wait_while_a_follower_catches_up(entries: int, is_overdue: bool) -> None:
-    config = Config(max_entries_per_message=1, max_messages_in_flight=2)
+    config = replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=2)
     then, at_end = (view(member("S2", count), entries=5) for count in (1, entries))
     missing = found(
         view(entries=5, completed=(GAVE_UP,)),
@@ -323,7 +323,7 @@ def test_clients_wait_while_a_follower_catches_up(entries: int, is_overdue: bool
 
 
 def test_impatient_clients_are_never_overdue() -> None:
-    config = Config(client_limit_ms=100)
+    config = replace(PRODUCTION, client_limit_ms=100)
     assert found(view(completed=(replace(GAVE_UP, latency_ms=100.0),)), config=config) is None
     assert found(waiting(DUE_MS, NOW_MS), config=config) is None
 
@@ -351,7 +351,8 @@ def test_the_time_for_a_snapshot_counts_from_the_last_fault(
     leader = member("S1", 5, progress=Map({"S2": ProgressView(1, 0, SNAPSHOT)}))
     now = view(leader, member("S2", 0), entries=5, largest_snapshot_bytes=1_000)
     assert (
-        found(now, since_ms=NOW_MS - quiet_ms, config=Config(snapshot_chunk_bytes=100)) is not None
+        found(now, since_ms=NOW_MS - quiet_ms, config=replace(PRODUCTION, snapshot_chunk_bytes=100))
+        is not None
     ) is is_overdue
 
 
@@ -427,6 +428,6 @@ def test_a_client_must_outlast_an_election_if_a_server_may_lead_badly(
     last = replace(GAVE_UP, at_ms=NOW_MS, latency_ms=limit_ms)
     missing = found(
         view(member("S3", clock_rate=0.9), completed=(last,)),
-        config=Config(client_limit_ms=limit_ms),
+        config=replace(PRODUCTION, client_limit_ms=limit_ms),
     )
     assert (missing is not None) is is_overdue

@@ -7,8 +7,9 @@ from collections.abc import Mapping
 
 import pytest
 from helpers.course_seeds import SEEDS
+from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Cluster, Config
+from raftcore import FIGURE_2, PRODUCTION, Cluster
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Number
 from raftcore.vocabulary.errors import ConfigError, ControlError
@@ -70,7 +71,7 @@ def test_a_question_changes_nothing_in_the_cluster() -> None:
 
 
 def test_a_cluster_in_another_situation_is_refused() -> None:
-    cluster, one_voter = Cluster(5), Cluster(5)
+    cluster, one_voter = Cluster(5, config=PRODUCTION), Cluster(5, config=PRODUCTION)
     cluster.run_for(500)
     one_voter.run_for(500)
     one_voter.change_membership({"S1"})
@@ -78,12 +79,15 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
     with pytest.raises(ControlError, match="leads this cluster"):
         Prediction("Who can win the election?", cluster)
     with pytest.raises(ControlError, match=r"needs.* a leader"):
-        Prediction("How many more servers may crash without stopping commits?", Cluster(5))
+        Prediction(
+            "How many more servers may crash without stopping commits?",
+            Cluster(5, config=PRODUCTION),
+        )
     for text, unsuitable in {
-        "Which servers become candidates in the next term?": Cluster(1),
-        "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}),
+        "Which servers become candidates in the next term?": Cluster(1, config=PRODUCTION),
+        "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}, config=PRODUCTION),
         "Which election timeouts elect a first leader soonest?": Cluster(
-            config=Config(heartbeat_ms=120)
+            config=replace(PRODUCTION, heartbeat_ms=120)
         ),
         "In which order does this happen to the next command?": one_voter,
     }.items():
@@ -94,7 +98,9 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
 @pytest.mark.real_time
 def test_a_question_that_waits_for_ever_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     """Nobody hears whether heartbeats to a crashed server get lost."""
-    cluster = Cluster(3, config=Config(election_timeout_ms=(200, 200), delay_ms=(5, 5)))
+    cluster = Cluster(
+        3, config=replace(PRODUCTION, election_timeout_ms=(200, 200), delay_ms=(5, 5))
+    )
     cluster.run_for(1_000)
     for name in cluster.server_ids[:2]:
         if name != cluster.leader:
@@ -121,7 +127,7 @@ def test_an_old_leader_that_is_cut_off_can_not_win() -> None:
 
 
 def test_a_question_about_what_does_not_happen_is_refused() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     leader = cluster.run_until_elected()
     cluster.run_for(500)
     cluster.isolate(leader)
@@ -163,4 +169,4 @@ def test_an_unknown_question_names_the_closest_one() -> None:
     with pytest.raises(ConfigError, match=r"mean 'Who can win the election\?'"):
         Prediction("Who wins the election?")
     with pytest.raises(ConfigError, match="only one of"):
-        Prediction("Who can win the election?", Cluster(3), seed=1)
+        Prediction("Who can win the election?", Cluster(3, config=PRODUCTION), seed=1)

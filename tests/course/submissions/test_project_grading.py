@@ -8,7 +8,7 @@ from helpers.needs import needs_go, needs_posix
 from helpers.paths import PLAIN_RAFT, ROOT
 from helpers.sandboxes import real_sandbox
 
-from raftcore import Cluster, RuleError
+from raftcore import PRODUCTION, Cluster, RuleError
 from raftcore.course.project import grade_part, load_raft
 from raftcore.course.project.project_files import STARTERS, find_raft
 from raftcore.course.submissions import (
@@ -50,7 +50,11 @@ def cluster_of(folder: Path, texts: dict[str, str]) -> Cluster:
     raft = find_raft(submitted(folder, texts))
     assert raft
     command = server_command(raft, folder / "built", real_sandbox())
-    return Cluster(3, node=SubmittedProgram(command, raft.main, sandbox_process.Attempt(120)))
+    return Cluster(
+        3,
+        node=SubmittedProgram(command, raft.main, sandbox_process.Attempt(120)),
+        config=PRODUCTION,
+    )
 
 
 def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebook(tmp_path):

@@ -4,7 +4,7 @@ import re
 
 import numpy as np
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from widgets.figures import commit_index
 from widgets.figures.commit_index import MOST_BANDS
 
@@ -19,7 +19,7 @@ def words(texts) -> list[str]:
 
 
 def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     cluster.run_for(1_000)
     first = cluster.leader
     cluster.crash(first)
@@ -43,7 +43,7 @@ def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
 
 
 def test_it_says_when_earlier_faults_are_left_out():
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     for _ in range(2 * MOST_BANDS):
         cluster.crash("S1")
         cluster.run_for(10)

@@ -6,8 +6,9 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
-from raftcore import Cluster, Config
+from raftcore import PRODUCTION, Cluster
 from raftcore.checks.linearizability import Operation, history
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.errors import ConfigError
@@ -22,7 +23,7 @@ def traces(figure: Any) -> dict[str, Any]:
 
 def split_run() -> Cluster:
     """The first leader is isolated and another one is elected, while clients send commands."""
-    cluster = Cluster(size=5, seed=3)
+    cluster = Cluster(size=5, seed=3, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader is not None)
     cluster.client("C1").set("x", "1")
     old = cluster.leader
@@ -114,7 +115,7 @@ def test_typed_text_is_escaped() -> None:
 
 def test_an_empty_history_is_an_empty_figure() -> None:
     assert len(traces(history_figure([]))["operations"].base) == 0
-    assert len(traces(history_figure(Cluster(size=3)))["operations"].base) == 0
+    assert len(traces(history_figure(Cluster(size=3, config=PRODUCTION)))["operations"].base) == 0
 
 
 @pytest.mark.slow
@@ -140,7 +141,9 @@ def test_an_argument_that_is_no_history_is_refused() -> None:
 
 
 def test_a_command_that_was_applied_twice_is_the_contradiction() -> None:
-    cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
+    cluster = Cluster(
+        size=3, seed=5, config=replace(PRODUCTION, client_sessions=False, client_retry_ms=100)
+    )
     cluster.run_until(lambda view: view.leader is not None)
     cluster.set_link(cluster.leader or "", "C1", up=False)
     cluster.submit("C1", "APPEND x a")

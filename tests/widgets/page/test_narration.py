@@ -1,6 +1,6 @@
 """The narration of an exported page."""
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.trace.run import Run
 from widgets.page import narration
@@ -19,7 +19,7 @@ def sentences(run: Run) -> list[str]:
 
 
 def test_each_notable_moment_has_a_sentence():
-    cluster = Cluster(size=3, seed=2)
+    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader is not None)
     leader = cluster.leader
     cluster.crash(leader)
@@ -41,7 +41,7 @@ def test_a_violation_is_told():
 
 
 def test_a_long_story_is_shortened_evenly(monkeypatch):
-    cluster = Cluster(size=3, seed=2)
+    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
     for _ in range(10):
         cluster.crash("S1")
         cluster.run_for(1)

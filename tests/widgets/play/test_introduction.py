@@ -9,7 +9,7 @@ from statistics import median
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import BASIC, Cluster
+from raftcore import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ConfigError
@@ -31,7 +31,7 @@ def _time_passes_only_in_watch(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def open_the_tour() -> Player:
     """The player of the tour's first cell."""
-    cluster = Cluster(seed=2, config=BASIC)
+    cluster = Cluster(seed=2)
     skip_to_first_election(cluster)
     player = Player.of(cluster)
     player.play()

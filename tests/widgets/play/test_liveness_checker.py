@@ -5,8 +5,9 @@ from itertools import permutations
 
 import pytest
 from helpers.mentions import Mentions
+from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Cluster, Config, Rules
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs.availability import never_lose_a_majority, refuse_everything
 from raftcore.checks.liveness.convergence import answer_limit_ms, convergence_limit_ms
 from raftcore.consensus import election
@@ -20,7 +21,7 @@ from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_checker import RunChecker
 from widgets.views.checks.checks_panel import ChecksPanel
 
-WAIT_MS = convergence_limit_ms(Config())
+WAIT_MS = convergence_limit_ms(PRODUCTION)
 
 
 def vote_for_nobody(me: NodeState, request: RequestVote) -> RequestVoteReply:
@@ -54,7 +55,7 @@ NO_LEADER = (
 def test_a_cluster_without_an_election_is_overdue_after_the_limit_and_not_at_earlier_moments() -> (
     None
 ):
-    cluster = Cluster(3, rules=LEADERLESS)
+    cluster = Cluster(3, rules=LEADERLESS, config=PRODUCTION)
     cluster.run_for(WAIT_MS + 4_000)
     checking = RunChecker(cluster)
     assert sign(cluster, checking=checking) == NO_LEADER
@@ -66,7 +67,7 @@ def test_a_cluster_without_an_election_is_overdue_after_the_limit_and_not_at_ear
 
 
 def test_a_cluster_with_constant_client_traffic_is_not_overdue() -> None:
-    cluster = Cluster(5, seed=2)
+    cluster = Cluster(5, seed=2, config=PRODUCTION)
     checking = RunChecker(cluster)
     behind = 0
     for number in range(180):
@@ -82,7 +83,7 @@ def test_a_cluster_with_constant_client_traffic_is_not_overdue() -> None:
 
 
 def test_an_action_starts_the_time_limit_again() -> None:
-    cluster = Cluster(3, rules=LEADERLESS)
+    cluster = Cluster(3, rules=LEADERLESS, config=PRODUCTION)
     cluster.run_for(WAIT_MS)
     cluster.pause("S1")
     cluster.resume("S1")
@@ -107,7 +108,9 @@ def test_an_action_starts_the_time_limit_again() -> None:
 def test_while_a_fault_keeps_every_quorum_apart_nothing_is_overdue(
     fault: Callable[[Cluster], object],
 ) -> None:
-    config = Config(pre_vote=False)  # so that nothing is promised to a quorum that stays connected
+    config = Config(
+        check_quorum=True, leader_guard=True
+    )  # so that nothing is promised to a quorum that stays connected
     cluster = Cluster(3, config=config, rules=LEADERLESS)
     fault(cluster)
     cluster.run_for(WAIT_MS + 3_000)
@@ -115,13 +118,15 @@ def test_while_a_fault_keeps_every_quorum_apart_nothing_is_overdue(
 
 
 def test_a_follower_that_never_applies_what_its_leader_has_is_named() -> None:
-    cluster = Cluster(3, rules=Rules(advance_commit_index=commit_nothing))
+    cluster = Cluster(3, rules=Rules(advance_commit_index=commit_nothing), config=PRODUCTION)
     cluster.run_for(WAIT_MS + 3_000)
     assert sign(cluster) == Mentions("no fault … S1 … not applied index 1")
 
 
 def test_a_connected_quorum_without_a_leader_is_overdue() -> None:
-    cluster = Cluster(5, seed=4, rules=Rules(has_lost_majority=never_lose_a_majority))
+    cluster = Cluster(
+        5, seed=4, rules=Rules(has_lost_majority=never_lose_a_majority), config=PRODUCTION
+    )
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(500)
     leader = cluster.leader
@@ -138,7 +143,7 @@ def test_a_connected_quorum_without_a_leader_is_overdue() -> None:
 
 
 def test_with_correct_rules_the_same_cut_links_leave_nothing_overdue() -> None:
-    cluster = Cluster(5, seed=4)
+    cluster = Cluster(5, seed=4, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader is not None)
     cluster.partition(["S1", "S2", "S3"], ["S4", "S5"])
     cluster.run_for(WAIT_MS + 5_000)
@@ -146,7 +151,7 @@ def test_with_correct_rules_the_same_cut_links_leave_nothing_overdue() -> None:
 
 
 def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
-    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
+    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything), config=PRODUCTION)
     cluster.run_for(WAIT_MS)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(9_000)
@@ -156,7 +161,7 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
     assert said == Mentions(f"no answer … {WAIT_MS:,.0f} ms … C1 gave up … command 1 … 10,")
     patient = Cluster(
         3,
-        config=Config(client_limit_ms=60_000),
+        config=replace(PRODUCTION, client_limit_ms=60_000),
         rules=Rules(answer_client_request=refuse_everything),
     )
     patient.run_for(WAIT_MS)
@@ -166,7 +171,7 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
 
 
 def test_a_client_whose_own_links_are_cut_is_not_overdue() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     cluster.run_for(WAIT_MS)
     for name in cluster.server_ids:
         cluster.set_link("C1", name, up=False)
@@ -178,7 +183,7 @@ def test_a_client_whose_own_links_are_cut_is_not_overdue() -> None:
 
 
 def test_the_memory_for_a_long_run_is_bounded() -> None:
-    cluster = Cluster(3, rules=LEADERLESS)
+    cluster = Cluster(3, rules=LEADERLESS, config=PRODUCTION)
     checking = RunChecker(cluster)
     for _ in range(12):
         cluster.run_for(WAIT_MS)
@@ -195,21 +200,25 @@ def sign_after_giving_up(cluster: Cluster) -> str:
 
 
 def test_a_client_that_gives_up_before_a_late_reply_is_not_overdue() -> None:
-    config = Config(
-        delay_ms=(1, 2), late_replies_ms=(100, 100), client_retry_ms=110, client_limit_ms=80
+    config = replace(
+        PRODUCTION,
+        delay_ms=(1, 2),
+        late_replies_ms=(100, 100),
+        client_retry_ms=110,
+        client_limit_ms=80,
     )
     assert sign_after_giving_up(Cluster(3, config=config)) == ""
 
 
 def test_a_client_that_waits_for_no_redirect_is_not_overdue() -> None:
-    config = Config(delay_ms=(20, 20), client_retry_ms=35, client_limit_ms=260)
+    config = replace(PRODUCTION, delay_ms=(20, 20), client_retry_ms=35, client_limit_ms=260)
     assert sign_after_giving_up(Cluster(9, config=config)) == ""
 
 
 @pytest.mark.parametrize("retry_ms", [5, 300])
 def test_a_client_may_give_up_at_servers_that_know_no_leader(retry_ms: float) -> None:
     cluster = Cluster(
-        5, config=Config(delay_ms=(1, 1), client_retry_ms=retry_ms, client_limit_ms=80)
+        5, config=replace(PRODUCTION, delay_ms=(1, 1), client_retry_ms=retry_ms, client_limit_ms=80)
     )
     cluster.isolate("S1")
     cluster.isolate("S2")
@@ -219,7 +228,10 @@ def test_a_client_may_give_up_at_servers_that_know_no_leader(retry_ms: float) ->
 def test_a_client_may_give_up_during_a_short_backlog() -> None:
     """The backlog begins after the latest of the earlier moments that the check samples."""
     cluster = Cluster(
-        3, config=Config(max_entries_per_message=1, max_messages_in_flight=1, client_limit_ms=300)
+        3,
+        config=replace(
+            PRODUCTION, max_entries_per_message=1, max_messages_in_flight=1, client_limit_ms=300
+        ),
     )
     cluster.run_for(WAIT_MS + 1_300)
     for number in range(1, 31):
@@ -233,7 +245,7 @@ def test_a_leader_that_is_paused_while_it_removes_itself_is_a_fault() -> None:
     """Only its own log has the configuration without it, so the other server still
     needs its vote.
     """
-    cluster = Cluster(2)
+    cluster = Cluster(2, config=PRODUCTION)
     cluster.run_for(1_000)
     leader = cluster.leader
     assert leader
@@ -251,7 +263,7 @@ def with_reordering(cluster: Cluster) -> Cluster:
 
 
 def test_reordering_that_makes_links_too_slow_for_the_timeouts_is_a_fault() -> None:
-    cluster = with_reordering(Cluster(3, seed=1, config=Config(delay_ms=(60, 70))))
+    cluster = with_reordering(Cluster(3, seed=1, config=replace(PRODUCTION, delay_ms=(60, 70))))
     checking = RunChecker(cluster)
     for _ in range(25):
         cluster.run_for(1_000)
@@ -259,7 +271,7 @@ def test_reordering_that_makes_links_too_slow_for_the_timeouts_is_a_fault() -> N
 
 
 def test_reordering_on_fast_links_excuses_nothing() -> None:
-    cluster = with_reordering(Cluster(3, rules=LEADERLESS))
+    cluster = with_reordering(Cluster(3, rules=LEADERLESS, config=PRODUCTION))
     cluster.run_for(WAIT_MS + 1)
     assert sign(cluster) == NO_LEADER
 
@@ -268,7 +280,7 @@ def send_no_heartbeat(me: NodeState, follower: str) -> None:
     pass
 
 
-@pytest.mark.parametrize("config", [Config(), FIGURE_2], ids=["default", "Figure 2"])
+@pytest.mark.parametrize("config", [PRODUCTION, FIGURE_2], ids=["default", "Figure 2"])
 def test_leaders_that_never_stay_are_overdue(config: Config) -> None:
     cluster = Cluster(3, seed=1, config=config, rules=Rules(start_heartbeat=send_no_heartbeat))
     cluster.run_for(WAIT_MS - 1)
@@ -289,7 +301,7 @@ def test_one_change_of_the_leader_is_not_overdue() -> None:
 def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
     cluster = Cluster(
         3,
-        config=Config(client_limit_ms=60_000),
+        config=replace(PRODUCTION, client_limit_ms=60_000),
         rules=Rules(answer_client_request=refuse_everything),
     )
     cluster.submit("C1", "SET x 1")
@@ -301,7 +313,7 @@ def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
 
 @pytest.mark.parametrize("at_ms", [0, 500, 1_000])
 def test_a_command_that_is_refused_soon_after_the_start_is_overdue(at_ms: float) -> None:
-    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
+    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything), config=PRODUCTION)
     cluster.run_for(at_ms)
     assert cluster.client("C1").set("x", "1").ok is None
     assert cluster.client("C1").get("x").ok
@@ -336,7 +348,7 @@ def promote_nobody(me: NodeState) -> None:
 def test_a_membership_change_that_never_ends_is_overdue(
     rule: Callable[[NodeState], None], sentence: str, waits: int, with_commands: bool
 ) -> None:
-    cluster = Cluster(3, rules=Rules(advance_change=rule))
+    cluster = Cluster(3, rules=Rules(advance_change=rule), config=PRODUCTION)
     cluster.run_for(1_000)
     cluster.change_membership(["S1", "S2", "S3", cluster.create_server(), cluster.create_server()])
     while cluster.now_ms < waits * WAIT_MS:
@@ -348,7 +360,7 @@ def test_a_membership_change_that_never_ends_is_overdue(
 
 
 def test_an_old_leader_does_not_end_the_change_of_a_new_one() -> None:
-    cluster = Cluster(5, rules=Rules(advance_change=take_no_step))
+    cluster = Cluster(5, rules=Rules(advance_change=take_no_step), config=PRODUCTION)
     old = cluster.run_until_elected()
     cluster.run_for(500)
     cluster.add_server()
@@ -361,7 +373,7 @@ def test_an_old_leader_does_not_end_the_change_of_a_new_one() -> None:
 
 
 def test_faults_count_without_their_actions_as_in_a_live_cluster() -> None:
-    cluster = Cluster(3)
+    cluster = Cluster(3, config=PRODUCTION)
     for name in cluster.server_ids:
         cluster.crash(name)
     cluster.run_for(2 * WAIT_MS)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from raftcore import Cluster, Config, Rules
+from raftcore import PRODUCTION, Cluster, Rules
 from raftcore.consensus.replication import answer_client_request
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.commands import Delete
@@ -44,7 +44,9 @@ def assert_not_accused_of_giving_up(cluster: Cluster) -> None:
 
 
 def test_quorum_may_wait_for_a_follower_that_receives_a_snapshot() -> None:
-    cluster = Cluster(3, seed=2, config=Config(snapshot_every=5, snapshot_chunk_bytes=16))
+    cluster = Cluster(
+        3, seed=2, config=replace(PRODUCTION, snapshot_every=5, snapshot_chunk_bytes=16)
+    )
     _, (late, other) = with_leader(cluster)
     cluster.crash(late)
     for number in range(20):
@@ -56,7 +58,7 @@ def test_quorum_may_wait_for_a_follower_that_receives_a_snapshot() -> None:
 
 
 def test_leader_with_a_slow_clock_may_step_down_late() -> None:
-    cluster = Cluster(3, seed=1)
+    cluster = Cluster(3, seed=1, config=PRODUCTION)
     leader, followers = with_leader(cluster)
     cluster.set_clock_rate(leader, 0.01)
     for name in followers:
@@ -66,7 +68,7 @@ def test_leader_with_a_slow_clock_may_step_down_late() -> None:
 
 
 def test_leader_with_a_slow_clock_may_cancel_a_transfer_late() -> None:
-    cluster = Cluster(5, seed=1, config=Config(election_timeout_ms=(1_000, 1_300)))
+    cluster = Cluster(5, seed=1, config=replace(PRODUCTION, election_timeout_ms=(1_000, 1_300)))
     leader, (target, *_) = with_leader(cluster)
     cluster.crash(target)
     cluster.set_clock_rate(leader, 0.1)
@@ -77,7 +79,7 @@ def test_leader_with_a_slow_clock_may_cancel_a_transfer_late() -> None:
 
 
 def test_server_with_a_fast_clock_may_win_every_election_and_step_down_again() -> None:
-    cluster = Cluster(3, seed=3)
+    cluster = Cluster(3, seed=3, config=PRODUCTION)
     leader, _ = with_leader(cluster)
     cluster.set_clock_rate(leader, 8)
     keep_asking(cluster, 22_000)
@@ -86,7 +88,7 @@ def test_server_with_a_fast_clock_may_win_every_election_and_step_down_again() -
 
 
 def test_fast_clock_that_leaves_enough_time_is_no_excuse() -> None:
-    cluster = Cluster(3, seed=3, rules=Rules(answer_client_request=drop_deletes))
+    cluster = Cluster(3, seed=3, rules=Rules(answer_client_request=drop_deletes), config=PRODUCTION)
     _, followers = with_leader(cluster)
     cluster.set_clock_rate(followers[0], 2)
     keep_asking(cluster, 13_000, "DELETE x")
@@ -94,7 +96,9 @@ def test_fast_clock_that_leaves_enough_time_is_no_excuse() -> None:
 
 
 def test_leader_that_loses_replies_may_step_down_long_after_the_fault_began() -> None:
-    cluster = Cluster(3, seed=0, config=Config(client_limit_ms=300, client_retry_ms=50))
+    cluster = Cluster(
+        3, seed=0, config=replace(PRODUCTION, client_limit_ms=300, client_retry_ms=50)
+    )
     cluster.run_for(1_500)
     for name in ("S1", "S3"):
         cluster.set_link(name, "S2", loss=0.6)
@@ -110,7 +114,7 @@ def drop_deletes(me: NodeState, request: ClientRequest) -> ClientReply | None:
 
 
 def test_dropped_command_is_reported_while_another_client_writes() -> None:
-    cluster = Cluster(3, seed=3, rules=Rules(answer_client_request=drop_deletes))
+    cluster = Cluster(3, seed=3, rules=Rules(answer_client_request=drop_deletes), config=PRODUCTION)
     with_leader(cluster)
     cluster.submit("C2", "DELETE x")
     keep_asking(cluster, 13_000)
@@ -121,7 +125,7 @@ def test_impatient_client_is_named_if_a_leader_that_hears_nobody_stays() -> None
     cluster = Cluster(
         3,
         seed=3,
-        config=Config(client_limit_ms=3_000),
+        config=replace(PRODUCTION, client_limit_ms=3_000),
         rules=Rules(has_lost_majority=lambda _me: False),
     )
     leader, followers = with_leader(cluster)

@@ -10,7 +10,7 @@ from helpers.recorded_runs import every_run, run_of
 from helpers.view_builders import CUT, cluster_view, server, split_brain
 from msgspec.structs import replace
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore.checks.explain import why_no_leader
 from raftcore.staging import NO_TIMEOUTS, with_logs
 from raftcore.trace.view import ClusterView, ServerView
@@ -153,7 +153,7 @@ def test_a_joint_configuration_and_a_transfer_are_named():
 
 
 def test_nothing_is_alarming_from_the_start_to_the_first_commits_and_after_a_crash():
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     seen = set()
     for _ in range(2):
         while cluster.now_ms < 2_000 and (
@@ -166,7 +166,7 @@ def test_nothing_is_alarming_from_the_start_to_the_first_commits_and_after_a_cra
 
 
 def test_an_isolated_leader_is_reported_before_any_timeout():
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     cluster.run_until(lambda view: view.leader and all(it.leader for it in view.servers.values()))
     cluster.isolate(cluster.leader)
     assert cluster_status(cluster.view).text == Mentions("no other server … can't commit")
@@ -226,7 +226,7 @@ def test_what_it_says_of_random_runs_is_true(seed: int) -> None:
 
 def test_a_leader_is_possible_by_another_configuration_than_the_latest():
     """Only S1 knows that S2 is removed, so S2, S3 and S4 are still three of five (§6)."""
-    cluster = Cluster(size=5, seed=1)
+    cluster = Cluster(size=5, seed=1, config=PRODUCTION)
     leader = cluster.run_until_elected()
     cluster.run_for(100)
     one, two, three, other = (name for name in cluster.server_ids if name != leader)

@@ -10,7 +10,7 @@ from helpers.mentions import Mentions
 from helpers.narration_claims import CLAIMS, claims_of, is_true
 from helpers.recorded_runs import every_run, run_of
 
-from raftcore import Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.staging import by_hand
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
@@ -48,7 +48,7 @@ BY_ACTIONS = (
 
 
 def led_by_s1(size: int, config: Config | None = None) -> Cluster:
-    cluster = Cluster(size=size, seed=1, config=config or Config())
+    cluster = Cluster(size=size, seed=1, config=config or PRODUCTION)
     cluster.run_for(150)
     cluster.time_out("S1")
     cluster.run_until(
@@ -134,7 +134,7 @@ def lagging_server() -> Cluster:
 
 
 def one_server() -> Cluster:
-    cluster = Cluster(size=1, seed=1)
+    cluster = Cluster(size=1, seed=1, config=PRODUCTION)
     cluster.run_for(400)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(100)
@@ -143,7 +143,7 @@ def one_server() -> Cluster:
 
 def old_style_elections() -> Cluster:
     """Without pre-votes, a server that was cut off disturbs the others."""
-    cluster = led_by_s1(3, Config(pre_vote=False, leader_guard=False))
+    cluster = led_by_s1(3, Config(check_quorum=True))
     cluster.isolate("S3")
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(500)
@@ -156,7 +156,7 @@ def outdated_leader() -> Cluster:
     """S1 appends an entry of term 1 that nobody else has, and asks for votes when the others are in
     term 3.
     """
-    cluster = led_by_s1(3, Config(pre_vote=False, leader_guard=False))
+    cluster = led_by_s1(3, Config(check_quorum=True))
     cluster.isolate("S1")
     cluster.submit("C1", "SET x 1", through="S1")
     for server in ("S2", "S3"):
@@ -228,13 +228,13 @@ def test_each_kind_of_event_is_told_or_silent():
 
 
 def test_a_run_begins_with_an_explanation():
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     assert narrate(cluster.trace, len(cluster.trace)) == beginning(cluster.view)
     assert narrate(cluster.trace, 0) == beginning(cluster.view)
 
 
 def test_an_action_is_told_although_something_else_happened_at_the_same_time():
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     cluster.run_until(lambda view: view.leaders)
     cluster.isolate("S1")
     assert narrate(cluster.trace, len(cluster.trace)).text == Mentions(
@@ -271,7 +271,9 @@ def test_timeouts_that_end_together_are_told_together():
         (True, "both ask … term 1"),
         (False, "candidates … term 1 … split"),
     ):
-        cluster = Cluster(size=3, seed=1, config=Config(pre_vote=pre_vote))
+        cluster = Cluster(
+            size=3, seed=1, config=Config(pre_vote=pre_vote, check_quorum=True, leader_guard=True)
+        )
         cluster.set_timers({"S1": 100, "S3": 100})
         cluster.run_for(100)
         assert latest(cluster).text == Mentions(f"timers of S1 and S3 … {then}")

@@ -3,7 +3,7 @@
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import BASIC, Cluster
+from raftcore import Cluster, Config
 from raftcore.staging import cluster_with_leader
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.commands import Get, ReadMode, Set
@@ -33,7 +33,7 @@ def logs_with(cluster: Cluster, city: str) -> set[str]:
 
 
 def test_the_leader_is_the_running_one_of_the_latest_term():
-    cluster, bar = Cluster(seed=2, config=BASIC), CommandBar()
+    cluster, bar = Cluster(seed=2), CommandBar()
 
     def leader() -> str | None:
         return bar.view_state(Frame(view=cluster.view))["leader"]
@@ -77,7 +77,7 @@ def test_commands_that_come_faster_than_frames_are_not_queued():
 @pytest.mark.parametrize("sessions", [0, 1])
 @pytest.mark.parametrize("seed", range(5))
 def test_a_write_on_each_side_reaches_the_logs_of_that_side(seed, sessions):
-    cluster = cluster_with_leader(seed, config=BASIC, clients=sessions)
+    cluster = cluster_with_leader(seed, config=Config(), clients=sessions)
     old = cluster.leader
     minority, majority = state_of(cluster)["splits"][0]["groups"]
     cluster.partition(minority, majority)
@@ -87,7 +87,7 @@ def test_a_write_on_each_side_reaches_the_logs_of_that_side(seed, sessions):
     write(cluster, "Berlin", old)
     write(cluster, "Paris", cluster.leader)
     # a new client asks S1 for its session, and must time out if that is the old leader
-    cluster.run_for(200 + (BASIC.client_retry_ms if old == "S1" else 0))
+    cluster.run_for(200 + (Config().client_retry_ms if old == "S1" else 0))
     assert logs_with(cluster, "Berlin") >= set(minority)
     assert logs_with(cluster, "Paris") == set(majority)
 
@@ -101,7 +101,7 @@ def test_the_leader_is_on_the_side_that_a_split_names(size):
 
 
 def test_a_waiting_request_stays_in_view_and_says_that_it_needs_a_session():
-    cluster = cluster_with_leader(0, config=BASIC)
+    cluster = cluster_with_leader(0, config=Config())
     cluster.isolate("S1")
     write(cluster, "Berlin", "S1")
     for key in ("first", "second"):
@@ -115,9 +115,9 @@ def test_a_waiting_request_stays_in_view_and_says_that_it_needs_a_session():
 
 
 def test_the_examples_have_every_verb_and_read_mode():
-    commands = [parse_command(one["text"]) for one in state_of(Cluster(config=BASIC))["examples"]]
+    commands = [parse_command(one["text"]) for one in state_of(Cluster())["examples"]]
     assert len({type(command) for command in commands}) == 5
-    assert {one.mode or BASIC.reads for one in commands if isinstance(one, Get)} == set(ReadMode)
+    assert {one.mode or Config().reads for one in commands if isinstance(one, Get)} == set(ReadMode)
 
 
 def test_a_read_says_whether_its_key_is_absent():

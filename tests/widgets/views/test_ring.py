@@ -14,7 +14,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ProgressView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Role
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDropped, TransferStarted
@@ -137,7 +137,7 @@ def test_a_leader_has_its_lease_its_followers_progress_and_its_transfer():
 
 
 def test_a_leader_that_reaches_no_majority_lacks_it():
-    cluster = Cluster(size=5, seed=7, config=Config(check_quorum=False))
+    cluster = Cluster(size=5, seed=7, config=Config(pre_vote=True, leader_guard=True))
     cluster.run_until(lambda view: view.leader)
     first = cluster.leader
 
@@ -152,7 +152,7 @@ def test_a_leader_that_reaches_no_majority_lacks_it():
 
 
 def test_a_held_message_says_since_when():
-    cluster = Cluster(size=3, seed=7)
+    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
     cluster.run_until(lambda view: view.messages)
     [number, *_] = cluster.view.messages
     cluster.hold_message(number)
@@ -218,7 +218,7 @@ def test_pre_votes_snapshots_and_transfers_have_a_kind_and_a_label():
 
 
 def test_a_created_server_appears_on_the_ring():
-    cluster = Cluster(size=3, seed=1)
+    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     cluster.create_server()
 
     assert [one["id"] for one in Ring(cluster).state["servers"]] == ["S1", "S2", "S3", "S4"]
@@ -229,7 +229,7 @@ def test_a_created_server_appears_on_the_ring():
 
 @pytest.fixture
 def led() -> Cluster:
-    cluster = Cluster(size=3, seed=5)
+    cluster = Cluster(size=3, seed=5, config=PRODUCTION)
     cluster.run_until(
         lambda view: view.leader is not None and view.servers[view.leader].commit_index > 0
     )
@@ -327,7 +327,7 @@ def test_election_timers_are_set_together(led: Cluster):
 
 
 def test_a_delayed_message_is_drawn_with_its_new_arrival():
-    cluster = Cluster(3, seed=5)
+    cluster = Cluster(3, seed=5, config=PRODUCTION)
     cluster.run_for(900)
     number, message = max(cluster.view.messages.items())
     with Lab(cluster, playing=False) as lab:
@@ -363,7 +363,7 @@ def test_each_control_is_explained_with_its_source():
 
 
 def test_membership_transfers_and_disk_faults_have_a_text():
-    cluster = Cluster(size=3, seed=3)
+    cluster = Cluster(size=3, seed=3, config=PRODUCTION)
     cluster.run_for(600)
     cluster.client("C1").set("x", "1")
     cluster.add_server()
@@ -393,7 +393,7 @@ def test_a_flipped_bit_is_marked_until_the_disk_is_read_or_rewritten():
             "faults"
         ]
 
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     cluster.run_for(1_000)
     cluster.client("C1").set("x", "1")
     cluster.flip_bit("S2")
@@ -429,7 +429,7 @@ def test_a_drop_is_not_drawn_before_it_happens():
 
 def test_a_leader_whose_majority_is_in_a_later_term_lacks_a_majority():
     """The status line says the same."""
-    cluster = Cluster(size=3, seed=7, config=Config(check_quorum=False))
+    cluster = Cluster(size=3, seed=7, config=Config(pre_vote=True, leader_guard=True))
     cluster.run_until(lambda view: view.leader)
     old = cluster.leader
     cluster.isolate(old)

@@ -5,7 +5,7 @@ import re
 from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore._support.persistent_map import Map
 from raftcore.trace.view import SessionView
 from raftcore.vocabulary.basic_types import Role
@@ -54,7 +54,7 @@ def test_reads_say_what_they_wait_for_or_why_they_were_answered():
 
 
 def test_a_pending_read_counts_the_answers_to_its_heartbeat():
-    cluster = Cluster(size=5, seed=7)
+    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
     cluster.run_for(1_000)
     cluster.submit("C1", "GET x", through=cluster.leader)
     counted = []

@@ -15,7 +15,7 @@ from widgets.play.commands import UiCommand, free_client
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.format import clip
-from widgets.text.tooltips import READ_MODES, READS_OF_NODES, WRITE_EXAMPLES
+from widgets.text.tooltips import NO_LEASES, READ_MODES, READS_OF_NODES, WRITE_EXAMPLES
 from widgets.views.base import View
 from widgets.views.commands.state import (
     CommandBarState,
@@ -125,6 +125,8 @@ def splits(view: ClusterView) -> list[SplitState]:
 def examples(view: ClusterView) -> list[ExampleState]:
     """One command for each verb, and for each read mode other than the configured one."""
     reads = dict(READ_MODES)
+    if not view.config.leader_guard:
+        reads[ReadMode.LEASE] = NO_LEASES
     if view.has_nodes:
         for mode in (ReadMode.READ_INDEX, ReadMode.LEASE):
             reads[mode] = f"{READS_OF_NODES} The built-in Raft: {reads[mode]}"

@@ -18,7 +18,7 @@ from raftcore.course.predictions.situations import (
 from raftcore.staging import led_cluster, lose_answer
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.commands import Get, ReadMode, Set
-from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.config import FIGURE_2, PRODUCTION
 
 HOW = {
     ReadMode.LOG: "Reads go through the log, like writes.",
@@ -90,7 +90,9 @@ def _two_values(old: ServerView, new: ServerView) -> str:
 def answer_lost(seed: int) -> Cluster:
     """The answer to an append was lost, and the client will send it again."""
     random = Random(seed)
-    config = Config(client_sessions=random.random() < 0.5, client_retry_ms=100, snapshot_every=0)
+    config = replace(
+        PRODUCTION, client_sessions=random.random() < 0.5, client_retry_ms=100, snapshot_every=0
+    )
     cluster = led_cluster(seed, sizes=(3, 5), config=config)
     cluster.client("C1").append("log", "a")
     cluster.submit("C1", "APPEND log b")
@@ -168,7 +170,7 @@ def entries_of_reads(run: Cluster) -> Answer:
 def skewed_lease(seed: int) -> Cluster:
     """The clock of an old leader is right, or much too slow. It relies on its lease."""
     random = Random(seed)
-    cluster = Cluster(3, seed, Config(reads=ReadMode.LEASE, snapshot_every=0))
+    cluster = Cluster(3, seed, replace(PRODUCTION, reads=ReadMode.LEASE, snapshot_every=0))
     old, new = random.sample(range(10, 100), 2)
     for client in ("C1", "C2"):
         cluster.client(client).set("x", str(old))

@@ -7,7 +7,7 @@ from typing import Any
 import ipywidgets
 import traitlets
 
-from raftcore import BASIC, Cluster
+from raftcore import Cluster
 from raftcore.cluster.link import Link
 from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.vocabulary.errors import RaftLabError
@@ -105,4 +105,4 @@ def difference(edited: EditedRule) -> Iterator[tuple[str, str]]:
 
 def introduction() -> Lab:
     """The lab with which the tour begins."""
-    return Lab(Cluster(seed=2, config=BASIC), introduction=True)
+    return Lab(Cluster(seed=2), introduction=True)

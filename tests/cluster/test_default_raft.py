@@ -1,0 +1,105 @@
+"""`Cluster()` is the paper's Raft, and what 0.2.0 wrote keeps its meaning."""
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, ReadMode, Recording, Role, Scenario
+from widgets.views.commands.command_bar import examples
+
+OLD = Path(__file__).parent / "written_by_0.2.0"
+"""Runs of three servers whose leader is isolated. The recording and the scenario are of one run."""
+
+
+def leaders_after_partition(cluster: Cluster) -> list[str]:
+    """The servers that believe that they lead, after the leader was left in a minority."""
+    cluster.client().set("city", "Oslo")
+    leader = cluster.leader
+    assert leader
+    others = [name for name in cluster.server_ids if name != leader]
+    cluster.partition({leader, others[0]}, set(others[1:]))
+    cluster.run_for(2_000)
+    return [server.id for server in cluster.servers.values() if server.role is Role.LEADER]
+
+
+def test_a_leader_in_the_minority_stays_as_in_the_tour():
+    assert len(leaders_after_partition(Cluster(size=5, seed=7))) == 2
+
+
+def test_with_production_a_leader_in_the_minority_steps_down():
+    assert len(leaders_after_partition(Cluster(size=5, seed=7, config=PRODUCTION))) == 1
+
+
+def test_the_default_is_figure_2_with_snapshots_and_sessions():
+    assert Config() == replace(FIGURE_2, snapshot_every=1_000, client_sessions=True)
+
+
+@pytest.mark.parametrize("config", [Config(), PRODUCTION, FIGURE_2, Config(check_quorum=True)])
+def test_links_files_and_code_keep_the_configuration(config: Config):
+    cluster = Cluster(size=3, config=config)
+    cluster.run_for(400)
+    assert Cluster.from_url(cluster.to_url("site")).config == config
+    assert Scenario.from_json(cluster.scenario.to_json()).config == config
+    names: dict[str, Cluster] = {}
+    exec(cluster.as_code(), names)
+    assert names["cluster"].config == config
+
+
+# ---- files and links of 0.2.0
+
+
+def test_old_links_repeat_their_runs():
+    links = (OLD / "links.txt").read_text(encoding="utf-8").split()
+    # from_url also compares the trace with the link's digest
+    assert [Cluster.from_url(link).config for link in links] == [
+        PRODUCTION,
+        replace(PRODUCTION, check_quorum=False),
+        Config(snapshot_every=0),
+    ]
+
+
+def test_an_old_scenario_repeats_its_recording():
+    run = Recording.load(OLD / "run.parquet")
+    scenario = Scenario.load(OLD / "scenario.json")
+    assert scenario == run.scenario
+    assert scenario.config == PRODUCTION
+    cluster = Cluster.from_scenario(scenario)
+    cluster.run_to(run.now_ms)
+    assert list(cluster.trace) == list(run.trace)
+
+
+@pytest.mark.parametrize("version, defaults", [(1, PRODUCTION), (2, Config())])
+def test_omitted_settings_have_the_defaults_of_the_files_version(version: int, defaults: Config):
+    file = json.loads((OLD / "scenario.json").read_bytes())
+    file["version"] = version
+    file["scenario"]["config"] = {"check_quorum": False}
+    assert Scenario.from_json(json.dumps(file)).config == replace(defaults, check_quorum=False)
+    del file["scenario"]["config"]
+    assert Scenario.from_json(json.dumps(file)).config == defaults
+
+
+# ---- leases
+
+
+@pytest.mark.parametrize(
+    "reads, read",
+    [
+        (ReadMode.READ_INDEX, lambda cluster: cluster.client().get("x", ReadMode.LEASE)),
+        (ReadMode.READ_INDEX, lambda cluster: cluster.client().run("GET x LEASE")),
+        (ReadMode.LEASE, lambda cluster: cluster.client().get("x")),
+        (ReadMode.LEASE, lambda cluster: cluster.start_workload()),
+    ],
+)
+def test_lease_reads_warn_only_without_the_guard(reads: ReadMode, read: Callable[[Cluster], None]):
+    read(Cluster(size=3, config=Config(reads=reads, leader_guard=True)))  # warnings are errors
+    with pytest.warns(UserWarning, match="READ_INDEX.*PRODUCTION"):
+        read(Cluster(size=3, config=Config(reads=reads)))
+
+
+@pytest.mark.parametrize("config, has_leases", [(Config(), False), (PRODUCTION, True)])
+def test_the_command_bar_says_if_there_are_no_leases(config: Config, has_leases: bool):
+    about = {one["text"]: one["about"] for one in examples(Cluster(config=config).view)}
+    assert ("READ_INDEX" not in about["GET mykey LEASE"]) == has_leases

@@ -67,6 +67,7 @@ from raftcore.vocabulary.commands import (
     Set,
 )
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
+from raftcore.vocabulary.directions import with_directions
 from raftcore.vocabulary.errors import (
     ConditionNotReached,
     ConfigError,
@@ -106,7 +107,7 @@ if TYPE_CHECKING:
     from raftcore.staging import by_hand
     from raftcore.trace.diff import diff
 else:  # a live server needs no simulated cluster, and a cluster no pandas
-    __getattr__ = lazy_names(
+    _import_name = lazy_names(
         __name__,
         {
             "Cluster": "raftcore.cluster.cluster",
@@ -118,6 +119,7 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
             "diff": "raftcore.trace.diff",
         },
     )
+    __getattr__ = with_directions(__name__, _import_name)
 
 __all__ = [
     "FIGURE_2",

@@ -6,6 +6,7 @@ Widgets read cluster views and trace events, and send actions. They never touch 
 from typing import TYPE_CHECKING
 
 from raftcore._support.lazy_names import lazy_names
+from raftcore.vocabulary.directions import with_directions
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
 from widgets.page.html_export import to_html
@@ -27,9 +28,10 @@ if TYPE_CHECKING:
     from widgets.model_explorer import ModelExplorer
     from widgets.rule_editor import RuleEditor
 else:  # a lab opens without the model checker and the fuzzer
-    __getattr__ = lazy_names(
+    _import_name = lazy_names(
         __name__, {"ModelExplorer": "widgets.model_explorer", "RuleEditor": "widgets.rule_editor"}
     )
+    __getattr__ = with_directions(__name__, _import_name)
 
 register_pictures()
 

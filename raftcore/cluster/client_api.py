@@ -5,10 +5,12 @@ from collections.abc import Callable
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.reprs import summary
 
 
+@gives_directions
 class Client:
     """A client of the key-value store. Get one from `cluster.client()`.
 

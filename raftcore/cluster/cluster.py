@@ -41,11 +41,13 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action
-from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term
+from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term, is_client_name
 from raftcore.vocabulary.commands import Command, Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
+from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.errors import (
+    ClientNotFound,
     ConfigError,
     ControlError,
     FileError,
@@ -70,6 +72,7 @@ NO_LOGS: Mapping[ServerId, str] = {}
 AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 
 
+@gives_directions
 class Cluster(ActionMethods):
     """A Raft cluster with a replicated key-value store, in simulated time.
 
@@ -594,16 +597,23 @@ class Cluster(ActionMethods):
         self._simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
 
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
-        """Run until a server wins the next election. This needs no trace.
+        """Run until the cluster has a new leader that a majority follows. This needs no trace.
+
+        If there is a `leader` already, this waits for the leader of a later term.
 
         Args:
             limit_ms: How long to wait, in simulated milliseconds.
 
         Returns:
-            The winner's name. `leader` reports it only once a majority follows it.
+            The leader's name, which is now also `cluster.leader`.
 
         Raises:
-            ConditionNotReached: No server was elected within `limit_ms`.
+            ConditionNotReached: There is no new leader within `limit_ms`.
+
+        Examples:
+            >>> cluster = Cluster(size=3)
+            >>> cluster.run_until_elected() == cluster.leader
+            True
         """
         self._before_change()
         return self._simulation.run_until_elected(check_time("wait for", limit_ms))
@@ -817,7 +827,13 @@ class Cluster(ActionMethods):
             client, command = "C1", client
         if not isinstance(client, str):
             raise client_not_found(client)
-        command = parse_command(command) if isinstance(command, str) else command
+        if isinstance(command, str):
+            if not is_client_name(client):  # it may be a key, followed by its value
+                raise ClientNotFound(
+                    f"{client_not_found(client)}. Pass a command as one text: "
+                    'cluster.submit("SET city Oslo")'
+                )
+            command = parse_command(command)
         operation = self._act_now(actions.Submit(0.0, client, command, through))
         assert operation is not None  # a Submit that is not refused always begins one
         return operation

@@ -20,6 +20,7 @@ from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
+from raftcore.vocabulary.reprs import member_name
 from raftcore.vocabulary.scenario import Scenario
 
 INDENT = "    "
@@ -156,7 +157,7 @@ def _keywords(values: Mapping[str, object]) -> str:
 
 
 def _value(value: object) -> str:
-    return str(value) if isinstance(value, ReadMode) else repr(value)
+    return member_name(value) if isinstance(value, ReadMode) else repr(value)
 
 
 def _call(action: Action, rule_names: RuleNames) -> str:

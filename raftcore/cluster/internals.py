@@ -1,4 +1,4 @@
-"""What a lab needs from a cluster beyond its public methods. Notebooks do not use this module."""
+"""What other packages need from a cluster beyond its public methods. Notebooks do not use it."""
 
 # ruff: noqa: SLF001  these functions are the only access to these members from outside
 
@@ -10,6 +10,8 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.link import Link
 from raftcore.cluster.simulation import GivenAction
 from raftcore.vocabulary.actions import Action
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.validation import check_time
 
 
 class TakesActions(Protocol):
@@ -21,6 +23,15 @@ class TakesActions(Protocol):
 def act_now(cluster: TakesActions, action: Action) -> None:
     """Take an action now, regardless of its `at_ms`. Raises what `Cluster.act` raises."""
     cluster._act_now(action)
+
+
+def run_until_won(cluster: Cluster, limit_ms: float = 60_000) -> ServerId:
+    """Run until a server wins the next election, and return it before any other has heard of it.
+
+    Raises ConditionNotReached.
+    """
+    cluster._before_change()
+    return cluster._simulation.run_until_won(check_time("wait for", limit_ms))
 
 
 def call_before_change(cluster: Cluster, callback: Callable[[], None]) -> None:

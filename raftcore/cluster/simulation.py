@@ -43,6 +43,8 @@ from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_action
 
+FindServer = Callable[[], ServerId | None]
+
 SLICE = 256
 """How many steps run before another thread may act."""
 
@@ -195,34 +197,58 @@ class Simulation:
                     raise self._not_reached(f"the condition ({name}) did not hold", limit_ms)
 
     def run_until_elected(self, limit_ms: float) -> ServerId:
-        """Run until a server leads in a later term than all leaders before, and return its name."""
-        until_ms, servers, leader = self.world.now_ms + limit_ms, self.world.servers, None
-        latest = max(
-            (
-                server.node.state.current_term
-                for server in servers.values()
-                if server.node.state.role is LEADER
-            ),
-            default=0,
-        )
-        while leader is None:
-            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                leader = self._elect(latest, until_ms)
-                if leader is None and self._next_ms > until_ms:
-                    raise self._not_reached("nobody won an election", limit_ms)
-        return leader
+        """Run until a majority follows a new leader, and return its name."""
+        world = self.world
+        with self.lock:
+            former = world.leader
+            latest = world.servers[former].node.state.current_term if former else 0
 
-    def _elect(self, latest: Term, until_ms: float) -> ServerId | None:
-        """Run for up to SLICE steps, until a server leads in a term after `latest`."""
-        servers = self.world.servers
+        def new_leader() -> ServerId | None:
+            if self._winner_after(latest) is None:  # much faster than looking for a majority
+                return None
+            leader = world.leader
+            is_new = leader and world.servers[leader].node.state.current_term > latest
+            return leader if is_new else None
+
+        failure = (
+            f"{former} was the leader already, and no election replaced it"
+            if former
+            else "no election gave a leader that a majority follows"
+        )
+        return self._run_until_found(new_leader, failure, limit_ms)
+
+    def run_until_won(self, limit_ms: float) -> ServerId:
+        """Run until a server leads in a later term than all leaders before, and return its name."""
+        states = [server.node.state for server in self.world.servers.values()]
+        latest = max((state.current_term for state in states if state.role is LEADER), default=0)
+        winner = partial(self._winner_after, latest)
+        return self._run_until_found(winner, "nobody won an election", limit_ms)
+
+    def _winner_after(self, term: Term) -> ServerId | None:
+        for name, server in self.world.servers.items():
+            if server.node.state.role is LEADER and server.node.state.current_term > term:
+                return name
+        return None
+
+    def _run_until_found(self, find: FindServer, failure: str, limit_ms: float) -> ServerId:
+        until_ms = self.world.now_ms + limit_ms
+        found = None
+        while found is None:
+            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
+                found = self._step_until_found(find, until_ms)
+                if found is None and self._next_ms > until_ms:
+                    raise self._not_reached(failure, limit_ms)
+        return found
+
+    def _step_until_found(self, find: FindServer, until_ms: float) -> ServerId | None:
+        """Run for up to SLICE steps, until `find` returns a server."""
         for _ in range(SLICE):
             next_ms = self._next_ms
             if next_ms > until_ms:
                 break
             self._advance_time(next_ms, 1)
-            for name, server in servers.items():
-                if server.node.state.role is LEADER and server.node.state.current_term > latest:
-                    return name
+            if found := find():
+                return found
         return None
 
     def _not_reached(self, what: str, limit_ms: float) -> ConditionNotReached:

@@ -32,6 +32,7 @@ from raftcore.vocabulary.basic_types import LEADER, Address, Index
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, Message
+from raftcore.vocabulary.reprs import member_name
 
 
 def guarded(rules: Rules) -> Rules:
@@ -150,7 +151,7 @@ def _flaw_of_role_change(me: NodeState, applied: Index) -> str:
             "leadership begins with me.become_leader(), and ends with me.step_down() or "
             "me.become_follower(term)"
         )
-        return f"wrote me.role = {me.role}; {moves}"
+        return f"wrote me.role = {member_name(me.role)}; {moves}"
     if me.last_applied != applied and me.installed_snapshot is None:
         return (
             "wrote me.last_applied; set me.commit_index instead, and the server will apply the "

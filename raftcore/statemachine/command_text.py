@@ -157,9 +157,9 @@ def _read_json(word: str) -> str:
     return text
 
 
-def _format_word(word: str | ReadMode) -> str:
-    if isinstance(word, str):
-        return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)
-    if not isinstance(word, ReadMode):
+def _format_word(word: object) -> str:
+    if type(word) is ReadMode:
+        return word.name
+    if not isinstance(word, str):
         raise CommandError(f"{short_repr(word)} is not text; write {short_repr(word)!r}")
-    return word.name
+    return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)

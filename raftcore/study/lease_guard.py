@@ -15,6 +15,7 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.internals import run_until_won
 from raftcore.consensus import replication
 from raftcore.consensus.extensions import reads
 from raftcore.consensus.rule_table import Rules
@@ -128,7 +129,7 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
     """
     config, rules = method
     cluster = Cluster(5, seed, config, rules, checks=False)
-    leader = cluster.run_until_elected()
+    leader = run_until_won(cluster)
     cluster.run_for(LEASE_MS)
     random, begin_ms = Random(seed), cluster.now_ms
     for number in range(int(1.5 * LEASE_MS)):

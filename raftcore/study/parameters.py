@@ -1,7 +1,7 @@
 """The parameters of a campaign: each point is a dictionary of keyword arguments for its runs."""
 
 from collections.abc import Callable, Iterable, Mapping
-from enum import Enum
+from enum import Enum, StrEnum
 from itertools import product
 from math import isnan
 from random import Random
@@ -130,7 +130,7 @@ def _label(name: str, value: Any) -> Value:
 
 
 def check_value(what: str, value: object, advice: str) -> Value:
-    """The value as one of Python's own scalars, and an enum as its name.
+    """The value as one of Python's own scalars, and an enum as its name or its text.
 
     Raises ConfigError if no cell of a table can hold it.
 
@@ -139,6 +139,8 @@ def check_value(what: str, value: object, advice: str) -> Value:
     """
     if value is None or type(value).__name__ in MISSING:
         return None
+    if isinstance(value, StrEnum):
+        return value.value  # so that the cell equals the member
     if isinstance(value, Enum):
         return value.name
     if isinstance(value, str):

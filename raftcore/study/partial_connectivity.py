@@ -10,6 +10,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.internals import run_until_won
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.errors import ConfigError
@@ -75,7 +76,7 @@ def lose_links(
             for server in cluster.server_ids
         }
     )
-    cluster.run_until_elected()
+    run_until_won(cluster)
     for one, other in what.links:
         cluster.cut(one, other)
     for server in what.servers:

@@ -132,8 +132,6 @@ def crash_leader(
         }
     )
     cluster.run_until_elected(limit_ms)
-    while cluster.leader is None:  # until a majority follows it
-        cluster.step()
     return cluster
 
 

@@ -1,7 +1,7 @@
 """Basic types, named as in the paper. Indexes and terms start at 1; 0 means none."""
 
 import re
-from enum import Enum
+from enum import StrEnum
 from typing import TypeAlias
 
 ServerId: TypeAlias = str
@@ -29,7 +29,7 @@ Term: TypeAlias = int
 Index: TypeAlias = int
 
 
-class Role(Enum):
+class Role(StrEnum):
     """The role of a server in its term (Figure 4)."""
 
     FOLLOWER = "follower"
@@ -41,7 +41,7 @@ FOLLOWER, CANDIDATE, LEADER = Role
 """Constants, since looking them up in the Enum is slow."""
 
 
-class FollowerState(Enum):
+class FollowerState(StrEnum):
     """How a leader sends to one follower.
 
     PROBE: one message at a time, until it knows where the logs agree. REPLICATE: pipelined.

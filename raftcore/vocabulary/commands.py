@@ -1,6 +1,6 @@
 """The commands of the key-value store, and their result. Keys and values are text."""
 
-from enum import Enum
+from enum import StrEnum
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -9,7 +9,7 @@ from raftcore.vocabulary.basic_types import ClientId, Index
 from raftcore.vocabulary.reasons import Reason
 
 
-class ReadMode(Enum):
+class ReadMode(StrEnum):
     """How a read is answered (thesis ch. 6).
 
     Attributes:

@@ -9,7 +9,7 @@ from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.reprs import changed_fields
+from raftcore.vocabulary.reprs import changed_fields, member_name
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_bool,
@@ -153,10 +153,10 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
             if (switch := as_bool(getattr(self, name))) is None:
                 raise ConfigError(f"{name}={short_repr(getattr(self, name))} must be True or False")
             force_setattr(self, name, switch)
-        if not isinstance(self.reads, ReadMode):
-            raise ConfigError(
-                f"reads={short_repr(self.reads)} must be one of {', '.join(map(str, ReadMode))}"
-            )
+        reads: object = self.reads
+        if not isinstance(reads, ReadMode):
+            modes = ", ".join(map(member_name, ReadMode))
+            raise ConfigError(f"reads={short_repr(reads)} must be one of {modes}")
         drift = as_float(self.max_clock_drift)
         if drift is None or not 0.0 <= drift < 1.0:
             raise ConfigError(

@@ -13,6 +13,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from msgspec import StructMeta
 
+from raftcore.vocabulary.directions import keyword_directions
 from raftcore.vocabulary.errors import ConfigError
 
 MAX_REPR_LENGTH = 80
@@ -97,7 +98,7 @@ def _refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> 
     for word in given:
         if word not in known:
             meant = get_close_matches(word, known, n=1)
-            advice = (
+            advice = keyword_directions(name, word) or (
                 f"did you mean {meant[0]!r}?" if meant else f"the choices are {', '.join(known)}"
             )
             raise ConfigError(f"{name} does not accept {short_repr(word)}; {advice}")

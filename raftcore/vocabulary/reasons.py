@@ -1,9 +1,9 @@
 """Why a request, a command or a message failed."""
 
-from enum import Enum
+from enum import StrEnum
 
 
-class Reason(Enum):
+class Reason(StrEnum):
     """Why a server refused a request, a command failed, or the network dropped a message."""
 
     STALE_TERM = "stale term"

@@ -26,10 +26,17 @@ def changed_fields(owner: Struct) -> str:
     return f"{type(owner).__name__}({_listed(changed)})"
 
 
+def member_name(member: Enum) -> str:
+    """The member as one writes it in Python, such as ReadMode.LEASE."""
+    return f"{type(member).__name__}.{member.name}"
+
+
 def _listed(values: Mapping[str, object]) -> str:
     return ", ".join(f"{name}={_shown(value)}" for name, value in values.items())
 
 
 def _shown(value: object) -> str:
-    text = str(value) if isinstance(value, Enum) else getattr(value, "__name__", "") or repr(value)
+    if isinstance(value, Enum):
+        return member_name(value)
+    text = getattr(value, "__name__", "") or repr(value)
     return text if len(text) <= LONGEST_VALUE else f"{text[:LONGEST_VALUE]}…"

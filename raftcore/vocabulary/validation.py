@@ -38,6 +38,7 @@ from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.reprs import member_name
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_bool,
@@ -105,10 +106,8 @@ def _is_plain(text: object, limit_bytes: int) -> bool:
 
 def _check_mode(mode: object) -> ReadMode | None:
     if mode is not None and not isinstance(mode, ReadMode):
-        raise CommandError(
-            f"{short_repr(mode)} is not a read mode; give one of {', '.join(map(str, ReadMode))}, "
-            "or None"
-        )
+        modes = ", ".join(map(member_name, ReadMode))
+        raise CommandError(f"{short_repr(mode)} is not a read mode; give one of {modes}, or None")
     return mode
 
 

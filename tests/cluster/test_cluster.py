@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Role
+from raftcore.cluster.internals import run_until_won
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
@@ -363,11 +364,34 @@ def test_run_until_elected_stops_at_the_next_leader_with_and_without_a_trace() -
         assert untraced.now_ms == traced.now_ms == traced.trace.end_ms
         assert [server.id for server in traced.view.leaders] == [winner]
         for cluster in (traced, untraced):
-            cluster.run_for(100)
             assert cluster.leader == winner
+            cluster.run_for(100)
             cluster.crash(winner)
             assert cluster.leader is None
             cluster.restart(winner)
+
+
+@pytest.mark.parametrize("size", [1, 3, 5])
+def test_the_elected_server_is_the_leader_on_the_next_line(size: int) -> None:
+    for seed in range(20):
+        cluster = Cluster(size, seed)
+        assert cluster.run_until_elected() == cluster.leader
+
+
+def test_run_until_elected_passes_over_a_winner_that_nobody_follows() -> None:
+    cluster = Cluster(5, seed=4)
+    winner = run_until_won(cluster)
+    assert cluster.leader is None
+    cluster.isolate(winner)
+    assert cluster.run_until_elected() == cluster.leader != winner
+
+
+def test_run_until_elected_completes_an_election_that_was_just_won() -> None:
+    cluster = Cluster(5, seed=4)
+    winner = run_until_won(cluster)
+    assert cluster.run_until_elected() == cluster.leader == winner
+    with pytest.raises(ConditionNotReached, match=f"{winner} was the leader already"):
+        cluster.run_until_elected(1_000)
 
 
 def test_leader_without_a_trace_needs_a_majority() -> None:
@@ -380,5 +404,5 @@ def test_leader_without_a_trace_needs_a_majority() -> None:
     assert new != old
     assert cluster.leader == new
     cluster.partition(*((name,) for name in cluster.server_ids))
-    with pytest.raises(ConditionNotReached, match="election within 2,000 ms"):
+    with pytest.raises(ConditionNotReached, match=r"election .* within 2,000 ms"):
         cluster.run_until_elected(2_000)

@@ -254,7 +254,7 @@ def test_leadership_must_begin_and_end_with_methods(role) -> None:
     name = "start_leading" if role is LEADER else "advance_commit_index"
     with pytest.raises(
         RuleError,
-        match=(rf"{name} .*wrote me.role = {role};.*me.become_leader\(\)"),
+        match=(rf"{name} .*wrote me.role = Role.{role.name};.*me.become_leader\(\)"),
     ):
         Cluster(3, seed=1, rules=Rules(**{name: write}), config=PRODUCTION).run_for(3_000)
 

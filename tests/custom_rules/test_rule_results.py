@@ -102,7 +102,7 @@ NO_CHUNK = "chunk of me.snapshot … done"
         ),
         (
             lambda me, _follower: setattr(me, "role", CANDIDATE),
-            f"me.role = {CANDIDATE} … me.become_leader()",
+            "me.role = Role.CANDIDATE … me.become_leader()",
         ),
         (
             lambda me, _follower: setattr(me, "last_applied", 3),

@@ -146,7 +146,7 @@ def test_each_field_of_config_can_be_a_parameter():
             on_progress=str,
         )
     assert table["failure"].isna().all()
-    assert table["reads"].tolist() == ["READ_INDEX"]
+    assert table["reads"].tolist() == [ReadMode.READ_INDEX]
 
 
 def test_a_recording_is_measured_like_its_cluster():

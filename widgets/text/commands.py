@@ -67,7 +67,7 @@ def command_text(command: Command | Configuration | None, limit: int = 30) -> st
         return configuration_label(command)
     if isinstance(command, OpenSession):
         return "open a session"
-    texts = {name: text for name, text in asdict(command).items() if isinstance(text, str)}
+    texts = {name: text for name, text in asdict(command).items() if type(text) is str}
     short = {name: shorten(text, limit) for name, text in texts.items()}
     return format_command(replace(command, **short))
 

@@ -7,7 +7,7 @@ as one key has no legal order, the history is refuted, however hard the others a
 
 from collections import deque
 from collections.abc import Iterable
-from enum import Enum
+from enum import StrEnum
 from itertools import accumulate, chain
 
 from msgspec import Struct
@@ -33,7 +33,7 @@ It includes values, so a few long ones can use it up in a few steps.
 """
 
 
-class Verdict(Enum):
+class Verdict(StrEnum):
     """The outcome of `check`. UNKNOWN means that the search ran out of steps or memory."""
 
     LINEARIZABLE = "linearizable"

@@ -113,6 +113,7 @@ def test_a_question_that_waits_for_ever_is_refused(monkeypatch: pytest.MonkeyPat
 def test_an_old_leader_that_is_cut_off_can_not_win() -> None:
     cluster = Cluster(5, config=FIGURE_2)
     leader = cluster.run_until_elected()
+    cluster.run_for(100)  # until all logs are equal
     cluster.isolate(leader)
     # another server is a candidate, and may win while the question is answered
     cluster.run_until(lambda view: view.leader is None)

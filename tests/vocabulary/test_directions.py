@@ -1,0 +1,80 @@
+"""A name that a newcomer guesses raises an error that names the right one."""
+
+import re
+from importlib import import_module
+from typing import Any
+
+import pytest
+from helpers.mentions import Mentions
+
+import raftcore
+import widgets
+from raftcore import Cluster, ConfigError, RaftLabError
+from raftcore.vocabulary.directions import DIRECTIONS
+
+GUESSES: list[tuple[str, type[Exception], str]] = [
+    ("cluster.nodes", AttributeError, "cluster.servers"),
+    ("cluster.view.nodes", AttributeError, "view.servers"),
+    ("cluster['S1']", TypeError, "cluster.servers"),
+    ("cluster.set('x', '1')", AttributeError, "cluster.client().set"),
+    ("cluster.put('x', '1')", AttributeError, "cluster.client().set"),
+    ("cluster.client().put('x', '1')", AttributeError, "client.set"),
+    ("cluster.get('x')", AttributeError, "cluster.client().get"),
+    ("cluster.kill('S1')", AttributeError, "cluster.crash"),
+    ("cluster.recover('S1')", AttributeError, "cluster.restart"),
+    ("cluster.run(100)", AttributeError, "cluster.run_for"),
+    ("cluster.logs", AttributeError, "cluster.servers … log"),
+    ("cluster.kvstore", AttributeError, "cluster.servers … kv_store"),
+    ("cluster.submit('name', 'alice')", RaftLabError, "'name' … cluster.submit … SET"),
+    ("cluster.servers['S1'].kvStore", AttributeError, "kv_store"),
+    ("cluster.servers['S1'].commitIndex", AttributeError, "commit_index"),
+    ("cluster.servers['S1'].state", AttributeError, "role"),
+    ("cluster.recording.plot()", AttributeError, "LivePlot … widgets.figures"),
+    ("raftcore.Cluster(nodes=3)", ConfigError, "'nodes' … size"),
+    ("widgets.Lab(cluster, speed=2)", ConfigError, "lab.speed"),
+    ("widgets.LivePlot(cluster, 'kvStore')", ConfigError, "kv_store"),
+    ("from raftcore import RaftNode", ImportError, "raftcore.consensus.RaftNode"),
+    ("from raftcore import LogEntry", ImportError, "Entry"),
+    ("from raftcore import LoopbackTransport", ImportError, "network … loopback_transport.py"),
+    ("from raftcore import BASIC", ImportError, "Cluster() … PRODUCTION"),
+    ("from widgets import TransportBar", ImportError, "PlaybackBar"),
+]
+
+
+@pytest.fixture
+def names() -> dict[str, Any]:
+    cluster = Cluster(size=3)
+    return {
+        "raftcore": raftcore,
+        "widgets": widgets,
+        "cluster": cluster,
+        "view": cluster.view,
+        "server": cluster.servers["S1"],
+        "client": cluster.client(),
+    }
+
+
+@pytest.mark.parametrize("guess, error, facts", GUESSES)
+def test_a_guess_gets_directions(
+    guess: str, error: type[Exception], facts: str, names: dict[str, Any]
+) -> None:
+    with pytest.raises(error) as caught:
+        exec(guess, names)
+    assert str(caught.value) == Mentions(facts)
+
+
+def test_directions_name_attributes_that_exist(names: dict[str, Any]) -> None:
+    import_module("widgets.figures")
+    text = " ".join(advice for table in DIRECTIONS.values() for advice in table.values())
+    named = re.findall(rf"\b({'|'.join(names)})\.(\w+)", text)
+    assert named
+    assert [(owner, name) for owner, name in named if not hasattr(names[owner], name)] == []
+
+
+def test_guesses_are_not_attributes_and_are_not_completed(names: dict[str, Any]) -> None:
+    for owner in (names["cluster"], names["view"], names["server"], names["client"]):
+        guesses = DIRECTIONS[type(owner).__name__]
+        assert [guess for guess in guesses if hasattr(owner, guess) or guess in dir(owner)] == []
+        # it would slow down every attribute, and hide misspelt ones from mypy
+        assert not hasattr(type(owner), "__getattr__")
+    assert "kv_store" in dir(names["server"])

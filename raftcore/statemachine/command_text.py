@@ -2,7 +2,8 @@
 STALE selects a read mode, and CAS x ABSENT 1 expects that x has no value.
 
 A word needs quotes only if it contains spaces, is empty or begins with a quote: "…" with escapes as
-in JSON, or '…' without escapes. In quotes, "ABSENT" is ordinary text.
+in JSON, or '…' without escapes. Curly quotes, which word processors and phones put in their place,
+work like '…'. In quotes, "ABSENT" is ordinary text.
 """
 
 import json
@@ -46,18 +47,17 @@ _EXAMPLES = ", ".join(EXAMPLES.values())
 
 # An apostrophe opens a quotation only if another one closes it at the end of a word: 'tis is a word
 # like any other.
-_JSON, _PLAIN, _BARE = (
-    r"""(?P<json> "(?:[^"\\]|\\.)*" )""",
-    r"""'(?P<plain> .*? )'""",
-    r"""(?P<bare> [^\s"]\S* )""",
-)
+_JSON = r"""(?P<json> "(?:[^"\\]|\\.)*" )"""
+_PLAIN = r"""'(?P<plain> .*? )'"""
+_CURLY = r"""[“„](?P<curly> [^“”„]* )[”“] | ‘(?P<single_curly> [^‘]*? )’"""
+_BARE = r"""(?P<bare> [^\s"“„]\S* )"""
 _WORD, _NOT_PLAIN = (
     re.compile(rf"(?: {' | '.join(forms)} ) (?!\S) \s*", re.DOTALL | re.VERBOSE)
-    for forms in ((_JSON, _PLAIN, _BARE), (_JSON, _BARE))
+    for forms in ((_JSON, _PLAIN, _CURLY, _BARE), (_JSON, _CURLY, _BARE))
 )
 _CLOSES = re.compile(r"'(?!\S)")
 _TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
-_NEEDS_NO_QUOTES = re.compile(r"""[^\s"']\S*""")
+_NEEDS_NO_QUOTES = re.compile(r"""[^\s"'“„‘]\S*""")
 
 
 def parse_command(text: str) -> Command:

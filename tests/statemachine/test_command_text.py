@@ -191,3 +191,25 @@ def test_oversized_command_is_refused_with_the_limit(command: Command, message: 
     with pytest.raises(CommandError) as caught:
         check_command(command)
     assert str(caught.value) == Mentions(message)
+
+
+@pytest.mark.parametrize(
+    "word, value",
+    [
+        ("“New York”", "New York"),
+        ("“Paris”", "Paris"),
+        ("„Bad Ems“", "Bad Ems"),
+        ("‘St John’s Wood’", "St John’s Wood"),
+        ("‘s-Hertogenbosch", "‘s-Hertogenbosch"),
+        ('"“Paris”"', "“Paris”"),
+    ],
+)
+def test_curly_quotes_are_quotes(word: str, value: str) -> None:
+    command = parse_command(f"SET city {word}")
+    assert command == Set("city", value)
+    assert parse_command(format_command(command)) == command
+
+
+def test_a_curly_quote_that_is_not_closed_is_shown() -> None:
+    with pytest.raises(CommandError, match=r"close.*“New York"):
+        parse_command("SET city “New York")

@@ -34,7 +34,7 @@ from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import GivenAction, Simulation
 from raftcore.cluster.world import Totals, client_not_found
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.determinism import nondeterminism_message, nondeterministic_node
+from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.trace import Trace
@@ -305,7 +305,8 @@ class Cluster(ActionMethods):
 
         Raises:
             ConfigError: The time is outside the run.
-            RuleError: The replay differs, because a custom rule or a node is not deterministic.
+            RuleError: The replay differs, because a custom rule or a node is not deterministic, or
+                its code has changed since the run began.
 
         Examples:
             >>> cluster = Cluster(size=3)
@@ -559,7 +560,7 @@ class Cluster(ActionMethods):
         if custom and self._trace is not None and not origin.has_same_past(self._trace):
             repeat = partial(repeat_run, origin.cluster.scenario, origin.at_ms)
             raise RuleError(
-                nondeterministic_node(self._rules, repeat) or nondeterminism_message(custom)
+                nondeterministic_node(self._rules, repeat) or different_past_message(custom)
             )
 
     def step(self) -> bool:

@@ -78,6 +78,23 @@ def nondeterminism_message(suspects: Suspects) -> str:
         f"{' or '.join(suspects)} is not deterministic, so this run can't be repeated; "
         "a rule may depend only on its arguments"
     )
+    return _with_places(sentence, suspects)
+
+
+def different_past_message(suspects: Suspects) -> str:
+    """An error message for a fork whose past differs from that of its origin.
+
+    Unlike a hunt, a fork may come long after its run began, when the code is no longer the same.
+    """
+    sentence = (
+        f"{' or '.join(suspects)} gives different results than before, so this run can't be "
+        "repeated. If you have changed its code since the run began, as with %autoreload, create a "
+        "new cluster. Otherwise it is not deterministic; a rule may depend only on its arguments"
+    )
+    return _with_places(sentence, suspects)
+
+
+def _with_places(sentence: str, suspects: Suspects) -> str:
     places = " and ".join(filter(None, map(definition_place, suspects.values())))
     return f"{sentence} (defined in {places})" if places else sentence
 

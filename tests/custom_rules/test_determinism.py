@@ -85,3 +85,20 @@ def test_a_fork_reports_a_nondeterministic_rule() -> None:
     assert cluster.fork(at_ms=100).now_ms == 100  # nobody has called the rule by then
     with pytest.raises(RuleError, match=rf"start_election \(start\).*not deterministic.* {PLACE}$"):
         cluster.fork()
+
+
+def test_a_fork_says_that_a_rule_may_have_been_reloaded() -> None:
+    def mine(me, request):
+        me.voted_for = None
+        return Rules().answer_request_vote(me, request)
+
+    def corrected(me, request):
+        return Rules().answer_request_vote(me, request)
+
+    cluster = Cluster(size=3, seed=7, config=FIGURE_2, rules=Rules(answer_request_vote=mine))
+    cluster.time_out("S1")
+    cluster.time_out("S2")
+    cluster.run_for(300)
+    mine.__code__ = corrected.__code__  # as %autoreload does
+    with pytest.raises(RuleError, match=r"\(mine\).*changed.*autoreload.*new cluster"):
+        cluster.fork(at_ms=200)

@@ -42,7 +42,7 @@ class Attempt:
 
     def __init__(self, start: Start, run: Run) -> None:
         self._challenge, self._start, self._run = start.challenge, start, run
-        self._judge = start.challenge.judge(start.view)
+        self._judge = start.new_judge()
         self._view, self._position = start.view, start.position
         self._latest_action: Action | None = None
         # each with the position from which it holds
@@ -107,7 +107,7 @@ class Attempt:
         )
         self._latest_action = None if is_same else action
         used = judged.actions + (not is_same)
-        if used > challenge.budget:
+        if not challenge.is_within_budget(used):
             text = (
                 f"That was action {used}, but the limit is {challenge.budget}. Undo it, or start "
                 "again."

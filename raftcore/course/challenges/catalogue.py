@@ -31,11 +31,14 @@ CHALLENGES: dict[str, ChallengeSpec] = {
 }
 
 
-def find_challenge(name: str) -> ChallengeSpec:
-    """The challenge with this name. Raises ConfigError."""
+def find_challenge(name: str | ChallengeSpec) -> ChallengeSpec:
+    """The challenge with this name, or the given challenge itself. Raises ConfigError."""
+    if isinstance(name, ChallengeSpec):
+        return name
     challenge = CHALLENGES.get(str(name))
     if challenge is None:
         raise ConfigError(
-            f"there is no challenge {short_repr(name)}; choose from {', '.join(CHALLENGES)}"
+            f"there is no challenge {short_repr(name)}; pass your own ChallengeSpec, or choose "
+            f"from {', '.join(CHALLENGES)}"
         )
     return challenge

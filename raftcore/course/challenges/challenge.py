@@ -6,9 +6,11 @@ back over the run, or its cost would grow.
 """
 
 from collections.abc import Callable, Generator, Mapping
-from typing import TypeAlias
+from inspect import signature
+from typing import TypeAlias, get_args
 
 from msgspec import Struct
+from msgspec.structs import force_setattr
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
@@ -23,9 +25,13 @@ from raftcore.vocabulary.actions import (
     method_name,
 )
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
 from raftcore.vocabulary.reprs import summary
+from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.validation import as_list
 
 Judge: TypeAlias = Generator[str, tuple[Event, ClusterView], str]
 
@@ -41,49 +47,136 @@ MIN_POINTS = 5
 LIMIT_MS = 60_000.0
 """Simulated time for each challenge."""
 
+ALL_ACTIONS: tuple[type[Action], ...] = get_args(Action)
+SOLVED_EXAMPLE = "solved=lambda view: len(view.leaders) == 2"
 
-class ChallengeSpec(Struct, frozen=True, kw_only=True):
-    """A situation, and a goal to reach in it in a few actions.
+
+class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
+    """A situation, and a goal to reach in it. `Challenge(spec)` opens it in a lab.
+
+    Only `start`, `goal`, and one of `solved` and `judge` are required.
 
     Attributes:
-        name: The key in CHALLENGES.
-        goal: The task. It may contain {leader}, the leader at the start, and {other}, the next
-            server in the ring. Without a leader, these are S1 and S2.
         start: Builds the cluster from a seed, with ordinary actions. Every seed must be solvable,
             and none may solve itself.
-        allowed: The types of action that the student may use. Any other ends the attempt.
-        budget: The maximum number of actions.
-        par: The number of actions in the model solution. Using fewer earns no extra points.
-        judge: Takes the view at the start, and returns the function that judges the run.
-        hints: Three hints, with the same placeholders as `goal`.
+        goal: The task. It may contain {leader}, the leader at the start, and {other}, the next
+            server in the ring. Without a leader, these are S1 and S2.
+        solved: Takes the cluster's view, and returns whether the goal is reached. It is called
+            after each event.
+        judge: For a goal that depends on what happened before. It takes the view at the start, and
+            returns a generator that receives each event with the view after it.
+        name: The title, and the key in CHALLENGES for a challenge that is listed there.
+        allowed: The types of action that the student may use. Any other ends the attempt. By
+            default, all.
+        budget: The maximum number of actions. By default there is none.
+        par: The number of actions in the model solution. Each further one costs a point. By
+            default, every solution gets all points.
+        hints: Hints, with the same placeholders as `goal`.
         solution: Solves the challenge. If a split vote can spoil it, 98 of 100 seeds are enough.
         section: The relevant section of the paper or the thesis.
-        teaches: The lesson, in one sentence.
+        teaches: The lesson, in one sentence, which is shown once the challenge is solved.
+
+    Raises:
+        ConfigError: An argument is missing or invalid.
+
+    Examples:
+        >>> spec = ChallengeSpec(
+        ...     start=lambda seed: Cluster(size=5, seed=seed),
+        ...     goal="Get two servers to lead at the same time.",
+        ...     solved=lambda view: len(view.leaders) == 2,
+        ... )
     """
 
-    name: str
-    goal: str
     start: Callable[[int], Cluster]
-    allowed: tuple[type[Action], ...]
-    budget: int
-    par: int
-    judge: Callable[[ClusterView], Judge]
-    hints: tuple[str, str, str]
-    solution: Callable[[Cluster], None]
-    section: str
-    teaches: str
+    goal: str
+    solved: Callable[[ClusterView], object] | None = None
+    judge: Callable[[ClusterView], Judge] | None = None
+    name: str = "Challenge"
+    allowed: tuple[type[Action], ...] = ALL_ACTIONS
+    budget: int | None = None
+    par: int | None = None
+    hints: tuple[str, ...] = ()
+    solution: Callable[[Cluster], None] | None = None
+    section: str = ""
+    teaches: str = ""
+
+    def __post_init__(self) -> None:
+        if not _takes_one_argument(self.start):
+            raise ConfigError(
+                f"start={short_repr(self.start)} must be a function that takes a seed and returns "
+                "a new cluster, such as lambda seed: Cluster(size=5, seed=seed)"
+            )
+        if not isinstance(self.goal, str):
+            raise ConfigError(
+                f"goal={short_repr(self.goal)} must be the task in words; pass the function that "
+                "tests it as solved"
+            )
+        if (self.solved is None) == (self.judge is None):
+            raise ConfigError(f"a challenge needs either solved or judge, such as {SOLVED_EXAMPLE}")
+        if self.solved is not None and not _takes_one_argument(self.solved):
+            raise ConfigError(f"solved must be a function of the view, such as {SOLVED_EXAMPLE}")
+        if self.judge is not None and not _takes_one_argument(self.judge):
+            raise ConfigError("judge must be a generator function that takes the view at the start")
+        allowed = as_list(self.allowed)
+        if not allowed or not all(kind in ALL_ACTIONS for kind in allowed):
+            raise ConfigError(
+                f"allowed={short_repr(self.allowed)} must be a list of classes from raftcore, such "
+                "as [Crash, Restart]"
+            )
+        force_setattr(self, "allowed", tuple(allowed))
+        hints = as_list(self.hints)
+        if hints is None or not all(isinstance(hint, str) for hint in hints):
+            raise ConfigError(f"hints={short_repr(self.hints)} must be a list of sentences")
+        force_setattr(self, "hints", tuple(hints))
+        for name in ("budget", "par"):
+            if getattr(self, name) is not None:
+                check_count(name, getattr(self, name))
 
     def __repr__(self) -> str:
         return summary(self, "name", "section")
 
     @property
     def allowed_text(self) -> str:
-        """The allowed actions in words."""
+        """The allowed actions in words; "" if all are allowed."""
+        if self.allowed == ALL_ACTIONS:
+            return ""
         return ", ".join(map(name_action, self.allowed))
+
+    @property
+    def lesson(self) -> str:
+        """What it teaches, with the section."""
+        if self.teaches and self.section:
+            return f"{self.teaches.removesuffix('.')} ({self.section})."
+        return self.teaches or self.section
+
+    def is_within_budget(self, used: int) -> bool:
+        """Whether a student may use this number of actions."""
+        return self.budget is None or used <= self.budget
 
     def points(self, used: int) -> int:
         """The points for a solution with this number of actions."""
-        return max(MIN_POINTS, MAX_POINTS - max(0, used - self.par)) if used <= self.budget else 0
+        if not self.is_within_budget(used):
+            return 0
+        extra = 0 if self.par is None else max(0, used - self.par)
+        return max(MIN_POINTS, MAX_POINTS - extra)
+
+
+def _takes_one_argument(function: object) -> bool:
+    """Whether this is such a function. The class Cluster is not: it would take a seed as a size."""
+    if isinstance(function, type) or not callable(function):
+        return False
+    try:
+        signature(function).bind(None)
+    except TypeError:
+        return False
+    return True
+
+
+def _judge_by(solved: Callable[[ClusterView], object]) -> Judge:
+    while True:
+        _, view = yield "Not solved yet"
+        if solved(view):
+            return f"The goal was reached at {view.at_ms:,.0f} ms"
 
 
 ACTION_NAMES: Mapping[type[Action], str] = {
@@ -106,22 +199,42 @@ def name_action(kind: type[Action]) -> str:
 
 
 class Start:
-    """The beginning of a challenge for one seed, as `challenge.start` made it.
+    """The beginning of a challenge for one seed.
 
-    position: how many events there are by then.
+    position: how many events there are by then. Raises ConfigError if the challenge's own functions
+    don't give a situation that is still to be solved.
     """
 
     def __init__(self, challenge: ChallengeSpec, cluster: Cluster) -> None:
+        _require_cluster(cluster)
+        if challenge.solved is not None and challenge.solved(cluster.view):
+            raise ConfigError("solved is already true at the start, so there is nothing to solve")
         self.challenge = challenge
         self.scenario: Scenario = cluster.scenario
         self.at_ms = cluster.now_ms
         self.position = len(cluster.trace)
         self.view = cluster.view
 
+    def new_judge(self) -> Judge:
+        """A judge for one attempt."""
+        challenge = self.challenge
+        if challenge.solved is not None:
+            return _judge_by(challenge.solved)
+        assert challenge.judge is not None  # a challenge has one of the two
+        return challenge.judge(self.view)
+
     def text(self, template: str) -> str:
-        """A goal or a hint, with the names of this variant."""
-        leader, other, *_ = in_ring_order(self.view)
-        return template.format(leader=leader, other=other)
+        """A goal or a hint, with the names of this variant. Other braces stay as they are."""
+        text = template
+        names = in_ring_order(self.view)
+        for placeholder, name in zip(("{leader}", "{other}"), names, strict=False):
+            text = text.replace(placeholder, name)
+        return text
+
+
+def _require_cluster(started: object) -> None:
+    if not isinstance(started, Cluster):
+        raise ConfigError(f"start returned {short_repr(started)}; it must return the cluster")
 
 
 def in_ring_order(view: ClusterView) -> list[ServerId]:

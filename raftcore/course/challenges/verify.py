@@ -6,7 +6,7 @@ The events in a file are therefore ignored.
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
-from raftcore.course.challenges.challenge import LIMIT_MS, Start
+from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import RaftLabError
 
@@ -14,12 +14,12 @@ SLICE_MS = 100.0
 """Simulated time between checks of whether the challenge is solved."""
 
 
-def verify(run: Run, name: str, seed: int | None = None) -> Judgement:
+def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) -> Judgement:
     """Replay a run, and judge whether it solves a challenge.
 
     Args:
         run: A cluster or a recording.
-        name: The challenge's key in CHALLENGES.
+        challenge: A name in CHALLENGES, or your own challenge.
         seed: The seed that the run must have, such as a student's own. None accepts any.
 
     Returns:
@@ -29,7 +29,8 @@ def verify(run: Run, name: str, seed: int | None = None) -> Judgement:
         ConfigError: The challenge is unknown, or `run` is not a run.
     """
     require_run(run)
-    challenge, scenario = find_challenge(name), run.scenario
+    spec = find_challenge(challenge)
+    scenario = run.scenario
     if seed is not None and scenario.seed != seed:
         return Judgement(
             (
@@ -38,7 +39,7 @@ def verify(run: Run, name: str, seed: int | None = None) -> Judgement:
             ),
             over=True,
         )
-    start = Start(challenge, challenge.start(scenario.seed))
+    start = Start(spec, spec.start(scenario.seed))
     if why := why_other_start(start, scenario):
         return Judgement(why, over=True)
     # An action that is not allowed ends the attempt, and it may not be possible to repeat: custom
@@ -48,7 +49,7 @@ def verify(run: Run, name: str, seed: int | None = None) -> Judgement:
         (
             place
             for place, action in enumerate(scenario.actions[first:], first)
-            if not isinstance(action, challenge.allowed)
+            if not isinstance(action, spec.allowed)
         ),
         None,
     )

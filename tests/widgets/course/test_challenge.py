@@ -5,9 +5,9 @@ from collections.abc import Iterator
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import Cluster
+from raftcore import Cluster, Crash
 from raftcore.cluster.link import Link
-from raftcore.course.challenges import CHALLENGES, verify
+from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.recipes import RECIPES
 from raftcore.vocabulary.errors import ConfigError
 from widgets.course import Challenge
@@ -140,3 +140,50 @@ def test_a_link_names_the_challenge_only_for_a_run_that_began_as_it_does():
     lab.show(Cluster(size=3), 0, playing=False)
     assert copied().challenge == ""
     lab.close()
+
+
+def own_spec(**changes: object) -> ChallengeSpec:
+    arguments = {
+        "start": lambda seed: Cluster(size=3, seed=seed + 100),
+        "goal": "Stop {leader} or {other}, but not {S3}.",
+        "solved": lambda view: not view.servers["S1"].alive,
+    }
+    return ChallengeSpec(**(arguments | changes))
+
+
+def test_a_start_and_a_goal_are_a_challenge() -> None:
+    with Challenge(own_spec()) as lab:
+        assert panel(lab)["goal"] == "Stop S1 or S2, but not {S3}."
+        assert status(lab) == ("open", "0 actions", "")
+        start_again(lab)
+        lab.cluster.isolate("S2")
+        lab.cluster.crash("S1")
+        assert status(lab) == ("solved", "2 actions", "10 of 10 points")
+        assert not lab._player.challenge_of(lab.cluster.scenario)  # no link could find it
+
+
+def test_a_run_of_an_own_challenge_is_verified() -> None:
+    spec = own_spec(start=lambda seed: Cluster(seed=seed), allowed=[Crash], par=1)
+    cluster = spec.start(4)
+    cluster.crash("S2")
+    assert not verify(cluster, spec).solved
+    cluster.crash("S1")
+    assert verify(cluster, spec).points == 9
+
+
+@pytest.mark.parametrize(
+    "changes, facts",
+    [
+        ({"start": Cluster}, "start.*takes a seed"),
+        ({"start": lambda: None}, "start.*takes a seed"),
+        ({"start": lambda _: None}, "None.*return the cluster"),
+        ({"goal": bool}, "goal.*solved"),
+        ({"solved": None}, "solved or judge"),
+        ({"solved": lambda _: True}, "already true"),
+        ({"allowed": ["crash"]}, "allowed.*Crash"),
+        ({"hints": "Crash it."}, "hints.*list"),
+    ],
+)
+def test_a_mistake_in_an_own_challenge_is_named(changes: dict[str, object], facts: str) -> None:
+    with pytest.raises(ConfigError, match=facts):
+        Challenge(own_spec(**changes))

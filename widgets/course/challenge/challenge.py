@@ -1,9 +1,9 @@
 """The lab of a challenge."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges import find_challenge
+from raftcore.course.challenges import CHALLENGES, ChallengeSpec, find_challenge
 from raftcore.course.challenges.attempt import why_other_start
-from raftcore.course.challenges.challenge import Start
+from raftcore.course.challenges.challenge import ALL_ACTIONS, Start
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.keywords import checks_keywords
@@ -18,7 +18,7 @@ class Challenge(Lab):
     """A lab for solving a challenge. It opens paused, with the goal and your progress at the top.
 
     Args:
-        name: A name in `raftcore.course.CHALLENGES`.
+        challenge: A name in `raftcore.course.CHALLENGES`, or your own `ChallengeSpec`.
         seed: Selects the variant, such as which server leads at first.
         student: A student's name, which selects the variant instead of `seed`.
         attempt: An earlier attempt to continue, such as `Cluster.from_url(url)`.
@@ -36,25 +36,27 @@ class Challenge(Lab):
     @checks_keywords
     def __init__(
         self,
-        name: str,
+        challenge: str | ChallengeSpec,
         seed: int = 1,
         student: str | None = None,
         *,
         attempt: Cluster | None = None,
         layout: LayoutLike = None,
     ) -> None:
-        challenge = find_challenge(name)
-        cluster = challenge.start(seed if student is None else student_seed(student, name))
-        self._start = start = Start(challenge, cluster)
-        self._available_commands = tuple(kind.__name__ for kind in challenge.allowed)
+        spec = find_challenge(challenge)
+        self._seed = seed if student is None else student_seed(student, spec.name)
+        cluster = spec.start(self._seed)
+        self._start = start = Start(spec, cluster)
+        if spec.allowed != ALL_ACTIONS:
+            self._available_commands = tuple(kind.__name__ for kind in spec.allowed)
         super().__init__(cluster if attempt is None else attempt, playing=False, layout=layout)
-        self._player.challenge_of = lambda run: (
-            "" if why_other_start(start, run) else challenge.name
-        )
+        # A link has only the challenge's name. For any other challenge it opens an ordinary lab.
+        if CHALLENGES.get(spec.name) is spec:
+            self._player.challenge_of = lambda run: "" if why_other_start(start, run) else spec.name
 
     def _create_views(self, run: Run) -> None:
         super()._create_views(run)
-        self._panel = ChallengePanel(self._start).follow(self._player)
+        self._panel = ChallengePanel(self._start, self._seed).follow(self._player)
         # ipywidgets has no types
         self.children = (Box([self._panel], "rl-lab-row"), *self.children)  # type: ignore[has-type]
 

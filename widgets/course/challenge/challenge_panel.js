@@ -27,7 +27,7 @@ function makeHints() {
       hints = all;
       show(0);
     }
-    setHidden(more, !needed);
+    setHidden(more, !needed || hints.length === 0);
     setHidden(list, !needed || list.childElementCount === 0);
   }
 

@@ -1,5 +1,6 @@
 """The panel of a challenge: the goal, the progress of the run that is shown, and hints."""
 
+from raftcore.checks.format import counted
 from raftcore.course.challenges.attempt import Attempt, Judgement
 from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.trace.view import ClusterView
@@ -22,8 +23,9 @@ class ChallengePanel(View):
     _esm = read_assets("js/dist/challenge_panel.js")
     _css = read_assets("course/challenge/challenge_panel.css")
 
-    def __init__(self, start: Start) -> None:
+    def __init__(self, start: Start, seed: int) -> None:
         self._start = start
+        self._seed = seed
         self._attempts: dict[int, Attempt] = {}  # by the number of the run
         super().__init__()
 
@@ -33,19 +35,16 @@ class ChallengePanel(View):
     def view_state(self, frame: Frame) -> ChallengeState:
         start, judged = self._start, self._judgement(frame)
         challenge = start.challenge
+        shows_allowed = challenge.allowed_text and not judged.solved
         return {
             "name": challenge.name,
             "goal": start.text(challenge.goal),
-            "allowed": "" if judged.solved else f"You may: {challenge.allowed_text}.",
+            "allowed": f"You may: {challenge.allowed_text}." if shows_allowed else "",
             "hints": [start.text(hint) for hint in challenge.hints],
             "status": judged.text,
-            "actions": (
-                f"{judged.actions} of {challenge.budget} action{'s' * (challenge.budget != 1)}"
-            ),
+            "actions": _actions_text(judged.actions, challenge.budget),
             "points": f"{judged.points} of {MAX_POINTS} points" if judged.solved else "",
-            "lesson": f"{challenge.teaches.removesuffix('.')} ({challenge.section})."
-            if judged.solved
-            else "",
+            "lesson": challenge.lesson if judged.solved else "",
             "verdict": "solved" if judged.solved else "over" if judged.over else "open",
         }
 
@@ -69,9 +68,9 @@ class ChallengePanel(View):
             carry_out(player, lambda: self._restart(player))
 
     def _restart(self, player: Player) -> None:
-        challenge, seed = self._start.challenge, self._start.scenario.seed
+        challenge = self._start.challenge
         # a recipe may have the same name
-        show_from_start(player, challenge.start(seed), f"Challenge: {challenge.name}")
+        show_from_start(player, challenge.start(self._seed), f"Challenge: {challenge.name}")
 
     def release_trace(self) -> None:
         self._attempts = {}
@@ -81,3 +80,9 @@ class ChallengePanel(View):
         """The goal and the progress in the latest frame."""
         parts = ("name", "goal", "allowed", "status", "actions", "points", "lesson")
         return text_svg(self.state[part] for part in parts if self.state.get(part))
+
+
+def _actions_text(used: int, budget: int | None) -> str:
+    if budget is None:
+        return counted(used, "action")
+    return f"{used} of {counted(budget, 'action')}"

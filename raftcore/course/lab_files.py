@@ -1,4 +1,4 @@
-"""The files of a copy of the labs: notebooks, starters, and the documents that they link to.
+"""The files of a copy of the labs: notebooks, tests, starters, and the documents they link to.
 
 JupyterLab opens a relative link only among its own files, so what is linked is copied too. A clone
 and the wheel give the same copy.
@@ -26,7 +26,7 @@ NOT_FOR_STUDENTS = (
 _GUIDE_TO_THE_CODE = "docs/develop/reading_the_code.md"
 
 PARENTS = {"labs": LABS.parent, "docs": LABS.parent, "raftcore": _PACKAGES, "widgets": _PACKAGES}
-_COURSE = "**/*.ipynb", "project/*.py", "project/*.go"
+_COURSE = "**/*.ipynb", "test_raft.py", "project/*.py", "project/*.go"
 
 _LINK = re.compile(
     r"(?P<image>!?)\[(?P<text>[^][]+)\]\((?P<path>[\w-]*[./][\w./-]+)(?P<anchor>#[\w-]+)?\)"
@@ -69,7 +69,7 @@ def is_for_students(name: str) -> bool:
 
 
 def originals() -> list[str]:
-    """The notebooks and starters, by their paths in the repository."""
+    """The notebooks, tests and starters, by their paths in the repository."""
     course = (path.relative_to(LABS).as_posix() for kind in _COURSE for path in LABS.glob(kind))
     return [name for path in course if "/." not in (name := f"labs/{path}")]
 

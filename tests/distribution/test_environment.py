@@ -83,7 +83,7 @@ def test_conda_environment_has_the_same_dependencies_and_bounds():
     packages = by_name(
         [line for line in from_conda + last["pip"] if re.split("[<>=]", line)[0] not in own]
     )
-    extras = {name: EXTRAS[name] for name in ("pysyncobj", "pytest", "pytest-xdist", "hypothesis")}
+    extras = {name: EXTRAS[name] for name in ("pysyncobj", "pytest-xdist", "hypothesis")}
 
     assert {name: str(need.specifier) for name, need in packages.items()} == {
         name: str(need.specifier) for name, need in (RUNTIME | extras).items()
@@ -127,3 +127,7 @@ def test_each_pin_is_a_name_and_a_version():
         assert pin.operator == "==", name
         assert Version(pin.version)
     assert not re.search(r"//|@|--|;", CONSTRAINTS)
+
+
+def test_the_lab_comes_with_the_five_packages_that_were_asked_for():
+    assert {"jupyterlab", "ipywidgets", "pandas", "plotly", "pytest"} <= RUNTIME.keys()

@@ -29,7 +29,7 @@ def test_readme_names_both_commands():
 @pytest.mark.slow
 def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    lab, dashboard, exercise, analysis = examples(README)
+    lab, dashboard, _, exercise, analysis = examples(README)
     names: dict[str, object] = {}
 
     exec(lab, names)
@@ -43,6 +43,14 @@ def test_readme_examples_run(capsys, tmp_path, monkeypatch):
 
     exec(analysis, names)
     assert names["run"].elections["winner"].nunique() == 2
+
+
+def test_the_test_in_the_readme_passes():
+    (example,) = (code for code in examples(README) if "def test_failover" in code)
+    names: dict[str, object] = {}
+    exec(example, names)
+    for seed in range(10):
+        names["test_failover"](seed)
 
 
 def test_the_example_story_is_written_and_its_captions_are_true(tmp_path, monkeypatch):
@@ -148,20 +156,25 @@ def test_your_raft_examples_run(capsys):
 
 def test_challenges_page_examples_run():
     opened, checked = examples((ROOT / "docs/use/challenges.md").read_text(encoding="utf-8"))
-    [written] = examples((ROOT / "docs/teach/challenges.md").read_text(encoding="utf-8"))
+    short, written = examples((ROOT / "docs/teach/challenges.md").read_text(encoding="utf-8"))
     names: dict[str, object] = {}
     exec(opened, names)
     names["cluster"] = CHALLENGES["Three split votes"].start(7)
     CHALLENGES["Three split votes"].solution(names["cluster"])
     exec(checked, names)
     assert names["result"].points == 10
-    try:
-        exec(written, names)
-        cluster = cluster_with_leader(seed=3)
-        names["solve"](cluster)
-        assert verify(cluster, "New leader").points == 10
-    finally:
-        CHALLENGES.pop("New leader", None)
+
+    exec(short, names)
+    with closing(names["lab"]):
+        cluster = names["lab"].cluster
+        cluster.isolate(cluster.leader)
+        cluster.run_for(1_000)
+    assert verify(cluster, names["spec"]).solved
+
+    exec(written, names)
+    cluster = cluster_with_leader(seed=3)
+    names["solve"](cluster)
+    assert verify(cluster, names["spec"]).points == 10
 
 
 def test_challenges_page_lists_all():

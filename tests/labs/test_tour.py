@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from helpers.notebooks import code_cells
+from IPython.display import display
 
 from raftcore import Cluster
 from raftcore.trace.view import ClusterView
@@ -27,7 +28,7 @@ CODE = code_cells("00_tour.ipynb")
 def names() -> Iterator[Names]:
     """The names of a notebook's kernel, in which a lab is open."""
     cluster = Cluster(size=5, seed=1)
-    names: Names = {"cluster": cluster, "lab": Lab(cluster)}
+    names: Names = {"cluster": cluster, "lab": Lab(cluster), "display": display}
     yield names
     names["lab"].close()
     dock_pane.close()
@@ -108,17 +109,22 @@ def two_servers_lead_one_term(cluster: Cluster, _: Names) -> None:
 
 
 def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Names) -> None:
-    cluster.client("C1").set("mykey", "myvalue")
-    assert names["behind"](cluster.view)["S4"] >= 1
+    names["button"].click()
+    names["button"].click()
+    cluster.run_for(500)
+    cart = {"cart": "tea+milk+milk"}
+    assert stores(cluster.view) == [cart] * 4
     cluster.restart("S4")
-    cluster.run_until(lambda view: not any(names["behind"](view).values()), limit_ms=500)
+    cluster.run_until(lambda view: stores(view) == [cart] * 5, limit_ms=500)
 
 
-def the_next_leader_has_both_values(cluster: Cluster, names: Names) -> None:
-    assert names["printed"].splitlines() == [
-        "S2 leads, and crashes",
-        f"{cluster.leader} leads, and has {{'city': 'Paris', 'color': 'green'}}",
-    ]
+def clients_wait_longer_than_the_election_takes(cluster: Cluster, names: Names) -> None:
+    operations = names["operations"]
+    assert 50 < operations.query("submitted_at_ms < 1_900")["latency_ms"].median() < 90
+    assert 600 < operations["latency_ms"].max() < 800
+    assert set(operations.query("submitted_at_ms < 3_000")["outcome"]) == {"ok"}
+    election = cluster.recording.elections.iloc[-1]
+    assert 2_150 < election["started_at_ms"] + election["duration_ms"] < 2_250
 
 
 CLAIMS: list[Callable[[Cluster, Names], None]] = [
@@ -129,7 +135,7 @@ CLAIMS: list[Callable[[Cluster, Names], None]] = [
     another_server_wins_in_the_fork,
     two_servers_lead_one_term,
     the_crashed_server_falls_behind_and_catches_up,
-    the_next_leader_has_both_values,
+    clients_wait_longer_than_the_election_takes,
 ]
 
 # ---- what a person may have done before
@@ -165,20 +171,18 @@ def close_the_lab(_: Cluster, lab: Lab) -> None:
     "clicks", [crash_all, split_and_remove, look_at_the_past, fork_and_undo, close_the_lab]
 )
 def test_the_cells_show_what_the_text_says_after_any_clicks(
-    clicks: Callable[[Cluster, Lab], None], names: Names, capsys
+    clicks: Callable[[Cluster, Lab], None], names: Names
 ):
     order = list(zip(CODE, CLAIMS, strict=True))
     random.Random(clicks.__name__).shuffle(order)
     for code, holds in order:
         with suppress(RaftLabError):  # the lab refuses what is impossible now
             clicks(names["cluster"], names["lab"])
-        capsys.readouterr()
         exec(code, names)
-        names["printed"] = capsys.readouterr().out
         names["lab"].pause()
         holds(names["cluster"], names)
 
 
 def test_no_cell_needs_another(capsys):
     for code in CODE:
-        exec(code, {"__name__": "__main__"})
+        exec(code, {"__name__": "__main__", "display": display})

@@ -55,6 +55,15 @@ def shows(place: Locator, text: str) -> None:
     expect(place).to_contain_text(text, timeout=LIMIT_MS)
 
 
+OWN_PLOT = """from raftcore import Cluster
+from widgets import Lab, LivePlot
+cluster = Cluster(seed=2)
+cluster.client("C1").set("city", "Paris")
+cluster.crash("S4")
+lab = Lab(cluster).dock()
+LivePlot(cluster, lambda view: {"S4": view.servers["S4"].log.last_index})"""
+
+
 def test_the_tour_docks_its_lab_and_plots_without_plotly(
     visit: Callable[..., Page], site: str
 ) -> None:
@@ -63,7 +72,7 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(
     shows(page.locator(".jupyterlab-sidecar"), "myvalue")
     expect(page.locator("#filebrowser")).to_be_hidden()
 
-    run_in_first_cell(page, code_cells("00_tour.ipynb")[-2])
+    run_in_first_cell(page, OWN_PLOT)
     page.locator(".rl-live-plot").scroll_into_view_if_needed()
     page.get_by_alt_text("a line for each number").wait_for()
     lab = page.locator(".jupyterlab-sidecar")

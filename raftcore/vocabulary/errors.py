@@ -36,7 +36,10 @@ class ControlError(RaftLabError, RuntimeError):
 
 
 class UnknownOutcomeError(ControlError):
-    """A command, or a request to a live cluster, may have been carried out, or may still be."""
+    """The outcome of a command, of a request to a live cluster or of a check is not known.
+
+    A command or a request may have been carried out, or may still be.
+    """
 
 
 class NotSendableError(RaftLabError, TypeError):

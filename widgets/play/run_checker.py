@@ -191,6 +191,7 @@ class RunChecker:
         limit = MAX_OPERATIONS if position >= self._position else MAX_PAST_OPERATIONS
         operations = self._operations(position, begun) if paused and begun <= limit else None
         result = None if operations is None else self._check_history(position, operations)
+        is_uncontradicted = result is not None and result.cannot_follow is None
         if result is not None and result.cannot_follow is not None:
             self._not_linearizable = (self._contradiction(result, result.cannot_follow),)
         contradictions = self._not_linearizable if paused else ()
@@ -207,7 +208,7 @@ class RunChecker:
             result=result,
             has_state_invariants=self._adapter.has_state_invariants,
             unchecked_lease_reads=self._unchecked_lease_reads(
-                position, operations if result and result.cannot_follow is None else None
+                position, operations if is_uncontradicted else None
             ),
             situations=frozenset(
                 name for name, first in self._situations.items() if first < position

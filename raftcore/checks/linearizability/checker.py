@@ -15,7 +15,7 @@ from msgspec import Struct
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.linearizability.search import Search
 from raftcore.checks.reference_kv import KeyCommand
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_int
@@ -42,7 +42,7 @@ class Verdict(StrEnum):
 
 
 class LinearizabilityResult(Struct, frozen=True):
-    """The result of `check`: a verdict with its evidence.
+    """The result of `check`: a verdict with its evidence. It is true if the history is linearizable.
 
     Attributes:
         verdict: Whether the history is linearizable.
@@ -62,6 +62,12 @@ class LinearizabilityResult(Struct, frozen=True):
 
     def __repr__(self) -> str:
         return summary(self, "verdict", "sentence")
+
+    def __bool__(self) -> bool:
+        """Whether the history is linearizable. Raises UnknownOutcomeError if that is undecided."""
+        if self.verdict is Verdict.UNKNOWN:
+            raise UnknownOutcomeError(f"the result is neither true nor false: {self.sentence}")
+        return self.verdict is Verdict.LINEARIZABLE
 
     @property
     def sentence(self) -> str:

@@ -27,7 +27,7 @@ from raftcore.checks.linearizability import (
 from raftcore.checks.linearizability.model import Impossible, value_after
 from raftcore.checks.reference_kv import KeyCommand
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 
 FOLDER = SHARED / "porcupine"
 
@@ -487,3 +487,12 @@ def test_the_verdicts_equal_those_of_porcupine() -> None:
         assert result.verdict is (
             Verdict.LINEARIZABLE if row["verdict"] == "ok" else Verdict.NOT_LINEARIZABLE
         ), path
+
+
+def test_a_result_is_true_only_if_the_history_is_linearizable():
+    write = Operation("C1", Set("colour", "red"), began=1, ended=2, ok=True)
+    read = Operation("C2", Get("colour"), began=3, ended=4, ok=True, value="red")
+    assert check([write, read])
+    assert not check([write, replace(read, value=None)])
+    with pytest.raises(UnknownOutcomeError, match="undecided"):
+        bool(check([write, read], budget=1))

@@ -66,7 +66,7 @@ def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(p
     def read(words: str) -> ClusterView:
         text, view = caption(player), player.cluster.view
         assert text == Mentions(words)
-        assert 3 <= watch(player, lambda _: caption(player) != text) <= 7
+        assert 4 <= watch(player, lambda _: caption(player) != text) <= 10
         return view
 
     assert not read("need a leader").leaders

@@ -74,7 +74,9 @@ def test_a_paused_lab_updates_its_static_picture_once_with_the_next_heartbeat(sh
 
 
 def test_another_run_at_the_same_moment_is_another_picture(shown: Shown) -> None:
-    output = static_output()
+    drawings = iter(["<svg>start</svg>", "<svg>run 1</svg>", "<svg>run 2</svg>"])
+    output = StaticOutput(lambda _: next(drawings), "The lab")
+    output.display(frame_at(0).view)
     for run in (1, 2):
         output.show(frame_at(700, run=run))
         output.beat(run)

@@ -9,7 +9,7 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import DEFAULTS, Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
@@ -53,7 +53,7 @@ ROUND_TRIP_MS = 25
 def cluster_with_leader(
     seed: int,
     size: int = 5,
-    config: Config = PRODUCTION,
+    config: Config = DEFAULTS,
     rules: Rules | Rulebook | None = None,
     clients: int = 0,
 ) -> Cluster:
@@ -62,7 +62,7 @@ def cluster_with_leader(
     Args:
         seed: The run's seed, which also decides which server leads.
         size: The number of servers.
-        config: The cluster's settings. Unlike for `Cluster`, the default is `PRODUCTION`.
+        config: The cluster's settings.
         rules: Custom rules, or None for the built-in Raft.
         clients: How many clients already have a session, from `SET x 0`.
     """

@@ -168,7 +168,7 @@ CLIENTS = (
             "Get one of C1's commands into the log twice. The state machine must notice the "
             "duplicate."
         ),
-        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1, config=PRODUCTION),
         allowed=(Submit, DropMessage, DuplicateMessage, SetLink, Heal),
         budget=4,
         par=2,

@@ -15,7 +15,7 @@ from raftcore.vocabulary.actions import (
     TimeOut,
 )
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.config import FIGURE_2
+from raftcore.vocabulary.config import FIGURE_2, PRODUCTION
 from raftcore.vocabulary.events import RoleChanged, VoteGranted
 from raftcore.vocabulary.quorum import is_quorum
 
@@ -33,7 +33,7 @@ def judge_chosen_leader(start: ClusterView) -> Judge:
 
 
 def start_chosen_leader(seed: int) -> Cluster:
-    cluster = cluster_with_leader(seed)
+    cluster = cluster_with_leader(seed, config=PRODUCTION)
     _, wanted, *_ = in_ring_order(cluster.view)
     cluster.set_clock_rate(wanted, 0.5)  # so that luck does not help
     return cluster

@@ -14,7 +14,7 @@ from raftcore.vocabulary.actions import (
     Submit,
 )
 from raftcore.vocabulary.basic_types import ClientId, ServerId, Term
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Completed, Invoked, RoleChanged
 
 OLD, NEW = ("S1", "S2", "S3"), ("S4", "S5", "S6")
@@ -22,7 +22,7 @@ OLD, NEW = ("S1", "S2", "S3"), ("S4", "S5", "S6")
 
 def with_new_servers(seed: int) -> Cluster:
     """S1 to S3 are the voters, and S4 to S6 exist, but belong to no cluster yet."""
-    cluster = cluster_with_leader(seed, size=3, clients=1)
+    cluster = cluster_with_leader(seed, size=3, clients=1, config=PRODUCTION)
     for name in NEW:
         cluster.create_server(name)
     return cluster

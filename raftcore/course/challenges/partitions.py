@@ -8,7 +8,7 @@ from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Heal, Isolate, Partition, SetLink, Submit
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Completed, Invoked, LinkChanged, RoleChanged
 
 
@@ -112,7 +112,7 @@ PARTITIONS = (
     ChallengeSpec(
         name="No majority",
         goal="Keep the cluster without a leader for two seconds while all servers are running.",
-        start=cluster_with_leader,
+        start=lambda seed: cluster_with_leader(seed, config=PRODUCTION),
         allowed=(Partition, Isolate, SetLink, Heal),
         budget=4,
         par=2,
@@ -158,7 +158,7 @@ PARTITIONS = (
     ChallengeSpec(
         name="Deaf leader",
         goal="Make {leader} step down even though every message that it sends arrives.",
-        start=cluster_with_leader,
+        start=lambda seed: cluster_with_leader(seed, config=PRODUCTION),
         allowed=(SetLink,),
         budget=5,
         par=3,
@@ -183,7 +183,7 @@ PARTITIONS = (
         goal=(
             "Cut eight of the ten links between servers, and then get a client's command committed."
         ),
-        start=lambda seed: cluster_with_leader(seed, clients=1),
+        start=lambda seed: cluster_with_leader(seed, clients=1, config=PRODUCTION),
         allowed=(Partition, Isolate, SetLink, Heal, Submit),
         budget=10,
         par=4,

@@ -41,7 +41,7 @@ def solve_slow_disk(cluster: Cluster) -> None:
 
 
 def start_false_disks(seed: int) -> Cluster:
-    cluster = cluster_with_leader(seed, size=3, clients=1)
+    cluster = cluster_with_leader(seed, size=3, clients=1, config=PRODUCTION)
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=True)
     return cluster
@@ -151,7 +151,7 @@ PERSISTENCE = (
     ChallengeSpec(
         name="Full disk",
         goal="Make {leader} halt because of its disk, and still get C1 its answer.",
-        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1, config=PRODUCTION),
         allowed=(SetDisk, Submit),
         budget=4,
         par=2,
@@ -170,7 +170,7 @@ PERSISTENCE = (
     ChallengeSpec(
         name="Damaged disk",
         goal="Make a server refuse to start because of a single flipped bit.",
-        start=lambda seed: cluster_with_leader(seed, size=3, clients=2),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=2, config=PRODUCTION),
         allowed=(FlipBit, Crash, Restart),
         budget=5,
         par=3,

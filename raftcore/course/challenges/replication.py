@@ -18,6 +18,7 @@ from raftcore.vocabulary.actions import (
     SetLink,
     Submit,
 )
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.events import AppendRefused, LogTruncated
 from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.reasons import Reason
@@ -76,7 +77,7 @@ REPLICATION = (
     ChallengeSpec(
         name="Removed entries",
         goal="Make a server remove three client commands from its log at once.",
-        start=lambda seed: cluster_with_leader(seed, clients=3),
+        start=lambda seed: cluster_with_leader(seed, clients=3, config=PRODUCTION),
         allowed=(Submit, Crash, Restart, Isolate, Partition, SetLink, Heal),
         budget=9,
         par=5,
@@ -101,7 +102,7 @@ REPLICATION = (
     ChallengeSpec(
         name="Missing entry",
         goal="Make a follower refuse entries because it lacks the one before them.",
-        start=lambda seed: cluster_with_leader(seed, size=3, clients=1),
+        start=lambda seed: cluster_with_leader(seed, size=3, clients=1, config=PRODUCTION),
         allowed=(Submit, DropMessage, HoldMessage, ReleaseMessage, DelayMessage),
         budget=4,
         par=2,

@@ -14,7 +14,7 @@ from raftcore.vocabulary.actions import (
     Submit,
 )
 from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Acted, Completed, Crashed, RoleChanged
 
 # ---- a fast failover
@@ -144,7 +144,7 @@ TIMING = (
     ChallengeSpec(
         name="Fast failover",
         goal="Get a new leader less than 150 ms after the old one crashes.",
-        start=cluster_with_leader,
+        start=lambda seed: cluster_with_leader(seed, config=PRODUCTION),
         allowed=(SetConfig, Crash),
         budget=7,
         par=4,
@@ -226,7 +226,7 @@ TIMING = (
             "A leader without a majority steps down after an election timeout. Even so, keep two "
             "leaders for 100 ms."
         ),
-        start=cluster_with_leader,
+        start=lambda seed: cluster_with_leader(seed, config=PRODUCTION),
         allowed=(SetClockRate, Isolate, Partition, SetLink),
         budget=4,
         par=2,

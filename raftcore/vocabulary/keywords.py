@@ -59,6 +59,19 @@ def checks_keywords(function: Callable[P, T]) -> Callable[P, T]:
     return call
 
 
+def takes_one_argument(function: object) -> bool:
+    """Whether this can be called with one positional argument, as far as Python can tell."""
+    if not callable(function):
+        return False
+    try:
+        signature(function).bind(None)
+    except TypeError:
+        return False
+    except ValueError:  # some built-in functions have no signature
+        return True
+    return True
+
+
 def without_none(**named: object) -> dict[str, Any]:
     return {name: value for name, value in named.items() if value is not None}
 

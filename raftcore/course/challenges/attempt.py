@@ -16,7 +16,9 @@ from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Action, SetLink
 from raftcore.vocabulary.events import Acted, Event
+from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.source_lines import line_of, user_frame
 
 
 class Judgement(Struct, frozen=True):
@@ -32,19 +34,27 @@ class Judgement(Struct, frozen=True):
     over: bool = False
     """Whether this run can no longer solve the challenge."""
 
+    def __bool__(self) -> bool:
+        """Whether the challenge is solved."""
+        return self.solved
+
     @property
     def max_points(self) -> int:
         return MAX_POINTS
 
 
 class Attempt:
-    """Judges a run of a challenge as it grows. Each event is read once."""
+    """Judges a run of a challenge as it grows. Each event is read once.
+
+    error: what the challenge's own code raised, which ends the attempt; None if nothing.
+    """
 
     def __init__(self, start: Start, run: Run) -> None:
         self._challenge, self._start, self._run = start.challenge, start, run
         self._judge = start.new_judge()
         self._view, self._position = start.view, start.position
         self._latest_action: Action | None = None
+        self.error: Exception | None = None
         # each with the position from which it holds
         self._judgements = [(0, Judgement(next(self._judge)))]
 
@@ -96,6 +106,10 @@ class Attempt:
             )
         except GoalMissed as missed:
             return replace(judged, text=f"{missed} Undo that, or start again.", over=True)
+        except Exception as error:  # noqa: BLE001  a teacher's function may raise anything
+            # The generator has ended, which the next event would take for a solution.
+            self.error = error
+            return replace(judged, text=_error_text(error, event.at_ms), over=True)
 
     def _count(self, judged: Judgement, action: Action) -> Judgement:
         """The judgement after one more action, which may end the attempt."""
@@ -114,6 +128,13 @@ class Attempt:
             )
             return replace(judged, text=text, actions=used, over=True)
         return replace(judged, actions=used)
+
+
+def _error_text(error: Exception, at_ms: float) -> str:
+    assert error.__traceback__ is not None  # it was raised
+    frame = user_frame(error.__traceback__)
+    place = line_of(frame.tb_frame.f_code.co_filename, frame.tb_lineno)
+    return f"The challenge has a mistake: at {at_ms:,.0f} ms, {place} raised {short_repr(error)}."
 
 
 def refuse(action: Action, judged: Judgement) -> Judgement:

@@ -6,7 +6,6 @@ back over the run, or its cost would grow.
 """
 
 from collections.abc import Callable, Generator, Mapping
-from inspect import signature
 from typing import TypeAlias, get_args
 
 from msgspec import Struct
@@ -27,7 +26,7 @@ from raftcore.vocabulary.actions import (
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
+from raftcore.vocabulary.keywords import KeywordsOnly, short_repr, takes_one_argument
 from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.scenario import Scenario
@@ -101,7 +100,8 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     teaches: str = ""
 
     def __post_init__(self) -> None:
-        if not _takes_one_argument(self.start):
+        # the class Cluster would take the seed as its size
+        if isinstance(self.start, type) or not takes_one_argument(self.start):
             raise ConfigError(
                 f"start={short_repr(self.start)} must be a function that takes a seed and returns "
                 "a new cluster, such as lambda seed: Cluster(size=5, seed=seed)"
@@ -113,10 +113,8 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             )
         if (self.solved is None) == (self.judge is None):
             raise ConfigError(f"a challenge needs either solved or judge, such as {SOLVED_EXAMPLE}")
-        if self.solved is not None and not _takes_one_argument(self.solved):
+        if self.solved is not None and not takes_one_argument(self.solved):
             raise ConfigError(f"solved must be a function of the view, such as {SOLVED_EXAMPLE}")
-        if self.judge is not None and not _takes_one_argument(self.judge):
-            raise ConfigError("judge must be a generator function that takes the view at the start")
         allowed = as_list(self.allowed)
         if not allowed or not all(kind in ALL_ACTIONS for kind in allowed):
             raise ConfigError(
@@ -159,17 +157,6 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             return 0
         extra = 0 if self.par is None else max(0, used - self.par)
         return max(MIN_POINTS, MAX_POINTS - extra)
-
-
-def _takes_one_argument(function: object) -> bool:
-    """Whether this is such a function. The class Cluster is not: it would take a seed as a size."""
-    if isinstance(function, type) or not callable(function):
-        return False
-    try:
-        signature(function).bind(None)
-    except TypeError:
-        return False
-    return True
 
 
 def _judge_by(solved: Callable[[ClusterView], object]) -> Judge:
@@ -221,7 +208,9 @@ class Start:
         if challenge.solved is not None:
             return _judge_by(challenge.solved)
         assert challenge.judge is not None  # a challenge has one of the two
-        return challenge.judge(self.view)
+        judge = challenge.judge(self.view)
+        _require_generator(judge)
+        return judge
 
     def text(self, template: str) -> str:
         """A goal or a hint, with the names of this variant. Other braces stay as they are."""
@@ -230,6 +219,11 @@ class Start:
         for placeholder, name in zip(("{leader}", "{other}"), names, strict=False):
             text = text.replace(placeholder, name)
         return text
+
+
+def _require_generator(judge: object) -> None:
+    if not isinstance(judge, Generator):
+        raise ConfigError(f"judge must return a generator; for a condition, pass {SOLVED_EXAMPLE}")
 
 
 def _require_cluster(started: object) -> None:

@@ -23,7 +23,8 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
         seed: The seed that the run must have, such as a student's own. None accepts any.
 
     Returns:
-        A judgement with `solved`, `points`, and a `text` that explains them.
+        A judgement with `solved`, `points`, and a `text` that explains them. As a condition, it is
+        true if the challenge is solved.
 
     Raises:
         ConfigError: The challenge is unknown, or `run` is not a run.
@@ -58,9 +59,12 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
     )
     try:
         replayed = Cluster.from_scenario(scenario.until(end_ms, place), checks=False)
-        judged = _judge(Attempt(start, replayed), replayed, end_ms)
+        attempt = Attempt(start, replayed)
+        judged = _judge(attempt, replayed, end_ms)
     except RaftLabError as error:
         return Judgement(f"This run can't be repeated: {error}", over=True)
+    if attempt.error is not None:  # a teacher's mistake must not cost a student's points
+        raise attempt.error
     return (
         judged
         if judged.solved or judged.over or place is None

@@ -9,6 +9,7 @@ from raftcore import Cluster, Crash
 from raftcore.cluster.link import Link
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.recipes import RECIPES
+from raftcore.staging import cluster_with_leader
 from raftcore.vocabulary.errors import ConfigError
 from widgets.course import Challenge
 from widgets.course.challenge.challenge_panel import ChallengePanel
@@ -166,7 +167,7 @@ def test_a_run_of_an_own_challenge_is_verified() -> None:
     spec = own_spec(start=lambda seed: Cluster(seed=seed), allowed=[Crash], par=1)
     cluster = spec.start(4)
     cluster.crash("S2")
-    assert not verify(cluster, spec).solved
+    assert not verify(cluster, spec)
     cluster.crash("S1")
     assert verify(cluster, spec).points == 9
 
@@ -179,6 +180,7 @@ def test_a_run_of_an_own_challenge_is_verified() -> None:
         ({"start": lambda _: None}, "None.*return the cluster"),
         ({"goal": bool}, "goal.*solved"),
         ({"solved": None}, "solved or judge"),
+        ({"solved": None, "judge": lambda _: True}, "generator.*solved"),
         ({"solved": lambda _: True}, "already true"),
         ({"allowed": ["crash"]}, "allowed.*Crash"),
         ({"hints": "Crash it."}, "hints.*list"),
@@ -187,3 +189,16 @@ def test_a_run_of_an_own_challenge_is_verified() -> None:
 def test_a_mistake_in_an_own_challenge_is_named(changes: dict[str, object], facts: str) -> None:
     with pytest.raises(ConfigError, match=facts):
         Challenge(own_spec(**changes))
+
+
+def test_an_error_in_the_goal_is_shown_and_is_not_a_solution() -> None:
+    spec = own_spec(
+        start=cluster_with_leader, solved=lambda view: view.servers[view.leader].current_term > 9
+    )
+    with Challenge(spec) as lab:
+        lab.cluster.crash(lab.cluster.leader)
+        lab.cluster.run_for(900)
+        assert status(lab) == ("over", "1 action", "")
+        assert panel(lab)["status"] == Mentions("test_challenge.py … KeyError")
+        with pytest.raises(KeyError):
+            verify(lab.cluster, spec)

@@ -26,7 +26,7 @@ NOT_FOR_STUDENTS = (
 _GUIDE_TO_THE_CODE = "docs/develop/reading_the_code.md"
 
 PARENTS = {"labs": LABS.parent, "docs": LABS.parent, "raftcore": _PACKAGES, "widgets": _PACKAGES}
-_COURSE = "**/*.ipynb", "test_raft.py", "project/*.py", "project/*.go"
+_COURSE = "**/*.ipynb", "test_raft.py", "pytest.ini", "project/*.py", "project/*.go"
 
 _LINK = re.compile(
     r"(?P<image>!?)\[(?P<text>[^][]+)\]\((?P<path>[\w-]*[./][\w./-]+)(?P<anchor>#[\w-]+)?\)"

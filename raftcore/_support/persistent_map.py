@@ -9,7 +9,7 @@ from collections.abc import ItemsView, Iterable, Iterator, Mapping, ValuesView
 from collections.abc import Set as AbstractSet
 from itertools import chain, compress
 from operator import is_not
-from typing import Any, Self, TypeAlias, TypeVar
+from typing import Any, NoReturn, Self, TypeAlias, TypeVar
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -73,6 +73,10 @@ class Map(Mapping[K, V]):
 
     def __repr__(self) -> str:
         return f"Map({dict(self.items())!r})"
+
+    def __array__(self, *_arguments: object, **_options: object) -> NoReturn:
+        """Refuse to be a column: pandas would take the keys as its values, without a word."""
+        raise TypeError("pandas and NumPy need a dict here; write dict(server.kv_store)")
 
     def __reduce__(self) -> tuple[type[Self], tuple[dict[K, V]]]:
         """Pickle without the branches, since hashes differ between processes."""

@@ -7,6 +7,7 @@ from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.reprs import summary
 
 
@@ -49,6 +50,7 @@ class Client:
         """
         return self._finish(self._submit(self.id, command))
 
+    @checks_keywords
     def set(self, key: str, value: str) -> Completed:
         """Set a key to a value, and wait for the answer.
 
@@ -65,6 +67,7 @@ class Client:
         """
         return self.run(Set(key, value))
 
+    @checks_keywords
     def get(self, key: str, mode: ReadMode | None = None) -> Completed:
         """Read a key, and wait for the answer.
 

@@ -56,7 +56,7 @@ from raftcore.vocabulary.errors import (
     UnknownRulesError,
 )
 from raftcore.vocabulary.events import Completed, Event
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.keywords import checks_keywords, short_repr, takes_one_argument
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import LONGEST_MS
@@ -513,6 +513,7 @@ class Cluster(ActionMethods):
 
     # ---- time
 
+    @checks_keywords
     def run_for(self, duration_ms: float) -> None:
         """Run the cluster for a period of simulated time.
 
@@ -568,6 +569,7 @@ class Cluster(ActionMethods):
         self._before_change()
         return self._simulation.step()
 
+    @checks_keywords
     def run_until(
         self,
         condition: Callable[[ClusterView], object],
@@ -590,13 +592,14 @@ class Cluster(ActionMethods):
         """
         self._before_change()
         limit_ms = check_time("wait for", limit_ms)
-        if not callable(condition):
+        if not takes_one_argument(condition):
             raise ConfigError(
-                f"{short_repr(condition)} is not a condition; pass a function: lambda view: "
-                "view.leader is not None"
+                f"{short_repr(condition)} is not a condition; pass a function of the view: "
+                "lambda view: view.leader is not None"
             )
         self._simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
 
+    @checks_keywords
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
         """Run until the cluster has a new leader that a majority follows. This needs no trace.
 
@@ -797,6 +800,7 @@ class Cluster(ActionMethods):
 
     # ---- clients
 
+    @checks_keywords
     def submit(
         self,
         client: ClientId | Command = "C1",
@@ -832,13 +836,14 @@ class Cluster(ActionMethods):
             if not is_client_name(client):  # it may be a key, followed by its value
                 raise ClientNotFound(
                     f"{client_not_found(client)}. Pass a command as one text: "
-                    'cluster.submit("SET city Oslo")'
+                    'cluster.submit("SET city Oslo"), with through="S1" to choose the server'
                 )
             command = parse_command(command)
         operation = self._act_now(actions.Submit(0.0, client, command, through))
         assert operation is not None  # a Submit that is not refused always begins one
         return operation
 
+    @checks_keywords
     def client(self, name: ClientId = "C1") -> Client:
         """Return a client, whose `set`, `get` and other methods wait for the answer.
 

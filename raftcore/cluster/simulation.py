@@ -211,7 +211,8 @@ class Simulation:
             return leader if is_new else None
 
         failure = (
-            f"{former} was the leader already, and no election replaced it"
+            f"{former} was the leader already (read cluster.leader to get it), and no election "
+            "replaced it"
             if former
             else "no election gave a leader that a majority follows"
         )

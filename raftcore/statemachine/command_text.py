@@ -83,7 +83,7 @@ def parse_command(text: str) -> Command:
     if len(values) > most:
         raise CommandError(
             f"{verb} needs {form.needs}: {form}; got {len(values)} words; put quotes around text "
-            "that contains spaces"
+            'that contains spaces, as in "New York"'
         )
     if form.command is Cas and matches[2]["bare"] == ABSENT:
         return check_command(Cas(values[0], None, values[2]))
@@ -135,7 +135,7 @@ def _words(text: str) -> Iterator[re.Match[str]]:
         if match is None:
             raise CommandError(
                 f"the quotes must close at the end of a word: {text[at : at + 30]}; "
-                'write \\" for a " inside quotes'
+                'use the same kind of quote at both ends, and write \\" for a " inside quotes'
             )
         yield match
         at = match.end()

@@ -65,15 +65,26 @@ class LogView(Struct, frozen=True):
     def __iter__(self) -> Iterator[Entry]:
         return iter(self.window(1, self.last_index))
 
+    def __reversed__(self) -> Iterator[Entry]:
+        return reversed(self.window(1, self.last_index))
+
     def __getitem__(self, index: Index) -> Entry:
         """The entry at a log index, counted from 1 as in the paper.
 
-        Raises IndexError if the log does not hold it.
+        Raises IndexError if the log does not hold it, and TypeError for a slice.
         """
-        if not self.base_index < index <= self.last_index:
+        try:
+            is_held = self.base_index < index <= self.last_index
+        except TypeError:
+            raise TypeError(
+                "a log takes one index, counted from 1; for several entries, use "
+                "log.window(first, last) or list(log)"
+            ) from None
+        if not is_held:
+            advice = "; the last entry is log[log.last_index]" if index < 0 else ""
             raise IndexError(
                 f"no entry at index {index}; this log holds {self.base_index + 1} … "
-                f"{self.last_index}"
+                f"{self.last_index}{advice}"
             )
         chunk, offset = divmod(index - 1, CHUNK)
         return self.chunks[chunk][offset]

@@ -200,6 +200,17 @@ class ServerView(Struct, frozen=True, kw_only=True):
         return self.commit_index if self.alive else self.lost_commit_index
 
 
+class _Servers(tuple[ServerView, ...]):
+    """Without this, `view.leader in view.leaders` would be silently false."""
+
+    __slots__ = ()
+
+    def __contains__(self, server: object) -> bool:
+        if isinstance(server, str):
+            return any(one.id == server for one in self)
+        return super().__contains__(server)
+
+
 class OperationView(Struct, frozen=True):
     """A client's command in progress.
 
@@ -293,8 +304,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
 
     @property
     def leaders(self) -> tuple[ServerView, ...]:
-        """All running servers in the leader role."""
-        return tuple(
+        """All running servers in the leader role. `in` also accepts a server's name."""
+        return _Servers(
             [server for server in self.servers.values() if server.alive and server.role is LEADER]
         )
 

@@ -9,6 +9,7 @@ from typing import NoReturn, TypeVar
 T = TypeVar("T", bound=type)
 
 _SERVERS = 'use cluster.servers, which has each server by name: cluster.servers["S1"]'
+_SIZE = "use size for the number of servers: Cluster(size=3)"
 _WRITE = 'a client writes: cluster.client().set("city", "Oslo")'
 _STORES = 'each server has its own store: cluster.servers["S1"].kv_store'
 _LOGS = 'each server has its own log: cluster.servers["S1"].log'
@@ -17,12 +18,16 @@ _NETWORK = (
     "cluster.partition, cluster.set_link and cluster.heal"
 )
 _PLOT = "use widgets.LivePlot(run), or a function of widgets.figures"
+_THROUGH = 'to choose the server, use cluster.submit("SET city Oslo", through="S1")'
+_CHALLENGE = "use widgets.course.Challenge; describe your own with raftcore.course.ChallengeSpec"
+_ANSWER = "use its answer, which is None until the command ends: answer.ok, answer.value"
 _PROGRESS = 'a leader has one for each follower: server.progress["S2"]'
 
 DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "raftcore": {
         "AppendEntriesArgs": "use AppendEntries",
         "BASIC": "Cluster() runs the paper's Raft without a config; PRODUCTION adds the extensions",
+        "Challenge": _CHALLENGE,
         "KVCommand": "each kind of command is a class: Set, Get, Delete, Append and Cas",
         "Lab": "import it from widgets",
         "LivePlot": "import it from widgets",
@@ -37,16 +42,19 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     },
     "Cluster": {
         "[]": _SERVERS,
-        "nodes=": "use size for the number of servers: Cluster(size=3)",
-        "servers=": "use size for the number of servers: Cluster(size=3)",
+        "nodes=": _SIZE,
+        "num_nodes=": _SIZE,
+        "servers=": _SIZE,
         "StartCommand": 'use cluster.submit("SET city Oslo")',
         "commitIndex": 'each server has its own: cluster.servers["S1"].commit_index',
         "commit_index": 'each server has its own: cluster.servers["S1"].commit_index',
+        "disconnect": 'use cluster.isolate("S1")',
         "get": 'a client reads: cluster.client().get("city").value',
         "kill": 'use cluster.crash("S1")',
         "kvStore": _STORES,
         "kv_store": _STORES,
         "kvstore": _STORES,
+        "leaders": "use cluster.leader, or cluster.view.leaders for all that believe they lead",
         "log": _LOGS,
         "logs": _LOGS,
         "network": _NETWORK,
@@ -65,6 +73,7 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "ServerView": {
         "commitIndex": "use commit_index",
         "currentTerm": "use current_term",
+        "is_leader": 'use server.role == "leader", or cluster.leader',
         "kvStore": "use kv_store",
         "kvstore": "use kv_store",
         "lastApplied": "use last_applied",
@@ -73,14 +82,20 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
         "nextIndex": f"{_PROGRESS}.next_index",
         "next_index": f"{_PROGRESS}.next_index",
         "state": "use role, or status, which also says whether the server is crashed or paused",
+        "submit": _THROUGH,
         "term": "use current_term",
         "votedFor": "use voted_for",
     },
     "Client": {"put": 'use client.set("city", "Oslo")'},
+    "SubmittedCommand": {"ok": _ANSWER, "outcome": _ANSWER, "value": _ANSWER},
+    "submit": {"leader=": _THROUGH, "node=": _THROUGH, "server=": _THROUGH, "to=": _THROUGH},
+    "client": {"server=": _THROUGH},
+    "get": {"server=": _THROUGH},
+    "set": {"server=": _THROUGH},
     "Recording": {"plot": _PLOT},
     "Lab": {"speed=": "create the lab, and then set lab.speed, where 1 is real time"},
 }
-"""What to use instead, by module or class, and then by guess.
+"""What to use instead, by module, class or function, and then by guess.
 
 A guess is a name, a keyword argument followed by "=", or "[]" for indexing.
 """

@@ -532,6 +532,18 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     attempts: int
     latency_ms: float
 
+    def __eq__(self, other: object) -> bool:
+        """Compare two events. Raises TypeError for a text, which could only be meant as a value."""
+        if isinstance(other, str):
+            raise TypeError("an answer is not its value; compare answer.value with the text")
+        return Event.__eq__(self, other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return Event.__hash__(self)
+
     def __bool__(self) -> bool:
         """Whether the command succeeded. Raises UnknownOutcomeError if that is unknown."""
         if self.ok is None:

@@ -26,6 +26,19 @@ GUESSES: list[tuple[str, type[Exception], str]] = [
     ("cluster.logs", AttributeError, "cluster.servers … log"),
     ("cluster.kvstore", AttributeError, "cluster.servers … kv_store"),
     ("cluster.submit('name', 'alice')", RaftLabError, "'name' … cluster.submit … SET"),
+    ("cluster.submit('SET x 1', to='S1')", ConfigError, "'to' … through"),
+    ("cluster.submit('SET x 1', 'S1')", RaftLabError, "through"),
+    ("cluster.submit('S1', 'SET x 1')", RaftLabError, "through"),
+    ("cluster.client().get('x', server='S1')", ConfigError, "through"),
+    ("cluster.submit('SET x 1').ok", AttributeError, "answer.ok"),
+    ("cluster.run_for(seconds=2)", ConfigError, "duration_ms"),
+    ("cluster.run_until(lambda: cluster.leader)", ConfigError, "lambda view"),
+    ("client.get('x') == 'one'", TypeError, "answer.value"),
+    ("client.get('x') != 'one'", TypeError, "answer.value"),
+    ("server.log[-1]", IndexError, "log.last_index"),
+    ("server.log[1:]", TypeError, "log.window … list(log)"),
+    ("import pandas; pandas.DataFrame({'S1': server.kv_store})", TypeError, "dict("),
+    ("from raftcore import Challenge", ImportError, "widgets.course … ChallengeSpec"),
     ("cluster.servers['S1'].kvStore", AttributeError, "kv_store"),
     ("cluster.servers['S1'].commitIndex", AttributeError, "commit_index"),
     ("cluster.servers['S1'].state", AttributeError, "role"),
@@ -78,3 +91,11 @@ def test_guesses_are_not_attributes_and_are_not_completed(names: dict[str, Any])
         # it would slow down every attribute, and hide misspelt ones from mypy
         assert not hasattr(type(owner), "__getattr__")
     assert "kv_store" in dir(names["server"])
+
+
+def test_natural_expressions_about_a_view_are_right() -> None:
+    cluster = Cluster(size=3)
+    cluster.client().set("city", "Oslo")
+    log = cluster.servers[cluster.leader].log
+    assert list(reversed(log)) == list(log)[::-1]
+    assert [name for name in cluster.servers if name in cluster.view.leaders] == [cluster.leader]

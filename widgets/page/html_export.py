@@ -9,6 +9,7 @@ import json
 import zlib
 from base64 import b64encode
 from collections.abc import Iterator
+from enum import Enum
 from html import escape
 from pathlib import Path
 
@@ -22,6 +23,7 @@ from raftcore.checks.violation import Violation
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
+from raftcore.vocabulary.reprs import member_name
 from raftcore.vocabulary.validation import check_path
 from widgets.assets import read_assets
 from widgets.models.series import STEP_MS, series_of
@@ -207,6 +209,8 @@ def run_facts(run: Run) -> Iterator[str]:
 def value_text(value: object) -> str:
     if isinstance(value, tuple):
         return f"({', '.join(map(value_text, value))})"
+    if isinstance(value, Enum):
+        return member_name(value)
     return f"{value:g}" if isinstance(value, float) else str(value)
 
 

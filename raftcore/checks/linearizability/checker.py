@@ -42,7 +42,9 @@ class Verdict(StrEnum):
 
 
 class LinearizabilityResult(Struct, frozen=True):
-    """The result of `check`: a verdict with its evidence. It is true if the history is linearizable.
+    """The result of `check`: a verdict with its evidence.
+
+    As a condition, it is true if the history is linearizable.
 
     Attributes:
         verdict: Whether the history is linearizable.

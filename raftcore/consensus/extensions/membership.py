@@ -36,7 +36,7 @@ def why_no_change(me: NodeState, wanted: Configuration) -> str:
         return CHANGE_IN_PROGRESS
     # otherwise two leaders could change it at once (raft-dev, 2015)
     if not has_committed_in_its_term(me):
-        return f"{me.id} has not committed an entry of its own term yet; wait until it has"
+        return f"{me.id} has not committed an entry of its own term yet; let some time pass"
     if wanted == me.configuration:
         return "the cluster already has these voters and learners"
     return ""

@@ -20,7 +20,8 @@ from raftcore.vocabulary.errors import RuleError
 NODE_MODULES = (
     *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "custom_rules/errors"),
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
-    *("vocabulary/keywords", "vocabulary/link_state", "vocabulary/membership"),
+    *("vocabulary/directions", "vocabulary/keywords"),
+    *("vocabulary/link_state", "vocabulary/membership"),
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/source_lines"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
     *("vocabulary/reprs", "course/project/python_loader", "course/submissions/project_runner"),

@@ -1,17 +1,24 @@
-"""Which keys of the stores are shown, in the lab and in every picture.
+"""Which stores are behind or have diverged, and which keys are shown, in the lab and in pictures.
 
-Keys that differ between running servers come first, then those written last. Only the keys that
-changed since the view before are read, except after a crash, a restart or a new filter.
+Keys that show a store's trouble come first, then others that differ, then those written last. Only
+the keys that changed since the view before are read, except after a crash, a restart or a new
+filter.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from heapq import merge
 from itertools import chain, islice
+from typing import Literal, TypeAlias
+
+from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
+from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Delete, Set
+from widgets.models.logs import first_conflict, holds
 from widgets.text.commands import value_text
 from widgets.text.format import text_width
 
@@ -20,43 +27,166 @@ RECENT_ENTRIES = 100
 NARROWEST, WIDEST = 8, 25
 WRITES = (Set, Append, Cas, Delete)
 
+Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
+"""behind: by the usual lag of replication. stale: cut off from the leader, or behind for longer
+than an election timeout. diverged: its lag does not explain its contents, which is a violation.
+"""
+
+
+class Standing(Struct, frozen=True):
+    """A store's condition. behind: how many committed entries it has not applied."""
+
+    condition: Condition
+    behind: int = 0
+
+    @property
+    def text(self) -> str:
+        """What is written beside the server's name: "4 behind", "diverged", "crashed" or ""."""
+        if self.condition in ("diverged", "crashed"):
+            return self.condition
+        return f"{self.behind:,} behind" if self.behind else ""
+
 
 def most_advanced(view: ClusterView) -> ServerView:
-    """The running server that has applied most. The other stores are compared with its store."""
+    """The running server that has applied most."""
     return max(view.servers.values(), key=lambda server: (server.alive, server.last_applied))
 
 
+class _Differences:
+    """The keys that differ between stores, grouped by which of the stores agree on them.
+
+    There are few groups, so the first keys in which two stores differ are found without a search.
+    """
+
+    def __init__(self, names: Iterable[ServerId]) -> None:
+        self._places = {name: place for place, name in enumerate(names)}
+        self._groups: dict[tuple[int, ...], list[str]] = {}
+        self._group_of: dict[str, tuple[int, ...]] = {}
+
+    def update(self, key: str, values: Sequence[str | None]) -> None:
+        if before := self._group_of.pop(key, None):
+            _place(self._groups[before], key, belongs=False)
+            if not self._groups[before]:
+                del self._groups[before]
+        group = tuple(map(values.index, values))
+        if any(group):
+            self._group_of[key] = group
+            _place(self._groups.setdefault(group, []), key, belongs=True)
+
+    def between(self, name: ServerId, others: Iterable[ServerId]) -> Iterator[str]:
+        """The keys in which this store differs from each of the others, sorted."""
+        own = self._places[name]
+        places = [self._places[other] for other in others]
+        lists = [
+            keys
+            for group, keys in self._groups.items()
+            if all(group[own] != group[place] for place in places)
+        ]
+        return iter(merge(*lists))
+
+
 class StoreKeys:
-    """The keys that contain `text`, ignoring case, kept up to date from view to view.
+    """The stores, and their keys that contain `text`, ignoring case, kept up to date by `follow`.
 
     Attributes:
         all: Those in the store of any running server, sorted.
         differing: Those that don't have the same value in all of these stores, sorted.
+        standings: The standing of each server's store, whatever the text.
+        reference: The server with whose store the others are compared. It has applied most, unless
+            most stores have diverged from that one's.
     """
 
     def __init__(self, text: str = "") -> None:
         self.text = text
         self.all: list[str] = []
         self.differing: list[str] = []
+        self.standings: dict[ServerId, Standing] = {}
+        self.reference = ServerView(id="")
         self._recent: list[str] = []
+        self._telling: list[str] = []
         self._stores: dict[ServerId, Map[str, str]] = {}
+        self._differences = _Differences(())
 
     def follow(self, view: ClusterView) -> None:
-        """Update the keys for this view, which may be of any moment."""
+        """Update everything for this view, which may be of any moment."""
+        self._follow_keys(view)
+        # a snapshot removes entries, but should not change the columns
+        ahead = most_advanced(view)
+        latest = _written(ahead, ahead.last_applied - RECENT_ENTRIES)
+        written = _unique(chain(latest, self._recent))
+        self._recent = list(islice((key for key in written if _has(self.all, key)), MAX_KEYS))
+        diverged = self._choose_reference(view)
+        self.standings = _standings(view, diverged)
+        telling = chain(diverged.values(), self._keys_of_trouble())
+        self._telling = list(filter(self.differs, telling))
+
+    def _follow_keys(self, view: ClusterView) -> None:
         before = self._stores
         self._stores = {it.id: it.kv_store for it in view.servers.values() if it.alive}
         stores = list(self._stores.values())
-        if before.keys() == self._stores.keys():
-            for key in self._matching(*map(Map.differing_keys, stores, before.values())):
-                values = {store.get(key) for store in stores}
-                _place(self.all, key, belongs=values != {None})
-                _place(self.differing, key, belongs=len(values) > 1)
+        if list(before) == list(self._stores):
+            changed = set[str]().union(*map(Map.differing_keys, stores, before.values()))
         else:
+            changed = set[str]().union(*(it.differing_keys(stores[0]) for it in stores))
             self.all = self._matching(*stores)
-            self.differing = self._matching(*(it.differing_keys(stores[0]) for it in stores))
-        # a snapshot removes entries, but should not change the columns
-        written = _unique(chain(_written(most_advanced(view)), self._recent))
-        self._recent = list(islice((key for key in written if _has(self.all, key)), MAX_KEYS))
+            self.differing = []
+            self._differences = _Differences(self._stores)
+        for key in sorted(changed):
+            values = [store.get(key) for store in stores]
+            self._differences.update(key, values)
+            if self.text.casefold() in key.casefold():
+                _place(self.all, key, belongs=set(values) != {None})
+                _place(self.differing, key, belongs=len(set(values)) > 1)
+
+    def _choose_reference(self, view: ClusterView) -> dict[ServerId, str]:
+        """Set `reference`, and return a key for each store that has diverged from it."""
+        running = [it for it in view.servers.values() if it.alive]
+        self.reference = most_advanced(view)
+        diverged = self._diverged(running)
+        if 2 * len(diverged) > len(running):
+            majority = (view.servers[name] for name in diverged)
+            self.reference = max(majority, key=lambda server: server.last_applied)
+            diverged = self._diverged(running)
+        return diverged
+
+    def _diverged(self, running: list[ServerView]) -> dict[ServerId, str]:
+        found = {}
+        for server in running:
+            keys = self._differences.between(server.id, [self.reference.id])
+            key = _unexplained(keys, server, self.reference)
+            if key is not None:
+                found[server.id] = key
+        return found
+
+    def _keys_of_trouble(self) -> Iterator[str]:
+        """Some keys in which a diverged or stale store differs from all healthy ones."""
+        healthy = self._named("current", "behind") or [self.reference.id]
+        for name in (*self._named("diverged"), *self._named("stale")):
+            own = self._stores[name]
+            for key in self._recent:
+                if all(own.get(key) != self._stores[other].get(key) for other in healthy):
+                    yield key
+            yield from islice(self._differences.between(name, healthy), MAX_KEYS)
+
+    def _named(self, *conditions: Condition) -> list[ServerId]:
+        return [name for name, it in self.standings.items() if it.condition in conditions]
+
+    def condition_of(self, server: ServerView, key: str) -> Condition:
+        """How a value is marked: as its store is, unless the reference has the same value."""
+        is_equal = server.alive and server.kv_store.get(key) == self.reference.kv_store.get(key)
+        return "current" if is_equal else self.standings[server.id].condition
+
+    def trouble_text(self) -> str:
+        """A remark on diverged stores, or else on stale ones; "" if there are neither."""
+        if diverged := self._named("diverged"):
+            return f"{join_with_and(diverged)} diverged from {self.reference.id}"
+        stale = self._named("stale")
+        return f"{counted(len(stale), 'store is', 'stores are')} stale" if stale else ""
+
+    def labels(self, key: str) -> dict[str | None, str]:
+        """The text of each value that this key has in a running server's store."""
+        values = dict.fromkeys(store.get(key) for store in self._stores.values())
+        return {value: value_text(value, values) for value in values}
 
     def _matching(self, *groups: Iterable[str]) -> list[str]:
         text = self.text.casefold()
@@ -69,13 +199,14 @@ class StoreKeys:
         """All keys, the most important one first."""
         exact = [self.text] if _has(self.all, self.text) else []
         newly_differing = filter(self.differs, self._recent)
-        return _unique(chain(exact, newly_differing, self.differing, self._recent, self.all))
+        differing = chain(self._telling, newly_differing, self.differing)
+        return _unique(chain(exact, differing, self._recent, self.all))
 
     def fit(self, room: int) -> dict[str, int]:
         """The most important keys that fit into `room` characters, with their widths."""
         widths: dict[str, int] = {}
         for key in self.ranked():
-            texts = [f"≠ {key}", *(value_text(it.get(key)) for it in self._stores.values())]
+            texts = [f"≠ {key}", *self.labels(key).values()]
             width = min(max(NARROWEST, max(map(text_width, texts)) + 1), WIDEST)
             if sum(widths.values()) + width > room:
                 break
@@ -93,8 +224,65 @@ class StoreKeys:
         return f"{more:,} more, {verdict}" if more else ""
 
 
-def _written(server: ServerView) -> Iterator[str]:
-    applied = server.log.window(server.last_applied - RECENT_ENTRIES, server.last_applied)
+def _standings(view: ClusterView, diverged: dict[ServerId, str]) -> dict[ServerId, Standing]:
+    def reached(server: ServerView) -> Index:
+        return max(server.known_committed, server.last_applied)
+
+    ahead = max(view.servers.values(), key=reached)
+    standings = {}
+    for name, server in view.servers.items():
+        behind = reached(ahead) - server.last_applied
+        if not server.alive:
+            standings[name] = Standing("crashed")
+        elif name in diverged:
+            standings[name] = Standing("diverged", behind)
+        elif not behind:
+            standings[name] = Standing("current")
+        else:
+            is_stale = _is_stale(view, server, ahead)
+            standings[name] = Standing("stale" if is_stale else "behind", behind)
+    return standings
+
+
+def _is_stale(view: ClusterView, server: ServerView, ahead: ServerView) -> bool:
+    """Whether a store that is behind lags by more than replication usually does."""
+    leader = view.latest_leader
+    if leader and (leader.id, server.id) in view.cut_ms:
+        return True
+    index = server.last_applied + 1
+    log = ahead.log if holds(ahead.log, index) else server.log
+    if not holds(log, index):  # it needs a snapshot
+        return True
+    return view.at_ms - log[index].at_ms > view.config.election_timeout_ms[1]
+
+
+def _unexplained(keys: Iterator[str], one: ServerView, other: ServerView) -> str | None:
+    """One of the keys in which two stores differ, if lag can't be the only reason; else None.
+
+    Across a snapshot or more than RECENT_ENTRIES, only conflicting logs reveal that.
+    """
+    first = next(keys, None)
+    if first is None:
+        return None
+    behind, ahead = sorted((one, other), key=lambda server: server.last_applied)
+    applied = behind.last_applied
+    gap = ahead.last_applied - applied
+    if not gap:
+        return first
+    # an opaque node's log may lack terms
+    conflict = None if one.is_opaque else first_conflict(behind.log, ahead.log)
+    if conflict and conflict <= applied:
+        return first
+    is_in_log = holds(ahead.log, applied + 1) and holds(ahead.log, ahead.last_applied)
+    if gap > RECENT_ENTRIES or not is_in_log:
+        return None
+    missed = set(_written(ahead, applied + 1))
+    return next((key for key in chain([first], keys) if key not in missed), None)
+
+
+def _written(server: ServerView, first: Index) -> Iterator[str]:
+    """The keys of the writes that it has applied from this index on, the latest first."""
+    applied = server.log.window(first, server.last_applied)
     return (it.command.key for it in reversed(applied) if isinstance(it.command, WRITES))
 
 

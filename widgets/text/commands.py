@@ -100,12 +100,18 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
             assert_never(command)
 
 
-def value_text(value: str | None) -> str:
-    """A value in a cell. An absent one is a dash, and a blank one is quoted."""
+def value_text(value: str | None, others: Iterable[str | None] = ()) -> str:
+    """A value in a cell, which looks different from the `others`. An absent one is a dash.
+
+    >>> value_text(None), value_text("–"), value_text(""), value_text("a ", ["a"])
+    ('–', '"–"', '""', '"a "')
+    """
     if value is None:
         return "–"
-    short = shorten(value)
-    return short if short.strip() else f'"{short}"'
+    rivals = [other for other in others if other is not None and other != value]
+    short = shorten(value, others=rivals)
+    needs_quotes = short.strip() in ("", "–") or (bool(rivals) and short != short.strip())
+    return f'"{short}"' if needs_quotes else short
 
 
 def entry_text(entry: Entry) -> str:

@@ -1,12 +1,14 @@
-"""Which keys of the stores are shown."""
+"""Which stores are in trouble, and which keys are shown."""
 
 from random import Random
 
 from helpers.screen_runs import long_run, two_leaders
 from helpers.view_builders import cluster_view, server
+from msgspec.structs import replace
 
+from raftcore import Cluster
 from raftcore._support.persistent_map import Map
-from widgets.models.stores import StoreKeys
+from widgets.models.stores import Standing, StoreKeys
 
 
 def test_keys_that_differ_come_first_and_then_those_written_last():
@@ -51,3 +53,76 @@ def test_a_write_does_not_cost_a_pass_over_the_store():
     )
     assert keys.differing == ["7"]
     assert len(read) < 100
+
+
+def followed(view, text=""):
+    keys = StoreKeys(text)
+    keys.follow(view)
+    return keys
+
+
+def cut_off_under_load():
+    """A follower has missed 30 writes. The others lack only the latest, as is usual."""
+    cluster = Cluster(seed=2)
+    clients = [f"C{number}" for number in range(1, 11)]
+    for name in clients:
+        cluster.client(name).set(f"seat-{name}", "free")
+    leader = cluster.leader
+    isolated, healthy = [name for name in cluster.server_ids if name != leader][:2]
+    cluster.run_for(100)
+    cluster.isolate(isolated)
+    for number in range(20):
+        cluster.client("C1").set(f"order-{number}", "paid")
+    cluster.run_for(100)
+    for name in clients:
+        cluster.submit(name, f"SET seat-{name} taken", through=leader)
+    while list(cluster.view.servers[leader].kv_store.values()).count("taken") < 10:
+        cluster.run_for(1)
+    return cluster.view, cluster.view.servers[isolated], cluster.view.servers[healthy]
+
+
+def test_a_cut_off_store_stands_out_from_the_usual_lag():
+    view, isolated, healthy = cut_off_under_load()
+    keys = followed(view)
+    assert keys.standings[isolated.id] == Standing("stale", 30)
+    assert keys.standings[healthy.id].condition == "behind"
+    assert keys.standings[view.leader].text == ""
+    first = next(keys.ranked())
+    assert keys.condition_of(isolated, first) == "stale"
+    assert isolated.kv_store.get(first) != healthy.kv_store.get(first)
+    # as with a paused server, or one whose messages are lost
+    assert followed(replace(view, cut_ms=Map())).standings == keys.standings
+
+
+def with_wrong_value(view, name):
+    wrong = replace(view.servers[name], kv_store=view.servers[name].kv_store.set("order-3", "?"))
+    return replace(view, servers={**view.servers, name: wrong})
+
+
+def test_a_difference_that_lag_does_not_explain_is_divergence():
+    view, _, healthy = cut_off_under_load()
+    for name in (healthy.id, view.leader):
+        wrong = with_wrong_value(view, name)
+        keys = followed(wrong)
+        assert [it for it, one in keys.standings.items() if one.text == "diverged"] == [name]
+        assert next(keys.ranked()) == "order-3"
+        assert followed(wrong, "seat").standings == keys.standings
+
+
+def conditions_in(cluster):
+    keys = StoreKeys()
+    found = set()
+    for at_ms in range(0, int(cluster.now_ms), 7):
+        keys.follow(cluster.trace.view_at(at_ms))
+        found |= {it.condition for it in keys.standings.values()}
+    return found
+
+
+def test_ordinary_lag_is_not_trouble_and_faults_are_not_divergence():
+    cluster = Cluster(seed=3)
+    cluster.start_workload(rate=20)
+    cluster.run_for(1_000)
+    assert conditions_in(cluster) == {"current", "behind"}
+    cluster.start_nemesis(every_ms=300)
+    cluster.run_for(3_000)
+    assert conditions_in(cluster) - {"crashed"} == {"current", "behind", "stale"}

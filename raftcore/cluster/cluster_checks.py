@@ -31,7 +31,11 @@ def new_trace(is_wanted: bool, scenario: Scenario) -> Trace | None:
     if as_bool(is_wanted) is None:
         raise ConfigError(f"trace={short_repr(is_wanted)} must be True or False")
     return (
-        Trace([f"S{number}" for number in range(1, scenario.size + 1)], config=scenario.config)
+        Trace(
+            [f"S{number}" for number in range(1, scenario.size + 1)],
+            config=scenario.config,
+            has_fates=scenario.has_fates,
+        )
         if is_wanted
         else None
     )

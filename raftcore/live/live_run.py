@@ -37,7 +37,7 @@ class LiveRun:
         self._config = with_real_links(data.cluster.config)
         self._clock = start_clock(data)
         self._merger = TraceMerger(data.path)
-        self._trace = Trace(data.cluster.first_voters, config=self.config)
+        self._trace = Trace(data.cluster.first_voters, config=self.config, has_fates=False)
         self._checks = ClusterChecks(True, self.config, self._trace, None)
         self._recording: Recording | None = None
         self._has_ended = False

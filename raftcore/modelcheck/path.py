@@ -215,7 +215,9 @@ class ModelPath:
         It is rebuilt after each step, since only a delivery determines when its message arrives.
         """
         if self._trace is None:
-            self._trace = Trace(self.server_ids, self._path_trace.events, self.config)
+            self._trace = Trace(
+                self.server_ids, self._path_trace.events, self.config, has_fates=False
+            )
         return self._trace
 
     @property

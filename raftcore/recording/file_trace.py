@@ -78,8 +78,14 @@ def _decode(table: pa.Table, ids: Array, sent: Array, count: int, start: int) ->
 class FileTrace(Trace):
     """The trace in these columns, to which nothing can be added."""
 
-    def __init__(self, server_ids: Iterable[ServerId], table: pa.Table, config: Config) -> None:
-        super().__init__(server_ids, (), config)
+    def __init__(
+        self,
+        server_ids: Iterable[ServerId],
+        table: pa.Table,
+        config: Config,
+        has_fates: bool = True,
+    ) -> None:
+        super().__init__(server_ids, (), config, has_fates)
         del self.emit
         self._events = DecodedEvents(table)
         self._times_ms = table.column("at_ms").to_numpy()

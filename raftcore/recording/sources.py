@@ -60,7 +60,9 @@ class FileSource:
 
     @cached_property
     def trace(self) -> Trace:
-        return FileTrace(self._initial_ids, self._table, self.scenario.config)
+        return FileTrace(
+            self._initial_ids, self._table, self.scenario.config, self.scenario.has_fates
+        )
 
     @cached_property
     def server_ids(self) -> tuple[ServerId, ...]:

@@ -1,6 +1,7 @@
 """Computes views from events, with one pure function for each event type: (view, event) -> view.
 
-server_fold.py has the functions for a single server.
+server_fold.py has the functions for a single server, and history_fold.py those for the fates of
+entries.
 
 A view shares everything that did not change with the previous one, so keeping many of them is
 cheap.
@@ -13,6 +14,8 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
+from raftcore.trace.entry_history import EntryHistory
+from raftcore.trace.history_fold import HISTORY_FOLDS, HistoryFold
 from raftcore.trace.server_fold import SERVER_FOLDS
 from raftcore.trace.view import ClusterView, OperationView, ServerView
 from raftcore.vocabulary import events as ev
@@ -23,23 +26,33 @@ from raftcore.vocabulary.actions import (
     StopNemesis,
     StopWorkload,
 )
-from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
+from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+)
 from raftcore.vocabulary.reasons import STALE_TERM
 
 COMPLETED_KEPT = 8
 DEFAULTS = Config()
 
 
-def empty_view(server_ids: Iterable[ServerId], config: Config = DEFAULTS) -> ClusterView:
-    """The cluster before the first event."""
+def empty_view(
+    server_ids: Iterable[ServerId], config: Config = DEFAULTS, has_fates: bool = True
+) -> ClusterView:
+    """The cluster before the first event. has_fates: see `Scenario.has_fates`."""
     return ClusterView(
-        at_ms=0.0, servers={name: ServerView(id=name) for name in server_ids}, config=config
+        at_ms=0.0,
+        servers={name: ServerView(id=name) for name in server_ids},
+        config=config,
+        entry_history=EntryHistory() if has_fates else None,
     )
 
 
@@ -70,6 +83,21 @@ def _created(view: ClusterView, event: ev.Created) -> ClusterView:
     return replace(
         view, at_ms=event.at_ms, servers={**view.servers, event.server: ServerView(id=event.server)}
     )
+
+
+_grant_vote = _of_server(SERVER_FOLDS[ev.VoteGranted])
+
+
+def _vote_granted(view: ClusterView, event: ev.VoteGranted) -> ClusterView:
+    """Record the vote at the voter, and at the candidate if that is still in this term."""
+    view = _grant_vote(view, event)
+    candidate = view.servers.get(event.candidate)
+    if candidate is None or candidate.current_term != event.term:
+        return view
+    if event.server in candidate.granted:
+        return view
+    candidate = replace(candidate, granted=(*candidate.granted, event.server))
+    return replace(view, servers={**view.servers, event.candidate: candidate})
 
 
 def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
@@ -139,6 +167,8 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
     While reads wait at a leader, also record which round the follower answered (thesis 6.4).
     """
     view, message = _message_gone(view, event), event.message
+    if (type(message) is AppendEntries and message.entries) or type(message) is InstallSnapshot:
+        return _with_offer(view, event.target, message)
     if type(message) is not AppendEntriesReply and type(message) is not InstallSnapshotReply:
         return view
     leader = view.servers.get(event.target)
@@ -152,6 +182,24 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
     latest = max(message.round, leader.answered.get(message.follower_id, 0))
     leader = replace(leader, answered=leader.answered.set(message.follower_id, latest))
     return replace(view, servers={**view.servers, event.target: leader})
+
+
+def _with_offer(
+    view: ClusterView, target: Address, message: AppendEntries | InstallSnapshot
+) -> ClusterView:
+    server = view.servers.get(target)
+    if server is None or view.entry_history is None:
+        return view
+    if server.offered and _reach(message) <= _reach(server.offered):
+        return view
+    return replace(view, servers={**view.servers, target: replace(server, offered=message)})
+
+
+def _reach(message: AppendEntries | InstallSnapshot) -> tuple[Term, Index]:
+    """The sender's term, and the last index that the message covers."""
+    if isinstance(message, InstallSnapshot):
+        return message.term, message.last_included_index
+    return message.term, message.prev_log_index + len(message.entries)
 
 
 def _link_changed(view: ClusterView, event: ev.LinkChanged) -> ClusterView:
@@ -239,9 +287,21 @@ def _latest_results(view: ClusterView, event: ev.Completed) -> tuple[ev.Complete
     return tuple(later)
 
 
-FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
+def _with_history(
+    fold: Callable[[ClusterView, Any], ClusterView], fold_history: HistoryFold
+) -> Callable[[ClusterView, Any], ClusterView]:
+    def fold_both(view: ClusterView, event: Event) -> ClusterView:
+        before = view.entry_history
+        after = None if before is None else fold_history(before, view, event)
+        return fold(view if after is before else replace(view, entry_history=after), event)
+
+    return fold_both
+
+
+_STATE_FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
     **{kind: _of_server(fold) for kind, fold in SERVER_FOLDS.items()},
     ev.SnapshotTaken: _snapshot_taken,
+    ev.VoteGranted: _vote_granted,
     ev.VoteDenied: _vote_denied,
     ev.Created: _created,
     ev.MessageSent: _message_sent,
@@ -254,4 +314,9 @@ FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
     ev.Queued: _queued,
     ev.Invoked: _invoked,
     ev.Completed: _completed,
+}
+
+FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
+    **_STATE_FOLDS,
+    **{kind: _with_history(_STATE_FOLDS[kind], fold) for kind, fold in HISTORY_FOLDS.items()},
 }

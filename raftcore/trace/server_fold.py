@@ -32,6 +32,7 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
         leader=None,
         votes=(),
         pre_votes=(),
+        granted=(),
         denied=Map(),
     )
     if server.role is not Role.LEADER:

@@ -38,6 +38,7 @@ class Trace:
         server_ids: The initial servers.
         events: The events so far, for a recorded run.
         config: The initial configuration.
+        has_fates: Whether the run starts with Raft's own rules, and the trace has all its events.
     """
 
     def __init__(
@@ -45,14 +46,16 @@ class Trace:
         server_ids: Iterable[ServerId],
         events: Iterable[Event] = (),
         config: Config = DEFAULTS,
+        has_fates: bool = True,
     ) -> None:
         self.server_ids = tuple(server_ids)
         self._config = config
+        self._has_fates = has_fates
         own = list(events)
         self._events: Sequence[Event] = own
         self._keyframe_every = KEYFRAME_EVERY
         # after 0, 1, 2 … times that many events
-        self._keyframes = [empty_view(self.server_ids, config)]
+        self._keyframes = [empty_view(self.server_ids, config, has_fates)]
         # number of events, and the view after them; always assigned together
         self._latest = 0, self._keyframes[0]
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
@@ -64,9 +67,9 @@ class Trace:
 
     def __reduce__(
         self,
-    ) -> tuple[type["Trace"], tuple[tuple[ServerId, ...], Sequence[Event], Config]]:
+    ) -> tuple[type["Trace"], tuple[tuple[ServerId, ...], Sequence[Event], Config, bool]]:
         """Pickle the events only; views are computed again."""
-        return Trace, (self.server_ids, self._events[:], self._config)
+        return Trace, (self.server_ids, self._events[:], self._config, self._has_fates)
 
     def __len__(self) -> int:
         return len(self._events)

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
+from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartNemesis, StartWorkload
 from raftcore.vocabulary.basic_types import (
@@ -42,9 +43,11 @@ from raftcore.vocabulary.events import (
     Started,
     TransferStarted,
 )
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.reprs import summary
@@ -113,8 +116,11 @@ class ServerView(Struct, frozen=True, kw_only=True):
         timer_ms: The simulated start and end of the current timer, or None while crashed.
         votes: The servers that voted for this candidate, in order of arrival.
         pre_votes: The same for pre-votes.
+        granted: The servers that voted for this candidate, even if their votes have not arrived.
         denied: The voters that refused, and why.
         refusal: Its latest refusal of an AppendEntries, or None.
+        offered: Of the messages with entries or a snapshot that reached it since it started, the
+            one that goes furthest in the latest term. It may still be waiting for the disk.
         progress: What this leader knows about each follower.
         quorum_heard_ms: When this leader sent the latest message that a majority answered.
         lease_until_ms: When its read lease ends.
@@ -155,8 +161,10 @@ class ServerView(Struct, frozen=True, kw_only=True):
     timer_ms: tuple[float, float] | None = None
     votes: tuple[ServerId, ...] = ()
     pre_votes: tuple[ServerId, ...] = ()
+    granted: tuple[ServerId, ...] = ()
     denied: Map[ServerId, Reason] = Map()
     refusal: AppendRefused | None = None
+    offered: AppendEntries | InstallSnapshot | None = None
     progress: Map[ServerId, ProgressView] = Map()
     quorum_heard_ms: float | None = None
     lease_until_ms: float | None = None
@@ -248,6 +256,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         largest_snapshot_bytes: The size of the largest snapshot so far.
         workload: The settings of the running workload, if any.
         nemesis: The settings of the running nemesis, if any.
+        entry_history: What `raftcore.checks.entry_fate` needs of the past, or None if the lab can't
+            rely on Raft's guarantees in this run.
     """
 
     at_ms: float
@@ -262,6 +272,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     largest_snapshot_bytes: int = 0
     workload: StartWorkload | None = None
     nemesis: StartNemesis | None = None
+    entry_history: EntryHistory | None = None
 
     def is_in_workload(self, client: ClientId) -> bool:
         """Whether a workload is running, and this is a name that workloads use."""

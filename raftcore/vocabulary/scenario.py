@@ -65,6 +65,14 @@ class Scenario(
     actions: tuple[Action, ...] = ()
     live: bool = False
 
+    @property
+    def has_fates(self) -> bool:
+        """Whether the lab can tell the fates of entries when the run starts.
+
+        That needs Raft's own rules and all events. A killed live server loses its last ones.
+        """
+        return not self.rules and not self.live
+
     def __post_init__(self) -> None:
         size, seed = as_int(self.size), as_int(self.seed)
         if size is None or not 1 <= size <= MAX_SERVERS:

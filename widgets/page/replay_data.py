@@ -11,7 +11,7 @@ from itertools import pairwise
 from operator import itemgetter
 from typing import Any, TypeAlias, TypeVar, cast
 
-from raftcore.trace.fold import apply_event, empty_view
+from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import (
@@ -174,7 +174,8 @@ def view_states_of(run: Run) -> ReplayData:
 def changed_view_states(run: Run, entries: ValueIndex[Entry]) -> Iterator[tuple[float, ViewState]]:
     """The state at the beginning, and after each moment that changes it."""
     draw = ViewStateBuilder(run, entries)
-    events, view = run.trace, empty_view(run.trace.server_ids, run.scenario.config)
+    events = run.trace
+    view = events.view_after(0)
     yield 0.0, draw(view, ())
     gap_ms = view_state_interval_ms(events)
     news: list[Event] = []

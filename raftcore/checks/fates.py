@@ -1,0 +1,210 @@
+"""What will become of an entry: whether it can still be lost, and what became of its command.
+
+The lab sees all servers and their past, so it can answer before any server knows. The answers
+assume Raft's own rules and honest disks; otherwise there are none.
+"""
+
+from enum import StrEnum
+
+from raftcore.checks.explain.connectivity import is_running
+from raftcore.checks.format import join_with_and
+from raftcore.trace.view import ClusterView, ServerView, require_view
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.errors import ConfigError, ServerNotFound
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.scalars import as_int
+
+MOST_NAMED = 3
+"""A sentence names at most this many servers that hold an entry, and counts them otherwise."""
+
+
+class Fate(StrEnum):
+    """What has become of a log entry, or will.
+
+    Attributes:
+        COMMITTED: Some server has committed it.
+        SAFE: No server has committed it yet, but every later leader has it. A quorum saved it, or a
+            later entry of the same log, while in that entry's term (thesis, appendix B).
+        OPEN: It is not safe, and conflicts with no safe entry.
+        WILL_BE_OVERWRITTEN: It conflicts with a safe entry, so it will never be committed.
+        SKIPPED: It is committed, but was not carried out: its session had already seen that command
+            or a later one (thesis 6.3).
+    """
+
+    COMMITTED = "committed"
+    SAFE = "safe"
+    OPEN = "open"
+    WILL_BE_OVERWRITTEN = "will be overwritten"
+    SKIPPED = "skipped"
+
+
+def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None:
+    """The fate of an entry in a server's log.
+
+    Args:
+        view: The state of the cluster, such as `cluster.view`.
+        server: Whose log to look at.
+        index: The entry's index. The first entry has index 1.
+
+    Returns:
+        The fate, or None if the lab makes no claim. It makes none with custom rules, other Rafts or
+        live servers, or once a disk has lied or was damaged. Nor does it for an entry that the run
+        started with, if that may have been committed before.
+
+    Raises:
+        ServerNotFound: The server is not in this cluster.
+        ConfigError: The log has no such entry, or `view` is not a view.
+    """
+    holder, index = _find(view, server, index)
+    history = view.entry_history
+    if history is None:
+        return None
+    is_compacted = index <= holder.log.base_index
+    term = 0 if is_compacted else holder.log.term_at(index)
+    if is_compacted or _is_safe(view, index, term):
+        if index in history.skipped:
+            return Fate.SKIPPED
+        return Fate.COMMITTED if index <= history.commit_index else Fate.SAFE
+    if term < history.safe_term:  # terms never decrease along the safe log
+        return Fate.WILL_BE_OVERWRITTEN
+    if term <= history.given_term and not _would_overwrite(view, index, term):
+        return None
+    return Fate.OPEN
+
+
+def committed_as(view: ClusterView, server: ServerId, index: Index) -> Index | None:
+    """Where the command of an entry took effect, if that entry will be overwritten or was skipped.
+
+    The arguments and errors are those of `entry_fate`.
+
+    Returns:
+        The index of the committed entry with the same command of the same client. None for other
+        fates, and if the lab knows of no such entry.
+    """
+    fate = entry_fate(view, server, index)
+    history = view.entry_history
+    if history is None or fate not in (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED):
+        return None
+    log = view.servers[server].log
+    if index <= log.base_index:
+        return None
+    return history.index_of(log[index].client_id, log[index].sequence_num)
+
+
+def fate_text(view: ClusterView, server: ServerId, index: Index) -> str:
+    """The fate of an entry in one or two short sentences; "" if the lab makes no claim.
+
+    The arguments and errors are those of `entry_fate`.
+    """
+    fate = entry_fate(view, server, index)
+    holder = view.servers[server]
+    match fate:
+        case None:
+            return ""
+        case Fate.COMMITTED | Fate.SAFE:
+            return _safe_text(view, holder, index, fate)
+        case Fate.OPEN:
+            return _open_text(view, holder, index)
+        case Fate.WILL_BE_OVERWRITTEN:
+            return _overwritten_text(view, holder, index)
+        case Fate.SKIPPED:
+            return _skipped_text(view, holder, index)
+
+
+def _find(view: ClusterView, server: object, index: object) -> tuple[ServerView, Index]:
+    require_view(view)
+    if not (isinstance(server, str) and server in view.servers):
+        raise ServerNotFound(
+            f"there is no server {short_repr(server)}; the servers are {', '.join(view.servers)}"
+        )
+    holder = view.servers[server]
+    valid_index = as_int(index)
+    if valid_index is None or not 1 <= valid_index <= holder.log.last_index:
+        raise ConfigError(
+            f"there is no entry {short_repr(index)}: the first entry has index 1, and the log of "
+            f"{server} ends at {holder.log.last_index}"
+        )
+    return holder, valid_index
+
+
+def _is_safe(view: ClusterView, index: Index, term: Term) -> bool:
+    history = view.entry_history
+    return history is not None and index <= history.safe_ends.get(term, 0)
+
+
+def _holds(server: ServerView, index: Index, term: Term) -> bool:
+    log = server.log
+    return log.base_index < index <= log.last_index and log.term_at(index) == term
+
+
+def _electable(view: ClusterView) -> list[ServerView]:
+    """The servers whose logs a quorum would find up to date, once all faults are repaired.
+
+    Running servers come first.
+    """
+    servers = view.servers.values()
+    electable = [
+        server
+        for server in servers
+        if server.id in server.configuration.all_voters
+        and is_quorum(
+            server.configuration, {voter.id for voter in servers if voter.log.end <= server.log.end}
+        )
+    ]
+    return sorted(electable, key=lambda server: not is_running(server))
+
+
+def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
+    return [server for server in _electable(view) if not _holds(server, index, term)]
+
+
+# ---- sentences
+
+
+def _safe_text(view: ClusterView, holder: ServerView, index: Index, fate: Fate) -> str:
+    if any(server.alive and server.commit_index >= index for server in view.servers.values()):
+        unaware = (
+            "" if holder.commit_index >= index else f", though {holder.id} doesn't know it yet"
+        )
+        return f"Entry {index} is committed{unaware}."
+    return (
+        f"Entry {index} is {fate}, though no running server knows it: "
+        "only a server that has it can win (§5.4.1)."
+    )
+
+
+def _open_text(view: ClusterView, holder: ServerView, index: Index) -> str:
+    term = holder.log.term_at(index)
+    keepers = [server for server in _electable(view) if _holds(server, index, term)]
+    keepers.sort(key=lambda server: server not in view.leaders)
+    rivals = _would_overwrite(view, index, term)
+    outcomes = [f"{server.id} would keep it" for server in keepers[:1]]
+    outcomes += [f"{server.id} would overwrite it" for server in rivals[:1]]
+    start = f"Entry {index} of {holder.id} is open"
+    if not outcomes:
+        return f"{start}: it is not committed yet."
+    return f"{start}: as leader, {', and '.join(outcomes)}."
+
+
+def _overwritten_text(view: ClusterView, holder: ServerView, index: Index) -> str:
+    entry = holder.log[index]
+    names = [server.id for server in view.servers.values() if _holds(server, index, entry.term)]
+    holders = join_with_and(names) if len(names) <= MOST_NAMED else f"{len(names)} servers"
+    text = f"Entry {index} of {holders} will be overwritten."
+    client = entry.client_id
+    if effect := committed_as(view, holder.id, index):
+        if _is_safe(view, effect, entry.term):  # the other copy came first
+            return f"{text} It repeats {client}'s command, which is committed as {effect}."
+        return f"{text} {client} sent it again, and it is committed as {effect}."
+    waiting = view.pending.get(client)
+    if waiting and waiting.sequence_num == entry.sequence_num:
+        return f"{text} {client} is still waiting for an answer."
+    return text
+
+
+def _skipped_text(view: ClusterView, holder: ServerView, index: Index) -> str:
+    if effect := committed_as(view, holder.id, index):
+        client = holder.log[index].client_id
+        return f"Entry {index} was skipped: {client}'s command had taken effect as entry {effect}."
+    return f"Entry {index} was skipped: its session had already seen this command or a later one."

@@ -1,0 +1,148 @@
+"""Who can win the next election, while links and servers stay as they are (§5.4.1).
+
+Entries and votes that are on their way may change the answer. So it is computed twice: who can win
+whatever they do, and who might win with their help. The lab makes a claim only if the two agree.
+"""
+
+from collections.abc import Collection, Iterator
+
+from msgspec.structs import replace
+
+from raftcore._support.persistent_map import Map
+from raftcore.checks.explain.connectivity import is_running
+from raftcore.checks.liveness.eligible_leaders import eligible_leaders
+from raftcore.trace.view import ClusterView, ServerView, require_view
+from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.quorum import is_quorum
+
+
+def can_win(view: ClusterView) -> tuple[ServerId, ...] | None:
+    """The servers that can win the next election, if no link or server changes until then.
+
+    A server can win if a quorum that it reaches would find its log up to date (§5.4.1). No other
+    server will be the next to be elected.
+
+    Args:
+        view: The state of the cluster, such as `cluster.view`.
+
+    Returns:
+        The servers in the order S1 … Sn; empty if none can win. None if the lab makes no claim:
+        where `entry_fate` makes none, while a leader reaches a quorum, and while the answer depends
+        on entries or votes that are on their way, or on a faulty link, disk or clock.
+
+    Raises:
+        ConfigError: `view` is not a view.
+    """
+    require_view(view)
+    config = view.config
+    replies_come_in_time = 2 * config.delay_ms[0] < config.election_timeout_ms[1]
+    if view.entry_history is None or config.loss == 1 or not replies_come_in_time:
+        return None
+    changing = _changing_logs(view)
+    if changing and _membership_may_change(view):
+        return None
+    possible = tuple(
+        server.id for server in view.servers.values() if _might_win(view, server, changing)
+    )
+    return possible if possible == _certain_to_be_eligible(view, changing) else None
+
+
+def _certain_to_be_eligible(
+    view: ClusterView, changing: Collection[ServerId]
+) -> tuple[ServerId, ...]:
+    """The servers that can win without any server whose log may change."""
+    servers = {
+        name: replace(server, paused=True) if name in changing else server
+        for name, server in view.servers.items()
+    }
+    # the configured loss only delays an election
+    faulty = {ends: link for ends, link in view.links.items() if link != view.config.healthy_link}
+    return eligible_leaders(replace(view, servers=servers, links=Map(faulty)), view.config)
+
+
+def _might_win(view: ClusterView, server: ServerView, changing: Collection[ServerId]) -> bool:
+    """Whether the server wins if everything that is undecided goes its way."""
+    if not is_running(server):
+        return False
+    is_asking = server.role is CANDIDATE
+    votes = {server.id, *(server.granted if is_asking else ())}
+    for voter in view.servers.values():
+        # a candidate's request may have arrived before the link was cut
+        is_asked = is_asking or (server.id, voter.id) not in view.cut_ms
+        can_answer = is_running(voter) and (voter.id, server.id) not in view.cut_ms
+        may_agree = server.id in changing or voter.id in changing or voter.log.end <= server.log.end
+        if is_asked and can_answer and may_agree:
+            votes.add(voter.id)
+    return _may_campaign(server) and is_quorum(server.configuration, votes)
+
+
+def _may_campaign(server: ServerView) -> bool:
+    """A removed server still campaigns until it knows that its removal is committed (§6)."""
+    is_voter = server.id in server.configuration.all_voters
+    return is_voter or server.configuration_index > server.commit_index
+
+
+def _changing_logs(view: ClusterView) -> set[ServerId]:
+    """The running servers whose logs may change before the next election is won."""
+    changing = {
+        server.id for server, message in _entries_on_their_way(view) if _may_accept(server, message)
+    }
+    for leader in filter(is_running, view.leaders):
+        changing.update(
+            server.id
+            for server in view.servers.values()
+            if is_running(server)
+            and server.current_term <= leader.current_term
+            and (leader.id, server.id) not in view.cut_ms
+        )
+    return changing
+
+
+def _entries_on_their_way(
+    view: ClusterView,
+) -> Iterator[tuple[ServerView, AppendEntries | InstallSnapshot]]:
+    """Messages that will arrive, or may be waiting at a server, each with its running receiver."""
+    for server in view.servers.values():
+        if server.offered and is_running(server):
+            yield server, server.offered
+    for sent in view.messages.values():
+        if not isinstance(sent.message, AppendEntries | InstallSnapshot):
+            continue
+        target = view.servers.get(sent.target)
+        is_stopped = sent.id in view.held_ms or (sent.source, sent.target) in view.cut_ms
+        if target and is_running(target) and not is_stopped:
+            yield target, sent.message
+
+
+def _may_accept(server: ServerView, message: AppendEntries | InstallSnapshot) -> bool:
+    """Whether this message, or an earlier one that waits at the server, may change its log."""
+    if isinstance(message, InstallSnapshot):
+        index = message.last_included_index
+        term = message.last_included_term
+    elif message.entries:
+        index = message.prev_log_index + len(message.entries)
+        term = message.entries[-1].term
+    else:
+        return False
+    if message.term != server.current_term:
+        return message.term > server.current_term
+    log = server.log
+    return index > log.last_index or (index > log.base_index and log.term_at(index) != term)
+
+
+def _membership_may_change(view: ClusterView) -> bool:
+    """Whether new entries may change the configuration by which a server counts its votes."""
+    known = {(server.configuration_index, server.configuration) for server in view.servers.values()}
+    if len(known) > 1:
+        return True
+    if any(leader.changes_membership or leader.configuration.is_joint for leader in view.leaders):
+        return True
+    return any(
+        isinstance(entry.command, Configuration)
+        for _, message in _entries_on_their_way(view)
+        if isinstance(message, AppendEntries)
+        for entry in message.entries
+    )

@@ -1,0 +1,148 @@
+"""Computes a view's EntryHistory, with a pure function per event type.
+
+Each takes the history, the view before the event, and the event. It returns the history after the
+event, or None if Raft's guarantees no longer hold.
+"""
+
+from bisect import bisect_right
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore.trace.entry_history import EntryHistory
+from raftcore.trace.log_view import LogView
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.actions import SwapRules
+from raftcore.vocabulary.basic_types import ClientId, Index
+from raftcore.vocabulary.commands import OpenSession
+from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.quorum import quorum_index
+
+HistoryFold = Callable[[EntryHistory, ClusterView, Any], EntryHistory | None]
+
+
+def _started(history: EntryHistory, _view: ClusterView, event: ev.Started) -> EntryHistory:
+    return replace(history, given_term=event.current_term)
+
+
+def _created(history: EntryHistory, _view: ClusterView, event: ev.Created) -> EntryHistory:
+    """Forget what an earlier server of that name saved."""
+    return replace(history, saved={**history.saved, event.server: (0, 0)})
+
+
+def _synced(history: EntryHistory, view: ClusterView, event: ev.Synced) -> EntryHistory | None:
+    """An entry is safe once a quorum has saved it while in the entry's own term.
+
+    Each of these servers had the entry before it voted in any later term, so every later leader has
+    it too (§5.4.3). The server's log is a prefix of that leader's, so its configuration is one by
+    which the leader could have committed the entry (§6).
+    """
+    server = view.servers[event.server]
+    term, last_index = server.log.end
+    if term != event.current_term or last_index <= history.safe_index:
+        return history
+    saved = {**history.saved, server.id: (term, last_index)}
+    reached = {name: index for name, (saved_term, index) in saved.items() if saved_term == term}
+    index = min(quorum_index(server.configuration, reached), last_index)
+    return _safe_up_to(replace(history, saved=saved), server.log, index)
+
+
+def _committed(
+    history: EntryHistory, view: ClusterView, event: ev.Committed
+) -> EntryHistory | None:
+    if event.index <= history.commit_index:
+        return history
+    log = view.servers[event.server].log
+    return _safe_up_to(replace(history, commit_index=event.index), log, event.index)
+
+
+def _safe_up_to(history: EntryHistory, log: LogView, index: Index) -> EntryHistory | None:
+    """The history in which this log is safe up to `index`. Each term takes one binary search."""
+    end = history.safe_index
+    if index <= end:
+        return history
+    if end < log.base_index or index > log.last_index:  # the trace lacks events
+        return None
+    last_term = log.term_at(index)
+    ends = history.safe_ends
+    while (term := log.term_at(end + 1)) < last_term:
+        end = bisect_right(range(index), term, lo=end + 1, key=log.term_at) - 1
+        ends = ends.set(term, end)
+    return replace(history, safe_term=last_term, safe_ends=ends.set(last_term, index))
+
+
+def _applied(history: EntryHistory, view: ClusterView, event: ev.Applied) -> EntryHistory | None:
+    """Record what the entry did. All servers do the same, so only the first one counts."""
+    if event.index <= history.last_applied:
+        return history
+    server = view.servers[event.server]
+    if not server.log.base_index < event.index <= server.log.last_index:  # the trace lacks events
+        return None
+    entry = server.log[event.index]
+    if event.repeated:
+        skipped = history.skipped.set(event.index, None)
+        history = _with_retry(history, entry.client_id, entry.sequence_num)
+        return replace(history, last_applied=event.index, skipped=skipped)
+    commands = history.latest_commands
+    latest = commands.get(entry.client_id)
+    is_new = latest is None or latest[0] < entry.sequence_num
+    if is_new and _is_carried_out(view, server, entry):
+        commands = commands.set(entry.client_id, (entry.sequence_num, event.index))
+    return replace(history, last_applied=event.index, latest_commands=commands)
+
+
+def _is_carried_out(view: ClusterView, server: ServerView, entry: Entry) -> bool:
+    """Whether the entry is a client's command, and its session, if any, has not expired."""
+    if not entry.client_id or type(entry.command) is OpenSession:
+        return False
+    if not entry.session_id:
+        return True
+    session = server.sessions.get(entry.session_id)
+    if session is None:
+        return False
+    return entry.at_ms <= session.active_at_ms + view.config.session_timeout_ms
+
+
+def _completed(history: EntryHistory, _view: ClusterView, event: ev.Completed) -> EntryHistory:
+    if event.attempts <= 1:
+        return history
+    return _with_retry(history, event.client, event.sequence_num)
+
+
+def _with_retry(history: EntryHistory, client: ClientId, sequence_num: int) -> EntryHistory:
+    """Keep where this command took effect, since a log may hold another copy of it."""
+    index = history.index_of(client, sequence_num)
+    if index is None:
+        return history
+    return replace(history, retried=history.retried.set((client, sequence_num), index))
+
+
+def _acted(history: EntryHistory, _view: ClusterView, event: ev.Acted) -> EntryHistory | None:
+    is_custom = type(event.action) is SwapRules and event.action.rules
+    return None if is_custom else history
+
+
+def _disk_changed(
+    history: EntryHistory, _view: ClusterView, event: ev.DiskChanged
+) -> EntryHistory | None:
+    return None if event.disk.loses_writes else history
+
+
+def _ended(_history: EntryHistory, _view: ClusterView, _event: ev.Event) -> None:
+    return None
+
+
+HISTORY_FOLDS: Mapping[type[ev.Event], HistoryFold] = {
+    ev.Started: _started,
+    ev.Created: _created,
+    ev.Synced: _synced,
+    ev.Committed: _committed,
+    ev.Applied: _applied,
+    ev.Completed: _completed,
+    ev.Acted: _acted,
+    ev.DiskChanged: _disk_changed,
+    ev.DiskDamaged: _ended,
+    ev.NodeStarted: _ended,
+}

@@ -18,6 +18,16 @@ LOAD_ANOTHER_PLOTLY = """async () => {
     await import(URL.createObjectURL(new Blob([code], { type: "text/javascript" })));
 }"""
 
+# In one step, since the plot is drawn again when the kernel has learned its width.
+TITLE_TOPS = """(plot) => [0, 1, 2].map((index) =>
+    plot.querySelector(`.annotation[data-index="${index}"]`).getBoundingClientRect().top)"""
+
+
+def hover_over_first_entry(plot: Locator) -> str:
+    plot.page.mouse.move(0, 0)
+    plot.locator(".x3y3 .barlayer .point").first.hover(force=True)
+    return plot.locator(".hoverlayer").text_content() or ""
+
 
 def time_shown(plot: Locator) -> list[float]:
     return list(plot.get_by_role("figure").evaluate("(figure) => figure.layout.xaxis.range"))
@@ -27,10 +37,9 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     page = opened(notebook, DOCKED, "LivePlot(cluster)")
     plot = page.locator(".rl-live-plot")
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
-    titles = [plot.get_by_text(text).last.bounding_box() for text in ("kvStore", "Commit index")]
-    assert titles[0]["y"] < titles[1]["y"], "the title of the empty stores is in their place"
-    plot.locator(".x3y3 .barlayer .point").first.hover(force=True)
-    expect(plot.locator(".hoverlayer")).to_contain_text("S1, index 1, term 1", timeout=LIMIT_MS)
+    tops = plot.evaluate(TITLE_TOPS)
+    assert tops[1] < tops[2], "the title of the empty stores is in their place"
+    wait_until(page, lambda: "S1, index 1, term 1" in hover_over_first_entry(plot))
 
     area = plot.locator(".xy > .nsewdrag").bounding_box()
     page.mouse.move(area["x"] + 50, area["y"] + 50)
@@ -69,3 +78,5 @@ Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])""
     picture = plot.locator(".main-svg").first
     expect(picture).to_have_attribute("width", "300", timeout=LIMIT_MS)
     expect(picture).to_have_attribute("height", "250")
+    plot.evaluate("(view) => Object.assign(view.style, { width: '1200px' })")
+    expect(plot.get_by_text("no-op").first).to_have_css("font-size", "14px", timeout=LIMIT_MS)

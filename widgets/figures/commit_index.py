@@ -20,7 +20,7 @@ from widgets.figures.lines import (
     line_traces,
     whole_run,
 )
-from widgets.figures.panels import SHADE, Box, Drawing, Trace, boxes, pale, static_figure
+from widgets.figures.panels import SHADE, Box, Drawing, Room, Trace, boxes, pale, static_figure
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.samples import commit_indexes, commit_title
 from widgets.models.series import FULL_BANDS, Retention, TimelineSeries
@@ -70,10 +70,10 @@ class CommitIndexes(Lines):
 
     def __init__(self, *, compact: bool = False) -> None:
         super().__init__(commit_indexes)
-        self._lines_px = 90 if compact else 140
+        self._lines_px = 80 if compact else 140
         self._folded: tuple[Events, int, TimelineSeries] | None = None
 
-    def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
+    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
         sampled, now_ms = self._sample(frame, zoom), frame.view.at_ms
         lines = {name: _corners(line) for name, line in sampled.items()}
         from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
@@ -85,11 +85,13 @@ class CommitIndexes(Lines):
         ]
         low = min(values, default=0)
         high = max([low + 4, *values])
-        pixel = (high - low) / (self._lines_px - 2 * PADDING_PX)
+        lines_px = room.scaled(self._lines_px)
+        lane_px = room.scaled(LANE_PX)
+        pixel = (high - low) / (lines_px - 2 * PADDING_PX)
         bottom, top = low - PADDING_PX * pixel, high + PADDING_PX * pixel
         lanes = self._lanes(frame, from_ms, to_ms)
         bands = [
-            (top + (len(lanes) - place - 0.5) * LANE_PX * pixel, band)
+            (top + (len(lanes) - place - 0.5) * lane_px * pixel, band)
             for place, lane in enumerate(lanes)
             for band in lane
         ]
@@ -97,17 +99,19 @@ class CommitIndexes(Lines):
         title = commit_title(frame.view)
         return Drawing(
             title=f"<b>{title}</b>" + "   ○ restart" * bool(restarts.data["x"]),
-            height_px=self._lines_px + LANE_PX * len(lanes),
-            right_px=SERVERS_PX,
+            height_px=lines_px + lane_px * len(lanes),
+            right_px=room.scaled(SERVERS_PX),
             traces=[
-                *_band_traces(bands, now_ms, (from_ms, to_ms), (bottom, top), LANE_PX * pixel),
+                *_band_traces(bands, now_ms, (from_ms, to_ms), (bottom, top), lane_px * pixel),
                 *line_traces(lines, hovertemplate=HOVER),
                 restarts,
-                end_labels(sampled, frame.view.servers, LABEL_PX * pixel),
+                end_labels(
+                    sampled, frame.view.servers, room.scaled(LABEL_PX) * pixel, room.text_px
+                ),
             ],
             xaxis=whole_run(frame),
             yaxis={
-                "range": [bottom, top + len(lanes) * LANE_PX * pixel],
+                "range": [bottom, top + len(lanes) * lane_px * pixel],
                 "tickvals": _ticks(low, high),
             },
         )

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from itertools import accumulate, pairwise
+from typing import ClassVar
 
 import pandas as pd
 from msgspec import Struct
@@ -9,16 +10,19 @@ from msgspec import Struct
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from widgets.figures.canvas import ORANGE, Figure, Span, plain
+from widgets.figures.canvas import ORANGE, Figure, Props, Span, plain
 from widgets.figures.panels import (
-    CHARACTERS,
+    CELL_FONT,
+    HEADINGS,
     SHADE,
     Box,
     Drawing,
     Panel,
+    Room,
     boxes,
     cell_table,
     pale,
+    row_length,
     server_rows,
     static_figure,
 )
@@ -26,6 +30,8 @@ from widgets.models.stores import StoreKeys, most_advanced
 from widgets.play.frame import Frame
 from widgets.text.commands import value_text
 from widgets.text.format import fit, shorten
+
+VALUES: Props = {"constraintext": "none", "textfont": CELL_FONT}
 
 
 def kv_store(run: Run, at_ms: float | None = None) -> Figure:
@@ -59,16 +65,17 @@ class Stores(Panel):
     """
 
     name = "kv_store"
+    xaxis: ClassVar[Props] = HEADINGS
 
     def __init__(self, *, compact: bool = False) -> None:
         self._is_compact = compact
         self._keys = StoreKeys()
         self._shown: list[str] = []
 
-    def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
+    def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> Drawing:
         view = frame.view
         self._keys.follow(view)
-        widths = self._keys.fit(CHARACTERS)
+        widths = self._keys.fit(room.characters)
         wanted = sorted(widths, key=lambda key: (not self._keys.differs(key), key))
         keys = self._shown = _keep_columns(self._shown, wanted)
         if self._is_compact and not keys:
@@ -77,7 +84,7 @@ class Stores(Panel):
                 title="<b>kvStore</b>   empty",
                 height_px=0,
                 # plotly drops an axis without a trace, and would put the title on another panel
-                traces=[boxes("values", [], 0.9, constraintext="none")],
+                traces=[boxes("values", [], 0.9, **VALUES)],
                 xaxis=hidden,
                 yaxis=hidden,
             )
@@ -86,16 +93,17 @@ class Stores(Panel):
         remarks = [self._keys.rest_text(keys)]
         if self._keys.differing:
             remarks.insert(0, f"orange: differs from {most_advanced(view).id}")
-        end = max(edges[-1], 1)
+        end = row_length(edges[-1], room)
         return Drawing(
-            title=f"<b>kvStore</b>   {'; '.join(filter(None, remarks))}",
-            height_px=(15 if self._is_compact else 22) * len(view.servers),
-            traces=[boxes("values", list(_values(view, spans, end)), 0.9, constraintext="none")],
+            title="<b>kvStore</b>",
+            notes=["; ".join(filter(None, remarks))],
+            height_px=room.scaled(16 if self._is_compact else 22) * len(view.servers),
+            traces=[boxes("values", list(_values(view, spans, end)), 0.9, **VALUES)],
             xaxis={
                 "visible": True,
                 "range": [0, end],
                 "tickvals": [sum(span) / 2 for span in spans.values()] or [0],
-                "ticktext": [plain(fit(self._keys.heading(key), widths[key])) for key in keys]
+                "ticktext": [plain(fit(self._keys.heading(key), widths[key] - 1)) for key in keys]
                 or [" "],
             },
             yaxis={"visible": True, **server_rows(list(view.servers))},
@@ -117,11 +125,12 @@ def _keep_columns(before: list[str], wanted: list[str]) -> list[str]:
     return [*(key if key in wanted else next(added) for key in kept), *added]
 
 
-def _values(view: ClusterView, spans: dict[str, tuple[int, int]], end: int) -> Iterator[Box]:
+def _values(view: ClusterView, spans: dict[str, tuple[int, int]], end: float) -> Iterator[Box]:
     latest = most_advanced(view).kv_store
     for row, server in enumerate(view.servers.values()):
         if not (server.alive and spans):
-            yield Box(row, 0, end, "empty" if server.alive else "no store while crashed", server.id)
+            text = "empty" if server.alive else "no store while crashed"
+            yield Box(row, 0, len(text) + 1, text, server.id)
             continue
         for key, (left, right) in spans.items():
             value = server.kv_store.get(key)
@@ -129,7 +138,7 @@ def _values(view: ClusterView, spans: dict[str, tuple[int, int]], end: int) -> I
             whole = "is absent" if value is None else f"= {shorten(value, 50)}"
             hover = f"{server.id}: {shorten(key, 50)} {whole}"
             fill = SHADE if value == latest.get(key) else pale(ORANGE, 0.22)
-            yield Box(row, left + end / 400, right - end / 400, plain(text), plain(hover), fill)
+            yield Box(row, left + 0.2, right - 0.2, plain(text), plain(hover), fill)
 
 
 def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:

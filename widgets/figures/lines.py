@@ -10,7 +10,7 @@ import pandas as pd
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
-from widgets.figures.panels import Drawing, Panel, Trace
+from widgets.figures.panels import SMALLEST_TEXT_PX, Drawing, Panel, Room, Trace
 from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
 from widgets.palette import SERVERS, server_colour
 from widgets.play.frame import Frame
@@ -24,6 +24,7 @@ MAX_LINES = 2 * len(SERVERS)
 
 HEIGHT_PX, LABEL_PX, CHARACTER_PX = 150, 13, 7
 NAME_CHARACTERS = 20
+CLOCK_PX = 190  # a live plot shows its time beside the title
 SERVERS_IN_ROW, SERVERS_PX = 3, 66  # of a label that servers share
 
 
@@ -42,7 +43,7 @@ class Lines(Panel):
     yaxis: ClassVar[Props] = {
         "autorangeoptions": {"include": 0},
         "nticks": 6,
-        "title": {"standoff": 4, "font": {"size": 11}},
+        "title": {"standoff": 4},
     }
 
     def __init__(self, measure: Measure) -> None:
@@ -50,11 +51,11 @@ class Lines(Panel):
         self._sampler = Sampler(measure)
         self.samples: list[Sample] = []
 
-    def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
+    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
         lines, servers = self._sample(frame, zoom), frame.view.servers
         values = [0.0, *(value for line in lines.values() for _, value in line if not isnan(value))]
-        height_px = max(HEIGHT_PX, LABEL_PX * len(lines))
-        distance = (max(values) - min(values) or 2) * LABEL_PX / height_px
+        height_px = room.scaled(max(HEIGHT_PX, LABEL_PX * len(lines)))
+        distance = (max(values) - min(values) or 2) * room.scaled(LABEL_PX) / height_px
         names = ", ".join(lines)
         if lines.keys() <= servers.keys():
             subject = self._subject or "value"
@@ -65,11 +66,12 @@ class Lines(Panel):
         if lines.keys() & servers.keys():  # they may share a label
             right_px = max(right_px, SERVERS_PX)
         crowded = f"Your function returns more than {MAX_LINES} names; the others are not drawn."
+        title = clip(title, room.characters_in(room.width_px - CLOCK_PX))
         return Drawing(
-            title=f"<b>{plain(clip(title, 50))}</b>",
+            title=f"<b>{plain(title)}</b>",
             height_px=height_px,
-            right_px=right_px,
-            traces=[*line_traces(lines), end_labels(lines, servers, distance)],
+            right_px=room.scaled(right_px),
+            traces=[*line_traces(lines), end_labels(lines, servers, distance, room.text_px)],
             xaxis=whole_run(frame),
             yaxis={"title.text": plain(clip(subject, 26))},
             problem=failure_text(self.samples) or crowded * (len(self._names()) > MAX_LINES),
@@ -114,7 +116,12 @@ def line_traces(lines: dict[str, Line], **style: object) -> list[Trace]:
     return traces[::-1]
 
 
-def end_labels(lines: dict[str, Line], servers: Container[str], distance: float) -> Trace:
+def end_labels(
+    lines: dict[str, Line],
+    servers: Container[str],
+    distance: float,
+    text_px: float = SMALLEST_TEXT_PX,
+) -> Trace:
     """The names at the ends of the lines, at least `distance` above each other.
 
     Servers whose lines end at the same point share a label.
@@ -128,7 +135,7 @@ def end_labels(lines: dict[str, Line], servers: Container[str], distance: float)
         name: f'<span style="color:{_colour(position)}">{plain(clip(name, NAME_CHARACTERS))}</span>'
         for position, name in enumerate(lines)
     }
-    data: Props = {"x": [], "y": [], "text": []}
+    data: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
     floor = inf
     for (at_ms, value, _), names in sorted(groups.items(), key=lambda item: -item[0][1]):
         rows = [
@@ -144,7 +151,7 @@ def end_labels(lines: dict[str, Line], servers: Container[str], distance: float)
         data["x"].append(at_ms)
         data["y"].append(y)
         data["text"].append("<br>".join(rows))
-    font = {"size": 11, "weight": 600}
+    font = {"weight": 600}
     style = {"type": "scatter", "mode": "text", "cliponaxis": False, "hoverinfo": "skip"}
     return Trace(
         "names at the ends", {**style, "textposition": "middle right", "textfont": font}, data

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from math import inf
+from typing import ClassVar
 
 import pandas as pd
 from msgspec import Struct
@@ -12,18 +13,20 @@ from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
-from widgets.figures.canvas import GREY, RED, Figure, Span, plain
+from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
-    CHARACTERS,
+    CELL_FONT,
+    HEADINGS,
     SHADE,
-    TEXT_PX,
     Box,
     Drawing,
     Panel,
+    Room,
     Trace,
     boxes,
     cell_table,
     pale,
+    row_length,
     server_rows,
     static_figure,
 )
@@ -34,7 +37,7 @@ from widgets.play.frame import Frame
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
 
-ROW_PX = 29
+ROW_PX = 30
 HALF_HEIGHT = 0.45  # of a cell, in rows
 STATES = {
     True: "committed",
@@ -101,15 +104,17 @@ class Logs(Panel):
     """A row of entries for each server, from the index `first` on, or the most important ones."""
 
     name = "logs"
+    xaxis: ClassVar[Props] = HEADINGS
 
     def __init__(self, first: Index | None = None) -> None:
         self._first = first
+        self._columns: list[Column] = []
 
-    def draw(self, frame: Frame, _zoom: Span | None) -> Drawing:
+    def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> Drawing:
         view = with_saved_logs(frame.view)
         is_applied = view.is_opaque and not view.has_saved_logs
         servers, lost = list(view.servers.values()), lost_from(view)
-        columns = fit_columns(view, CHARACTERS, self._first)
+        columns = self._columns = fit_columns(view, room.characters, self._first)
         cells = [
             Placed(row, server, cell)
             for row, server in enumerate(servers)
@@ -123,18 +128,19 @@ class Logs(Panel):
         ]
         legend = "dashed: not known to be committed" + "; red: will be lost" * bool(lost)
         return Drawing(
-            title="<b>Applied entries</b>" if is_applied else f"<b>Logs</b>   {legend}",
-            height_px=ROW_PX * len(servers),
+            title="<b>Applied entries</b>" if is_applied else "<b>Logs</b>",
+            notes=[] if is_applied else [legend],
+            height_px=room.scaled(ROW_PX) * len(servers),
             traces=[
                 boxes("entries", [_entry(it) for it in entries], 2 * HALF_HEIGHT),
                 boxes("folds", [box for it in folds for box in _fold(it)], 1.6 * HALF_HEIGHT),
-                _texts("terms", [_term(it) for it in entries], TEXT_PX - 2),
-                _texts("commands", [_label(it) for it in cells], TEXT_PX),
+                _texts("terms", [_term(it) for it in entries], room.text_px - 2),
+                _texts("commands", [_label(it) for it in cells], room.text_px),
                 _dashes(STATES[False], unsure, GREY, 1),
                 _dashes("will be lost", doomed, RED, 2),
             ],
             xaxis={
-                "range": [0, max(sum(it.width for it in columns), CHARACTERS * 0.8)],
+                "range": [0, row_length(sum(it.width for it in columns), room)],
                 "tickvals": [it.left + it.width / 2 for it in columns],
                 "ticktext": [it.heading for it in columns],
             },
@@ -149,7 +155,7 @@ class Logs(Panel):
             "command": "str",
             "committed": "boolean",
         }
-        return cell_table(view, _cells(view, fit_columns(view, CHARACTERS, self._first)), types)
+        return cell_table(view, _cells(view, self._columns), types)
 
 
 def _cells(view: ClusterView, columns: list[Column]) -> list[LogCell]:
@@ -170,7 +176,7 @@ def _cells(view: ClusterView, columns: list[Column]) -> list[LogCell]:
 def _heading(server: ServerView) -> str:
     role = "leader" if server.role is Role.LEADER else ""
     state = role if server.alive else "halted" if server.halted else "crashed"
-    return f'{server.id}<br><span style="font-size:9px">{state}</span>' if state else server.id
+    return f'{server.id}<br><span style="font-size:85%">{state}</span>' if state else server.id
 
 
 def _entry(placed: Placed) -> Box:
@@ -206,13 +212,14 @@ def _label(placed: Placed) -> Box:
     return Box(placed.row, column.left, column.left + column.width, text, ink=placed.ink)
 
 
-def _texts(name: str, shown: list[Box], size: int) -> Trace:
+def _texts(name: str, shown: list[Box], size: float) -> Trace:
     """The labels as a separate trace, since plotly hides a bar's text near its edge."""
-    style = {"type": "scatter", "mode": "text", "hoverinfo": "skip", "textfont": {"size": size}}
+    style = {"type": "scatter", "mode": "text", "hoverinfo": "skip", "textfont": CELL_FONT}
     data = {
         "x": [(box.left + box.right) / 2 for box in shown],
         "y": [box.y for box in shown],
         "text": [box.text for box in shown],
+        "textfont.size": size,
         "textfont.color": [box.ink for box in shown],
     }
     return Trace(name, style, data)

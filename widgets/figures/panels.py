@@ -6,7 +6,9 @@ of a whole figure would take longer than all other work of a frame.
 """
 
 from abc import ABC, abstractmethod
+from bisect import bisect_right
 from collections.abc import Sequence
+from textwrap import wrap
 from typing import ClassVar
 
 import numpy as np
@@ -18,37 +20,72 @@ from msgspec.structs import astuple
 
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
-from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
+from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span, plain
 from widgets.models.samples import Sample
 from widgets.play.frame import Frame
 
-TITLE_PX, AXIS_PX, TEXT_PX = 22, 22, 10
+TITLE_PX, AXIS_PX = 22, 22
+LEFT_PX, RIGHT_PX = 56, 8
+INDENT_PX = 4  # of titles and notes
 HEADING_PX = 48  # for a title that the user gives the whole figure
-CHARACTERS = 70  # in a row of the logs or stores, at half the width of a notebook
+DEFAULT_WIDTH_PX = 500
+"""Half of a notebook. A static figure is laid out for this width, since it can't know its own."""
+
+SMALLEST_TEXT_PX = 11
+LARGER_TEXT_FROM_PX = 520, 800, 1_100
+"""The widths of a figure at which its text grows by a pixel."""
+
+CELL_FONT: Props = {"family": "Menlo, Consolas, DejaVu Sans Mono, Liberation Mono, monospace"}
+CHARACTER_EM = 0.605
+"""Python can't measure text, so cells use a font whose characters are at most this wide."""
+
 SHADE = "rgba(119, 131, 143, 0.16)"
 OWN = "panel"
 """Marks the traces that updates change. The user may add others."""
 
 LAYOUT: Props = {
     "template": TEMPLATE,
-    "font": {"size": 11},
     "showlegend": False,
-    "margin": {"l": 52, "t": TITLE_PX, "b": AXIS_PX + 2, "autoexpand": False},
+    "margin": {"l": LEFT_PX, "autoexpand": False},
     "barmode": "overlay",
-    "uniformtext": {"minsize": TEXT_PX, "mode": "hide"},  # text that does not fit its box
+    "uniformtext": {"mode": "hide"},  # text that does not fit its box
     "uirevision": OWN,  # the zoom stays
 }
-TITLE: Props = {
+CAPTION: Props = {
     "xref": "paper",
     "x": 0,
     "xanchor": "left",
-    "y": 1,
-    "yanchor": "bottom",
-    "yshift": 1,
-    "font": {"size": 12},
+    "xshift": INDENT_PX - LEFT_PX,
+    "align": "left",
     "showarrow": False,
+    "text": "",
 }
 STILL: Props = {"fixedrange": True, "showgrid": False, "tickangle": 0}
+HEADINGS: Props = {**STILL, "side": "top", "ticklabelstandoff": 0, "tickfont": CELL_FONT}
+
+
+class Room(Struct, frozen=True):
+    """The width of a figure, and the size of its text."""
+
+    width_px: int
+    text_px: float
+
+    @property
+    def characters(self) -> int:
+        """How many fit into a row of cells."""
+        return self.characters_in(self.width_px - LEFT_PX - RIGHT_PX)
+
+    @property
+    def line_px(self) -> int:
+        """The height of a line of text."""
+        return round(1.3 * self.text_px)
+
+    def characters_in(self, width_px: float) -> int:
+        return max(int(width_px / (CHARACTER_EM * self.text_px)), 1)
+
+    def scaled(self, length_px: int) -> int:
+        """A length that suits the smallest text, enlarged like the text."""
+        return round(length_px * self.text_px / SMALLEST_TEXT_PX)
 
 
 class Trace(Struct, frozen=True):
@@ -65,13 +102,15 @@ class Trace(Struct, frozen=True):
 class Drawing(Struct, frozen=True, kw_only=True):
     """A panel at one moment.
 
-    height_px: excludes the title and the axis. right_px: the right margin. xaxis, yaxis: updates to
-    the axes. problem: an error to show, or "".
+    height_px: excludes the title, the axis and the notes. right_px: the right margin. notes: plain
+    text for below the panel, each on its own line. xaxis, yaxis: updates to the axes. problem: an
+    error to show, or "".
     """
 
     title: str
     height_px: int
-    right_px: int = 8
+    right_px: int = RIGHT_PX
+    notes: list[str] = []
     traces: list[Trace] = []
     xaxis: Props = {}
     yaxis: Props = {}
@@ -99,7 +138,7 @@ class Panel(ABC):
     yaxis: ClassVar[Props] = STILL
 
     @abstractmethod
-    def draw(self, frame: Frame, zoom: Span | None) -> Drawing:
+    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
         """Draw a frame. `zoom` is the time span that the user has zoomed in on."""
 
     @abstractmethod
@@ -117,7 +156,7 @@ class PanelFigure:
         self._panels = panels
         # in plotly's names of their axes; the lowest panel has plain `xaxis` and `yaxis`
         self._numbers = [*map(str, range(len(panels), 1, -1)), ""]
-        self._height: float | None = None
+        self._text_px: float | None = None
         self._view = ClusterView(at_ms=0.0, servers={})  # that of the latest update
         self._latest: dict[str, Props] = {}  # what the latest update gave the layout and each trace
         self.figure: Figure = go.Figure(layout=LAYOUT)
@@ -125,17 +164,19 @@ class PanelFigure:
             x, y = f"x{number}", f"y{number}"
             self.figure.layout[f"xaxis{number}"] = {**panel.xaxis, "anchor": y}
             self.figure.layout[f"yaxis{number}"] = {**panel.yaxis, "anchor": x}
-            self.figure.add_annotation(**TITLE, yref=f"{y} domain", text="")
+            self.figure.add_annotation(**CAPTION, yref=f"{y} domain", y=1, yanchor="bottom")
+        for number in self._numbers:  # the notes
+            self.figure.add_annotation(**CAPTION, yref=f"y{number} domain", y=0, yanchor="top")
 
-    def update(self, frame: Frame, zoom: Span | None) -> str:
+    def update(self, frame: Frame, zoom: Span | None, width_px: int | None = None) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
-        drawings = [panel.draw(frame, zoom) for panel in self._panels]
-        layout = self._arrange(drawings)
+        room = self._room(width_px)
+        drawings = [panel.draw(frame, zoom, room) for panel in self._panels]
+        layout = self._arrange(drawings, room)
         self._view = frame.view
         traces: dict[str, tuple[str, Trace]] = {}
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
             number = self._numbers[place]
-            layout[f"annotations[{place}].text"] = drawing.title
             for axis, props in (("xaxis", drawing.xaxis), ("yaxis", drawing.yaxis)):
                 layout |= {f"{axis}{number}.{path}": value for path, value in props.items()}
             for trace in drawing.traces:
@@ -164,21 +205,54 @@ class PanelFigure:
         for panel in self._panels:
             panel.forget()
 
-    def _arrange(self, drawings: list[Drawing]) -> Props:
-        """The size of the figure and the places of the panels. One without height has no axes."""
-        gaps = [TITLE_PX + AXIS_PX * bool(drawing.height_px) for drawing in drawings]
-        heights = [max(drawing.height_px, 1) for drawing in drawings]
-        top = total = sum(heights) + sum(gaps[:-1])
-        layout: Props = {"margin.r": max(drawing.right_px for drawing in drawings)}
-        margin_px = TITLE_PX + HEADING_PX * bool(self.figure.layout.title.text)
-        if self.figure.layout.margin.t in (TITLE_PX, TITLE_PX + HEADING_PX):  # not the user's own
-            layout["margin.t"] = margin_px
-        if self.figure.layout.height in (None, self._height):  # otherwise the user has chosen one
-            self._height = layout["height"] = total + margin_px + AXIS_PX + 2
-        for number, height, gap in zip(self._numbers, heights, gaps, strict=True):
-            layout[f"yaxis{number}.domain"] = [(top - height) / total, top / total]
-            top -= height + gap
-        return layout
+    def _room(self, width_px: int | None) -> Room:
+        """Give the text the size for this width. A width or a size that the user chose stays."""
+        layout = self.figure.layout
+        width_px = int(layout.width or width_px or DEFAULT_WIDTH_PX)
+        text_px = SMALLEST_TEXT_PX + bisect_right(LARGER_TEXT_FROM_PX, width_px)
+        if layout.font.size in (None, self._text_px) and layout.font.size != text_px:
+            self._text_px = layout.font.size = text_px
+        return Room(width_px, layout.font.size)
+
+    def _arrange(self, drawings: list[Drawing], room: Room) -> Props:
+        """The size of the figure, and the places of the panels with their titles and notes."""
+        right_px = min(drawing.right_px for drawing in drawings)
+        area_px = max(room.width_px - LEFT_PX - right_px, 1)
+        layout: Props = {"margin.r": right_px, "uniformtext.minsize": room.text_px}
+        spans: list[Span] = []  # in pixels below the first title
+        used_px = 0
+        for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
+            has_headings = panel.xaxis.get("side") == "top"
+            headings_px = room.line_px + 2 if has_headings and drawing.height_px else 0
+            axis_px = 0 if has_headings else AXIS_PX
+            notes = _note_lines(drawing, room)
+            layout[f"annotations[{place}].text"] = drawing.title
+            layout[f"annotations[{place}].font.size"] = room.text_px + 1
+            layout[f"annotations[{place}].yshift"] = headings_px
+            layout[f"annotations[{len(drawings) + place}].text"] = "<br>".join(notes)
+            share = 1 - (drawing.right_px - right_px) / area_px
+            layout[f"xaxis{self._numbers[place]}.domain"] = [0, max(share, 0.5)]
+            top_px = used_px + headings_px + (TITLE_PX if place else 0)
+            bottom_px = top_px + max(drawing.height_px, 1)
+            spans.append((top_px, bottom_px))
+            used_px = bottom_px + axis_px + room.line_px * len(notes) + 2
+        # Text is in the margins, which keep their size if the user chooses another height.
+        first_px = spans[0][0]
+        last_px = spans[-1][1]
+        for number, span in zip(self._numbers, spans, strict=True):
+            domain = [(last_px - edge) / (last_px - first_px) for edge in reversed(span)]
+            layout[f"yaxis{number}.domain"] = domain
+        title_px = TITLE_PX + HEADING_PX * bool(self.figure.layout.title.text)
+        lengths = {
+            "margin.t": title_px + first_px,
+            "margin.b": used_px - last_px,
+            "height": title_px + used_px,
+        }
+        return layout | {path: px for path, px in lengths.items() if self._is_automatic(path)}
+
+    def _is_automatic(self, path: str) -> bool:
+        """Whether this property of the layout is unset or from an update, and not the user's."""
+        return self.figure.layout[path] in (None, self._latest.get("layout", {}).get(path))
 
     def _put_traces(self, wanted: dict[str, tuple[str, Trace]]) -> None:
         """Add, remove and fill the figure's own traces, which are known by their `meta`."""
@@ -215,6 +289,12 @@ class PanelFigure:
         }
 
 
+def _note_lines(drawing: Drawing, room: Room) -> list[str]:
+    # the letters of a sentence are narrower than those of a cell
+    characters = room.characters_in(1.1 * (room.width_px - 2 * INDENT_PX))
+    return [plain(line) for note in drawing.notes for line in wrap(note, characters)]
+
+
 def static_figure(panel: Panel, run: Run, at_ms: float | None) -> Figure:
     """A figure of this panel at a moment of a run, or at its end, with the time in its title."""
     require_run(run)
@@ -234,7 +314,6 @@ def boxes(name: str, shown: Sequence[Box], height: float, **style: object) -> Tr
         "textposition": "inside",
         "insidetextanchor": "middle",
         "textangle": 0,
-        "textfont": {"size": TEXT_PX},
         "hoverinfo": "text",
         "marker": {"line": {"width": 0}},
     }
@@ -249,6 +328,11 @@ def boxes(name: str, shown: Sequence[Box], height: float, **style: object) -> Tr
         "textfont.color": [box.ink for box in shown],
     }
     return Trace(name, look | style, data)
+
+
+def row_length(used: int, room: Room) -> float:
+    """The length of an axis for cells of `used` characters, which it stretches only a little."""
+    return max(used, 0.75 * room.characters)
 
 
 def server_rows(labels: list[str]) -> Props:

@@ -11,7 +11,8 @@ import { answerQuestions } from "./why.js";
  * Commands that the kernel's side of a view handles itself.
  * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number, draw_ms: number } | { type:
  *   "ScrollLog", from: number | null } | { type: "FilterKeys", text: string, skip: number } | { type:
- *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null }} ViewCommand
+ *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null } | { type: "ResizePlot",
+ *   width_px: number }} ViewCommand
  */
 /**
  * @typedef {{ type: "CommitAnswer", given: string | number | string[] } | { type:

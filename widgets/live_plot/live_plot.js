@@ -116,6 +116,7 @@ export default defineView("live-plot", (root, send) => {
   const picture = html("img", { class: "rl-live-plot-picture", alt: "a line for each number" });
   root.append(moment, plot, problem);
   let [latest, latestMoment, drawn, drawnSize] = ["", "", "", ""];
+  let reportedWidth = 0;
   /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
   let plotly;
   const drawing = scheduleDrawing(plot, () => {
@@ -124,6 +125,10 @@ export default defineView("live-plot", (root, send) => {
       picture.setAttribute("src", `data:image/svg+xml,${encodeURIComponent(latest)}`);
       if (!picture.isConnected) plot.replaceChildren(picture);
       return false;
+    }
+    if (plot.clientWidth !== reportedWidth) {
+      reportedWidth = plot.clientWidth;
+      send({ type: "ResizePlot", width_px: reportedWidth }); // the kernel chooses what fits
     }
     const size = () => `${plot.clientWidth} ${plot.clientHeight}`;
     if (!plotly || !latest || (latest === drawn && size() === drawnSize)) return false;

@@ -58,9 +58,10 @@ class LivePlot(View):
     """A plotly figure that is updated as a run continues.
 
     It follows the run and the moment that a lab shows, and does not advance time itself. It is as
-    wide as its container, and as tall as its content or `layout.height`. Without plotly, as in the
-    browser, "commit_index" and functions are drawn as plain lines, without zoom, `figure` and
-    `data`. A saved notebook keeps a simpler picture of the same data, for readers without a kernel.
+    wide as its container, and as tall as its content or `layout.height`. A wider plot shows more
+    entries and keys, in larger type. Without plotly, as in the browser, "commit_index" and
+    functions are drawn as plain lines, without zoom, `figure` and `data`. A saved notebook keeps a
+    simpler picture of the same data, for readers without a kernel.
 
     Args:
         run: A cluster or a recording.
@@ -101,6 +102,7 @@ class LivePlot(View):
         self._samples: list[Sample] = []
         self._end_ms = 0.0
         self._zoom: Span | None = None
+        self._width_px: int | None = None  # in the browser that reported it last
         self._is_stale = True
         self._following: object = None  # another object each time that it begins to follow a player
         super().__init__(run, layout=layout)
@@ -146,7 +148,7 @@ class LivePlot(View):
 
     def _draw(self, frame: Frame) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
-        problem = self._live.update(frame, self._zoom)
+        problem = self._live.update(frame, self._zoom, self._width_px)
         self._drawn = frame
         self._samples = self._live.samples
         self._end_ms = frame.end_ms
@@ -212,6 +214,8 @@ class LivePlot(View):
                 "span": [int(from_ms) | float(from_ms), int(to_ms) | float(to_ms)],
             }:
                 self._zoom = from_ms, to_ms
+            case {"type": "ResizePlot", "width_px": int(width_px)}:
+                self._width_px = width_px
             case _:
                 self._zoom = None
         return True

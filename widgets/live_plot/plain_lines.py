@@ -22,7 +22,7 @@ class PlainLines:
         self._picture = ""
         self.samples: list[Sample] = []
 
-    def update(self, frame: Frame, _zoom: Span | None) -> str:
+    def update(self, frame: Frame, _zoom: Span | None, _width_px: int | None) -> str:
         """Draw this frame. Returns what went wrong in the user's function, or ""."""
         self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, None)
         self._picture = lines_svg(self.samples, frame.end_ms)

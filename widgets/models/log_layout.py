@@ -4,6 +4,7 @@ Positions and widths are in characters. In the lab, log_columns.js measures them
 """
 
 from collections.abc import Iterator
+from itertools import pairwise
 
 from msgspec import Struct
 
@@ -51,7 +52,7 @@ def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> lis
     widest = min(WIDEST, max(FOLD, room // 2 - FOLD))
     widths = {index: min(_width(view, index), widest) for index in ranked_indexes(view, start)}
     while True:
-        columns = list(_with_folds(widths, extent(view).stop))
+        columns = list(_with_folds(_with_lone_entries(view, widths), extent(view).stop))
         if len(widths) <= 1 or sum(column.width for column in columns) <= room:
             return columns
         widths.popitem()
@@ -63,6 +64,15 @@ def _width(view: ClusterView, index: Index) -> int:
     # the term is beside a key that has a value below it
     needed = (max(text_width(key) + 3 * bool(value), text_width(value)) for key, value in lines)
     return max(NARROWEST, max(needed) + 1)
+
+
+def _with_lone_entries(view: ClusterView, widths: dict[Index, int]) -> dict[Index, int]:
+    """Add each entry that would be alone in a fold, since it fits into the fold's place."""
+    logs = [server.log for server in view.servers.values()]
+    edges = [0, *sorted(widths), extent(view).stop]
+    lone = [before + 1 for before, after in pairwise(edges) if after - before == 2]
+    held = [index for index in lone if any(holds(log, index) for log in logs)]
+    return widths | {index: min(_width(view, index), FOLD) for index in held}
 
 
 def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[Column]:

@@ -4,9 +4,11 @@ false about a crashed server.
 
 import json
 from collections.abc import Iterator
+from contextlib import closing
 from xml.etree import ElementTree as ET
 
 import pytest
+from helpers.screen_runs import eight_commands, first_write, nine_servers, two_leaders
 from helpers.waiting import wait_until
 
 from raftcore import PRODUCTION, Cluster
@@ -35,6 +37,11 @@ def write(cluster: Cluster, key: str, value: str) -> None:
 
 def follower(cluster: Cluster) -> str:
     return next(name for name in cluster.view.servers if name != cluster.view.leader)
+
+
+def resized(plot: LivePlot, width_px: int) -> LivePlot:
+    plot._on_message(plot, {"type": "ResizePlot", "width_px": width_px}, [])
+    return plot
 
 
 def sent(plot: LivePlot) -> dict:
@@ -91,6 +98,33 @@ def test_empty_stores_take_no_room():
         assert empty + 5 * 15 <= plot.figure.layout.height <= 470
 
 
+def test_a_wider_plot_shows_more_entries_and_keys_in_larger_type():
+    with closing(LivePlot(two_leaders())) as plot:
+        narrow = resized(plot, 400).data.nunique()
+        small_px = plot.figure.layout.font.size
+        wide = resized(plot, 1_200).data.nunique()
+        assert wide["index"] >= 3 * narrow["index"]
+        assert wide["key"] > narrow["key"]
+        assert plot.figure.layout.font.size > small_px
+        plot.figure.update_layout(font_size=20)
+        assert resized(plot, 900).figure.layout.font.size == 20
+
+
+@pytest.mark.parametrize("run", [first_write, eight_commands, nine_servers])
+def test_a_cell_is_wider_than_its_text_but_not_stretched_over_the_plot(run):
+    with closing(LivePlot(run())) as plot:
+        for width_px in (320, 400, 1_200):
+            figure = resized(plot, width_px).figure
+            layout = figure.layout
+            area_px = width_px - layout.margin.l - layout.margin.r
+            character_px = 0.6 * layout.font.size
+            for axis in (layout.xaxis3, layout.xaxis2):  # their unit is a character
+                assert character_px <= area_px / axis.range[1] <= 1.5 * character_px
+                assert axis.side == "top"
+            (values,) = figure.select_traces({"name": "values"})
+            assert all(len(text) < x for text, x in zip(values.text, values.x, strict=True))
+
+
 def test_the_names_of_a_function_label_its_plot(cluster: Cluster):
     def log_length(view):
         return {name: server.log.last_index for name, server in view.servers.items()}
@@ -113,10 +147,10 @@ def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster
         write(cluster, f"k{number:02}", "1")
     cluster.take_snapshot(cluster.view.leader)
     cluster.run_for(100)
-    plot = LivePlot(cluster)
+    plot = resized(LivePlot(cluster), 580)
     (notes,) = plot.figure.select_traces({"name": "commands"})
     assert {"snapshot", "x<br>1", "k11<br>1"} <= set(notes.text)
-    assert "5 more, 4 different" in plot.figure.layout.annotations[1].text
+    assert "5 more, 4 different" in plot.figure.layout.annotations[4].text
 
 
 def test_it_follows_the_scrubber_and_a_fork_of_a_lab(cluster: Cluster):

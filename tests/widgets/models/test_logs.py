@@ -60,6 +60,12 @@ def test_each_row_reaches_the_end_of_its_log(room):
         assert last.last == server.log.last_index
 
 
+def test_a_single_entry_is_never_folded():
+    view = two_leaders().view
+    for room in range(30, 200, 5):
+        assert all(it.first < it.last for it in fit_columns(view, room) if it.is_fold)
+
+
 def test_folds_have_the_colours_of_the_latest_terms():
     servers = by_hand({"S1": "1 1 40 41 41", "S2": " ".join(map(str, range(2, 30)))}).view.servers
     assert term_spans(servers["S1"].log, is_opaque=False) == [(1, 2, 1), (3, 3, 40), (4, 5, 41)]

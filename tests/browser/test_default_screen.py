@@ -186,7 +186,7 @@ def test_the_warning_below_the_logs_is_whole(notebook: Page):
         "cluster.submit('C1', 'SET city Berlin', through=old)\n"
         "cluster.client('C2').set('color', 'green')\nlab = Lab(cluster, playing=False)",
     )
-    expect_whole(notebook, ".rl-log .rl-loss")
+    expect_whole(notebook, ".rl-log .rl-fate")
 
 
 def test_the_reads_that_a_lab_names_are_in_sight(notebook: Page):

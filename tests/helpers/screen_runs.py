@@ -66,3 +66,18 @@ def odd_values() -> Cluster:
 
 
 SCREEN_RUNS = (first_write, eight_commands, two_leaders, nine_servers, long_run, odd_values)
+
+
+def committed_and_crashed() -> Cluster:
+    """S2 commits entry 4 with S1 and S3, answers, and crashes before they know of the commit."""
+    cluster = Cluster(seed=2)
+    cluster.client().set("city", "Paris")
+    cluster.run_for(100)
+    cluster.cut("S2", "S4")
+    cluster.cut("S2", "S5")
+    cluster.submit("SET city Rome")
+    cluster.run_until(lambda view: view.servers["S2"].commit_index == 4)
+    cluster.crash("S2")
+    cluster.heal()
+    cluster.run_for(30)
+    return cluster

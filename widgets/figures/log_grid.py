@@ -31,7 +31,7 @@ from widgets.figures.panels import (
     static_figure,
 )
 from widgets.models.log_layout import Cell, Column, fit_columns, row_cells
-from widgets.models.logs import holds, lost_from, with_saved_logs
+from widgets.models.logs import holds, overwritten_from, with_saved_logs
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text
@@ -113,7 +113,7 @@ class Logs(Panel):
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> Drawing:
         view = with_saved_logs(frame.view)
         is_applied = view.is_opaque and not view.has_saved_logs
-        servers, lost = list(view.servers.values()), lost_from(view)
+        servers, lost = list(view.servers.values()), overwritten_from(view)
         columns = self._columns = fit_columns(view, room.characters, self._first)
         cells = [
             Placed(row, server, cell)
@@ -126,7 +126,7 @@ class Logs(Panel):
         unsure = [
             it for it in cells if it.cell.stripes and it.committed is False and it not in doomed
         ]
-        legend = "dashed: not known to be committed" + "; red: will be lost" * bool(lost)
+        legend = "dashed: not known to be committed" + "; red: will be overwritten" * bool(lost)
         return Drawing(
             title="<b>Applied entries</b>" if is_applied else "<b>Logs</b>",
             notes=[] if is_applied else [legend],
@@ -137,7 +137,7 @@ class Logs(Panel):
                 _texts("terms", [_term(it) for it in entries], room.text_px - 2),
                 _texts("commands", [_label(it) for it in cells], room.text_px),
                 _dashes(STATES[False], unsure, GREY, 1),
-                _dashes("will be lost", doomed, RED, 2),
+                _dashes("will be overwritten", doomed, RED, 2),
             ],
             xaxis={
                 "range": [0, row_length(sum(it.width for it in columns), room)],

@@ -368,7 +368,8 @@ interface SnapshotState {
 
 cells: for each ranked index, a position in the list of entries, or None.
 terms: the first index, last index and term of each colour in its folds.
-lost_from: the index from which its entries will be overwritten.
+fates: the ranked indexes whose entries have a marked fate, each with that fate.
+overwritten_from: the index from which its entries will be overwritten.
 commit: its commit index; of a crashed server, the one that it had.
 match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
 in a word and in sentences. */
@@ -385,7 +386,8 @@ interface LogRowState {
   last: number;
   cells: (number | null)[];
   terms: [number, number, number][];
-  lost_from: number | null;
+  fates: [number, string][];
+  overwritten_from: number | null;
   match: number | null;
   next: number | null;
   sending: string;
@@ -406,7 +408,8 @@ interface CopiesState {
 /** All logs at the indexes `ranked`, of which the first is the most important.
 
 begin, end: the first and last index of any. is_scrolled: whether a fold is open.
-leader: the latest one, or "". loss: a sentence about entries that will be lost, or "".
+leader: the latest one, or "". fate, fate_text: the fate that matters most, and a sentence
+about it; both "" if there is none.
 copies: for each ranked index that is not known to be committed.
 is_opaque: whether the servers run an opaque node. Then the rows show what they have applied,
 or with has_saved_logs, the logs that they have saved. */
@@ -416,7 +419,8 @@ interface LogState {
   ranked: number[];
   is_scrolled: boolean;
   leader: string;
-  loss: string;
+  fate: string;
+  fate_text: string;
   is_opaque: boolean;
   has_saved_logs: boolean;
   copies: CopiesState[];
@@ -652,7 +656,8 @@ interface ClientState {
 
 /** Servers, clients and links, without messages.
 
-sides: the servers that links connect; one side unless there is a partition. */
+sides: the servers that links connect; one side unless there is a partition.
+chances: the servers that are marked, each with whether it can win the next election. */
 interface ClusterState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -665,6 +670,7 @@ interface ClusterState {
   servers: ServerState[];
   clients: ClientState[];
   sides: string[][];
+  chances: [string, boolean][];
   membership: MembershipState;
   links: LinkState[];
 }
@@ -684,6 +690,7 @@ interface RingState {
   servers: ServerState[];
   clients: ClientState[];
   sides: string[][];
+  chances: [string, boolean][];
   membership: MembershipState;
   links: LinkState[];
   now_ms: number;

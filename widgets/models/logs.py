@@ -5,19 +5,22 @@ diff does. Logs are searched by bisection, and never read whole.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
 from itertools import chain, islice
 
 from msgspec.structs import replace
 
+from raftcore.checks.fates import Fate, entry_fate, fate_text
 from raftcore.trace.log_view import LogView
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.commands import OpenSession
-from widgets.text.commands import command_text
+from widgets.text.cluster_status import can_commit
 
 MAX_ENTRIES = 16
 MAX_TERMS = 8
+RECENT_ENTRIES = 3
 
 
 def holds(log: LogView, index: Index) -> bool:
@@ -116,31 +119,76 @@ def first_conflict(log: LogView, other: LogView) -> Index | None:
     return both[bisect_left(both, True, key=differs)] if both and differs(both[-1]) else None
 
 
-def lost_from(view: ClusterView) -> dict[ServerId, Index]:
-    """The index from which a server's entries will be overwritten, as another is committed."""
-    ahead = max(view.servers.values(), key=lambda server: server.known_committed)
-    return {
-        server.id: index
-        for server in view.servers.values()
-        if (index := first_conflict(server.log, ahead.log))
-        and server.known_committed < index <= ahead.known_committed
-        and server.log.end < ahead.log.end
-    }
+def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | None:
+    """The fate of an entry that this server holds, if that is worth a mark or a sentence.
+
+    Ordinary replication is not: there every entry is open, and then safe, for a moment. An entry
+    that only crashed servers know to be committed is shown as safe.
+    """
+    fate = entry_fate(view, server.id, index)
+    if fate in (None, Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED):
+        return fate
+    if any(other.alive and other.commit_index >= index for other in view.servers.values()):
+        return None
+    term = server.log.term_at(index)
+    if any(leader.current_term == term and can_commit(view, leader) for leader in view.leaders):
+        return None
+    return Fate.OPEN if fate is Fate.OPEN else Fate.SAFE
 
 
-def loss_text(view: ClusterView, lost: dict[ServerId, Index]) -> str:
-    """A sentence about the entries of the first log in `lost`; "" if there is none."""
-    if not lost:
-        return ""
-    name, first = next(iter(lost.items()))
-    log = view.servers[name].log
-    owners = " ".join(other for other in lost if view.servers[other].log.end == log.end)
-    last = log.last_index
-    which = f"entry {first:,}" if first == last else f"entries {first:,}–{last:,}"
-    commands = dict.fromkeys(entry.command for entry in log.window(first, first + MAX_ENTRIES))
-    named = next((it for it in commands if it not in (None, OpenSession())), log[first].command)
-    what = command_text(named, 16) + ", …" * (len(commands) > 1)
-    return f"Will be lost: {which} of {owners} ({what}). Another entry {first:,} is committed."
+def marked_fates(view: ClusterView, indexes: Iterable[Index]) -> dict[tuple[ServerId, Index], Fate]:
+    """The marked fates of all entries at these indexes, in their order, by server and index."""
+    marks: dict[tuple[ServerId, Index], Fate] = {}
+    for index in indexes:
+        by_term: dict[Term, Fate | None] = {}  # most servers have the same entry
+        for server in view.servers.values():
+            if not holds(server.log, index):
+                continue
+            term = server.log.term_at(index)
+            if term not in by_term:
+                by_term[term] = marked_fate(view, server, index)
+            if fate := by_term[term]:
+                marks[server.id, index] = fate
+    return marks
+
+
+def overwritten_from(view: ClusterView) -> dict[ServerId, Index]:
+    """For each server that has such entries, the index from which they will be overwritten."""
+    firsts: dict[ServerId, Index] = {}
+    for server in view.servers.values():
+        held = range(server.log.base_index + 1, server.log.last_index + 1)
+        is_overwritten = partial(_will_be_overwritten, view, server.id)
+        if held and is_overwritten(held[-1]):
+            firsts[server.id] = held[bisect_left(held, True, key=is_overwritten)]
+    return firsts
+
+
+def _will_be_overwritten(view: ClusterView, server: ServerId, index: Index) -> bool:
+    return entry_fate(view, server, index) is Fate.WILL_BE_OVERWRITTEN
+
+
+def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, str] | None:
+    """The fate that matters most among the entries at these indexes, and what to say of it.
+
+    The indexes are ranked. A skipped entry is mentioned only while it is one of the first few.
+    """
+    marks = marked_fates(view, indexes)
+    for fate in (Fate.WILL_BE_OVERWRITTEN, Fate.OPEN, Fate.SAFE, Fate.SKIPPED):
+        entries = [entry for entry, marked in marks.items() if marked is fate]
+        if fate is Fate.SKIPPED:
+            entries = [entry for entry in entries if entry[1] in indexes[:RECENT_ENTRIES]]
+        if entries:
+            server, index = min(entries, key=partial(_interest, view, fate))
+            return fate, fate_text(view, server, index)
+    return None
+
+
+def _interest(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> tuple[bool, int]:
+    """Sorts a client's write first, then the last entry that is safe or the first that is not."""
+    server, index = entry
+    command = view.servers[server].log[index].command
+    is_bookkeeping = command is None or isinstance(command, OpenSession)
+    return is_bookkeeping, -index if fate in (Fate.SAFE, Fate.SKIPPED) else index
 
 
 def term_spans(log: LogView, *, is_opaque: bool) -> list[tuple[Index, Index, Term]]:

@@ -173,7 +173,7 @@ def view_states_of(run: Run) -> ReplayData:
 
 def changed_view_states(run: Run, entries: ValueIndex[Entry]) -> Iterator[tuple[float, ViewState]]:
     """The state at the beginning, and after each moment that changes it."""
-    draw = ViewStateBuilder(run, entries)
+    draw = ViewStateBuilder(entries)
     events = run.trace
     view = events.view_after(0)
     yield 0.0, draw(view, ())
@@ -196,10 +196,9 @@ class ViewStateBuilder:
     Those of logs and stores are made again only after events that can change them.
     """
 
-    def __init__(self, run: Run, entries: ValueIndex[Entry]) -> None:
+    def __init__(self, entries: ValueIndex[Entry]) -> None:
         self._entries = entries
         self._keys = StoreKeys()
-        self._has_custom_rules = bool(run.scenario.rules)
         self._quiet: ViewState = {}
 
     def __call__(self, view: ClusterView, news: Sequence[Event]) -> ViewState:
@@ -208,8 +207,6 @@ class ViewStateBuilder:
                 "log": log_state(view, None, self._entries.__getitem__),
                 "kv": stores_state(view, self._keys, count=MAX_KEYS),
             }
-            if self._has_custom_rules:  # only a correct Raft is predictable
-                self._quiet["log"]["loss"] = ""
         return {
             "ring": ring_state(view),
             # a page has no kernel that could explain it

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from functools import partial
+from math import inf
 from typing import cast
 
 from msgspec import Struct
@@ -52,16 +53,24 @@ class RunMoment(Struct, frozen=True):
     """A run at one time, `at_ms`.
 
     position: how many events there are up to then. end_ms: the latest time of the run.
+    hides_fates: whether the view tells neither the fates of entries nor who can win.
     """
 
     branch: Branch
     at_ms: float
     position: int
     end_ms: float
+    hides_fates: bool = False
 
     @property
     def view(self) -> ClusterView:
-        return replace(self.branch.run.trace.view_after(self.position), at_ms=self.at_ms)
+        view = replace(self.branch.run.trace.view_after(self.position), at_ms=self.at_ms)
+        return without_fates(view) if self.hides_fates else view
+
+
+def without_fates(view: ClusterView) -> ClusterView:
+    """The view for a question, which the fates of entries or who can win might give away."""
+    return replace(view, entry_history=None)
 
 
 class Pane:
@@ -73,6 +82,7 @@ class Pane:
     def __init__(self, branch: Branch) -> None:
         self.branch = branch
         self.observers: list[FrameObserver] = []
+        self.hides_fates_until_ms = -inf
         self._frame = Frame(view=branch.run.trace.view_after(0))
         self._latest_branch: Branch | None = None  # the one of the latest frame
         self._unserved: list[FrameObserver] = []  # those that the latest frame was not sent to
@@ -82,7 +92,8 @@ class Pane:
         branch = self.branch
         end_ms = branch.adapter.end_ms
         shown_ms = end_ms if at_ms is None else min(at_ms, end_ms)
-        return RunMoment(branch, shown_ms, branch.run.trace.position_at(shown_ms), end_ms)
+        position = branch.run.trace.position_at(shown_ms)
+        return RunMoment(branch, shown_ms, position, end_ms, shown_ms <= self.hides_fates_until_ms)
 
     @property
     def is_reopened(self) -> bool:

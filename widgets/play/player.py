@@ -235,6 +235,13 @@ class Player:
             with self._lock:
                 self._introduction, self.speed = None, DEFAULT_SPEED
 
+    def hide_fates(self, until_ms: float) -> None:
+        """Up to this moment, show neither the fates of entries nor who can win; -inf: never."""
+        with self._lock:
+            for pane in self.playhead.panes:
+                pane.hides_fates_until_ms = until_ms
+        self._pacer.wake()
+
     def seek(self, move: Callable[[], None]) -> None:
         """Pause, and move the playhead."""
         self.pause()

@@ -15,6 +15,7 @@ from raftcore.checks.explain.connectivity import (
 )
 from raftcore.checks.explain.election import SLOW_TIMER_MS, first_election_timeout
 from raftcore.checks.format import join_with_and
+from raftcore.checks.winners import can_win
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum
@@ -65,6 +66,23 @@ def cluster_status(view: ClusterView) -> ClusterStatus:
         else "calm"
     )
     return ClusterStatus(text, tone, unclear=not able)
+
+
+def chances(view: ClusterView) -> dict[ServerId, bool]:
+    """Whether each running voter that does not lead can win the next election.
+
+    Empty if that says nothing: all of them can, or none, or the lab makes no claim.
+    """
+    if any(can_commit(view, leader) for leader in view.leaders):
+        return {}
+    winners = can_win(view) or ()
+    found = {
+        server.id: server.id in winners
+        for server in view.servers.values()
+        if is_running(server) and server.role is not Role.LEADER
+        if server.id in winners or server.id in view.configuration.all_voters
+    }
+    return found if set(found.values()) == {True, False} else {}
 
 
 def why_no_quorum(view: ClusterView) -> str:

@@ -103,6 +103,11 @@ function inTwoLines(line) {
   return space < 0 ? [line] : [line.slice(0, space), line.slice(space + 1)];
 }
 
+/** Whether a server can win the next election (§5.4.1). @param {boolean} canWin */
+export function chanceText(canWin) {
+  return canWin ? "can win" : "can't win";
+}
+
 /** @param {ServerState} server */
 export function serverText(server) {
   return `${server.id}, ${conditionText(server)}`;

@@ -28,8 +28,6 @@ export const LOG = {
     `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
   follow: "Back to the newest",
   boxShapes: "Square corners: a configuration. Hatched: compacted into the snapshot.",
-  aboutLoss:
-    "This assumes a correct Raft. A waiting client may send its command again, as a new entry.",
   /** @param {string} leader */
   progress: (leader) => (leader ? `known to ${leader}` : "no leader"),
   /** @param {number} first @param {number} last @param {number} commit */
@@ -58,6 +56,13 @@ export const ENTRY = {
   uncommitted: "not known to be committed",
   unsynced: "not known to be committed, not synced",
   mayBeLost: "not synced before the crash: it may be lost",
+  /** @type {Record<string, string>} */
+  fates: {
+    safe: "but safe",
+    open: "and still open",
+    "will be overwritten": "and will be overwritten",
+    skipped: "and skipped as a repeat",
+  },
 };
 
 export const STORES = {

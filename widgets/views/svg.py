@@ -12,11 +12,13 @@ from textwrap import wrap
 from raftcore.trace.view import ServerView
 
 INK, SOFT, LINE, BAD, PANEL = "#1f2933", "#67727e", "#dfe3e8", "#c4321c", "#ffffff"
+GOOD = "#17803d"
 DARK = {
     INK: "#e4e7eb",
     SOFT: "#a3adb8",
     LINE: "#333a42",
     BAD: "#ff7a66",
+    GOOD: "#66bb6a",
     PANEL: "#111111",
     "#c9d0d8": "#4a535d",
     "#f1f3f5": "#23282e",

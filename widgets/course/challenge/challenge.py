@@ -1,5 +1,7 @@
 """The lab of a challenge."""
 
+from math import inf
+
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, find_challenge
 from raftcore.course.challenges.attempt import why_other_start
@@ -55,6 +57,7 @@ class Challenge(Lab):
             self._player.challenge_of = lambda run: "" if why_other_start(start, run) else spec.name
 
     def _create_views(self, run: Run) -> None:
+        self._player.hide_fates(inf)  # they would give several challenges away
         super()._create_views(run)
         self._panel = ChallengePanel(self._start, self._seed).follow(self._player)
         # ipywidgets has no types

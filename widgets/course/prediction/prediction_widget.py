@@ -1,5 +1,6 @@
 """`predict`: asks a question about a run, in a notebook, before the run shows the answer."""
 
+from math import inf
 from pathlib import Path
 
 import ipywidgets
@@ -19,6 +20,7 @@ from widgets.jupyter.unsendable import Unsendable
 from widgets.lab import Lab
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
+from widgets.play.pane import without_fates
 from widgets.play.player import LIFECYCLE_LOCK, players_showing
 from widgets.views.kernel_heartbeat import KernelHeartbeat
 from widgets.views.lab_svg import moment_svg
@@ -52,10 +54,17 @@ class PredictionWidget(Unsendable, VBox):
         """Show this prediction, with the answer that was given earlier, if there is one."""
         self.prediction, notice = _with_saved_answer(prediction, self._file, self._cell or "")
         self._view.ask(self.prediction, notice)
+        self._hide_fates_until_answered()
         is_shown = self.prediction.question.in_words or _lab_with(self.prediction.cluster)
         # JupyterLab keeps the next cell in view, so the question stays in view only at the end of
         # the output.
         self._arrange([self._view] if is_shown else [situation(self.prediction), self._view])
+
+    def _hide_fates_until_answered(self) -> None:
+        """Keep a lab that shows the same run from giving the answer away."""
+        until_ms = self.prediction.at_ms if self.prediction.given is None else -inf
+        for player in players_showing([self.prediction.cluster]):
+            player.hide_fates(until_ms)
 
     def _arrange(self, children: list[ipywidgets.DOMWidget]) -> None:
         """Show these widgets, and close those of the previous question."""
@@ -77,6 +86,7 @@ class PredictionWidget(Unsendable, VBox):
             match command:
                 case {"type": "CommitAnswer", "given": given}:
                     self.prediction.commit(given)
+                    self._hide_fates_until_answered()
                     save_answer(self._file, self.prediction, self._cell or "")
                 case {"type": "ShowContinuation"}:
                     self.show_continuation()
@@ -122,7 +132,7 @@ class PredictionWidget(Unsendable, VBox):
         """
         display(super()._repr_mimebundle_() | {"text/plain": repr(self.prediction)}, raw=True)
         if not self.prediction.question.in_words:
-            StaticOutput(moment_svg, "The situation").display(self.prediction.view)
+            StaticOutput(moment_svg, "The situation").display(without_fates(self.prediction.view))
 
 
 def _remove(widgets: list[ipywidgets.DOMWidget]) -> None:
@@ -134,7 +144,7 @@ def situation(prediction: Prediction) -> VBox:
     """The ring and the logs at the moment of the question."""
     ring, logs = Ring(available_commands=()), LogGrid()
     for view in (ring, logs):
-        view.show(Frame(view=prediction.view, end_ms=prediction.at_ms))
+        view.show(Frame(view=without_fates(prediction.view), end_ms=prediction.at_ms))
     return VBox([Box([ring, logs], "rl-lab-situation")], "rl-lab", "rl-situation")
 
 

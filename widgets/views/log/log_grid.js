@@ -6,7 +6,7 @@ import { defineView } from "../../js/runtime.js";
 import { COMPACT_FROM, NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
 import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
 import { fitColumns, foldWidth, rankFrom } from "./log_columns.js";
-import { columnKey, entryWidth, sharedKey, updateLogRow } from "./log_row.js";
+import { columnKey, entryWidth, fateClass, sharedKey, updateLogRow } from "./log_row.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { Column } from "./log_columns.js" */
@@ -110,9 +110,7 @@ class LogGrid {
     const ranked = this.opened
       ? rankFrom(state.ranked, this.opened)
       : [...new Set([...told, ...state.ranked])];
-    // in a prediction, this could give away the answer
-    const showsLoss = state.loss !== "" && !this.root.closest(".rl-lab-situation");
-    const grid = { state, rows, isCompact, showsLoss, highlighted, fixed, columns: [] };
+    const grid = { state, rows, isCompact, highlighted, fixed, columns: [] };
     const widthOf = (/** @type {number} */ index) => Math.min(entryWidth(index, grid), widest);
     return {
       ...grid,
@@ -179,9 +177,9 @@ function updateHead(head, column, grid) {
 }
 
 /** The attributes of the line below the logs. @param {Grid} grid */
-function legendOf({ state, showsLoss }) {
-  if (showsLoss)
-    return { text: state.loss, title: `${state.loss} ${LOG.aboutLoss}`, class: "rl-loss" };
+function legendOf({ state }) {
+  const { fate, fate_text } = state;
+  if (fate) return { text: fate_text, title: fate_text, class: `rl-fate ${fateClass(fate)}` };
   if (state.end === 0) return { text: wording(state).empty, title: null, class: null };
   return { text: wording(state).legend, title: LOG.boxShapes, class: "rl-key" };
 }

@@ -1,10 +1,11 @@
 """The logs of all servers: the most important entries, or those of a fold that a person opened."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from functools import lru_cache
 from typing import Any
 
+from raftcore.checks.fates import Fate
 from raftcore.checks.format import counted
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
@@ -24,9 +25,10 @@ from widgets.jupyter.boxes import LayoutLike
 from widgets.models.logs import (
     MAX_ENTRIES,
     extent,
+    fate_sentence,
     holds,
-    loss_text,
-    lost_from,
+    marked_fates,
+    overwritten_from,
     ranked_indexes,
     term_spans,
     with_saved_logs,
@@ -75,7 +77,9 @@ class LogGrid(View):
             super().show(frame)
 
     def inputs(self, frame: Frame) -> object:
-        return frame.run, frame.discontinuity, frame.position, frame.check_report.visible_violations
+        shows_fates = frame.view.entry_history is not None
+        violations = frame.check_report.visible_violations
+        return frame.run, frame.discontinuity, frame.position, shows_fates, violations
 
     def view_state(self, frame: Frame) -> LogState:
         violations = [it.violation for it in frame.check_report.visible_violations]
@@ -84,7 +88,6 @@ class LogGrid(View):
         )
         return {
             **picture,
-            "loss": "" if violations else picture["loss"],  # only a correct Raft is predictable
             "can_ask": not frame.view.has_saved_logs,  # explanations know only what is applied
             "violated": sorted(frame.check_report.servers),
             "evidence": evidence(frame.check_report, picture["ranked"]),
@@ -102,7 +105,11 @@ def log_state(
 ) -> LogState:
     """The logs at `ranked_indexes(view, start, pinned)`. draw_entry: replaces `entry_state`."""
     view, draw_entry = with_saved_logs(view), draw_entry or entry_state
-    ranked, indexes, lost = ranked_indexes(view, start, pinned), extent(view), lost_from(view)
+    ranked = ranked_indexes(view, start, pinned)
+    indexes = extent(view)
+    overwritten = overwritten_from(view)
+    fates = marked_fates(view, ranked)
+    sentence = fate_sentence(view, ranked)
     servers, leader = view.servers.values(), view.latest_leader
     commit = max(server.known_committed for server in servers)
     numbers: dict[Entry, int] = {}
@@ -112,11 +119,15 @@ def log_state(
         "ranked": ranked,
         "is_scrolled": start is not None,
         "leader": leader.id if leader else "",
-        "loss": loss_text(view, lost),
+        "fate": sentence[0].value if sentence else "",
+        "fate_text": sentence[1] if sentence else "",
         "is_opaque": view.is_opaque,
         "has_saved_logs": view.has_saved_logs,
         "copies": copies(view, sorted(index for index in ranked if index > commit)),
-        "servers": [row(view, server, ranked, lost.get(server.id), numbers) for server in servers],
+        "servers": [
+            row(view, server, ranked, fates, overwritten.get(server.id), numbers)
+            for server in servers
+        ],
         "entries": [draw_entry(entry) for entry in numbers],
     }
 
@@ -200,7 +211,8 @@ def row(
     view: ClusterView,
     server: ServerView,
     ranked: list[Index],
-    lost: Index | None,
+    fates: Mapping[tuple[ServerId, Index], Fate],
+    first_overwritten: Index | None,
     numbers: dict[Entry, int],
 ) -> LogRowState:
     """One server's row.
@@ -233,7 +245,10 @@ def row(
             for index in ranked
         ],
         "terms": term_spans(server.log, is_opaque=server.is_opaque and not view.has_saved_logs),
-        "lost_from": lost,
+        "fates": [
+            (index, fate.value) for (name, index), fate in fates.items() if name == server.id
+        ],
+        "overwritten_from": first_overwritten,
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,
         "sending": sending,

@@ -9,7 +9,7 @@ import { ENTRY, LOG } from "../../text/views.js";
 /** @import { Column } from "./log_columns.js" */
 /**
  * @typedef {{
- *   state: LogState, rows: ServerRows, isCompact: boolean, showsLoss: boolean,
+ *   state: LogState, rows: ServerRows, isCompact: boolean,
  *   highlighted?: { servers: string[], index: number },
  *   fixed: Record<string, number>, columns: (Column | string)[],
  * }} Grid What is drawn. fixed: the widths of the columns before the entries.
@@ -153,7 +153,7 @@ function updateFold(cell, column, server, grid) {
   });
   setAttributes(box, {
     ...buttonRole(box, isHeld && `entries ${first} to ${last} of ${server.id}`),
-    class: isHeld ? `rl-fold ${stateClass(last, server, grid)}` : emptyClass(column.first, server),
+    class: isHeld ? `rl-fold ${foldClass(last, server)}` : emptyClass(column.first, server),
     title: isHeld && LOG.fold(first, last, server.commit),
   });
   setAttributes(box.children[1], { text: isHeld ? `${last - first + 1} more` : "" });
@@ -199,10 +199,13 @@ function entryAttributes([term, , value, text, kind], index, server, grid) {
   const broken = grid.state.evidence?.[server.id]?.[index];
   const evidence = broken ? `, part of a violation: ${broken.join(", ")}` : "";
   const asks = grid.state.can_ask && index > server.commit;
-  const note = entryNote(index, server);
+  const fate = fateAt(index, server);
+  const note = fate
+    ? `${entryNote(index, server)}, ${ENTRY.fates[fate]}`
+    : entryNote(index, server);
   const marks = [kind && `rl-is-${kind}`, value && "rl-pair", evidence && "rl-shows"];
   return {
-    class: classes("rl-entry", termClass(term), stateClass(index, server, grid), ...marks),
+    class: classes("rl-entry", termClass(term), stateClass(index, server), ...marks),
     title: `${index}: ${text} (${note})${evidence}${asks ? " — click: why?" : ""}`,
     label: `entry ${index} of ${server.id} is ${note}: ${text}${evidence}`,
   };
@@ -218,10 +221,25 @@ function entryNote(index, server) {
   return server.alive ? ENTRY.unsynced : ENTRY.mayBeLost;
 }
 
-/** @param {number} index @param {LogRowState} server @param {Grid} grid */
-function stateClass(index, { commit, lost_from }, { showsLoss }) {
-  const isLost = showsLoss && lost_from !== null && index >= lost_from;
-  return classes(index > commit && "rl-open", isLost && "rl-lost");
+/** The marked fate of an entry, or "". @param {number} index @param {LogRowState} server */
+function fateAt(index, { fates }) {
+  return fates.find(([marked]) => marked === index)?.[1] ?? "";
+}
+
+/** @param {string} fate */
+export function fateClass(fate) {
+  return fate && `rl-fate-${fate.split(" ").at(-1)}`;
+}
+
+/** @param {number} index @param {LogRowState} server */
+function stateClass(index, server) {
+  return classes(index > server.commit && "rl-open", fateClass(fateAt(index, server)));
+}
+
+/** @param {number} last @param {LogRowState} server */
+function foldClass(last, { commit, overwritten_from }) {
+  const isOverwritten = overwritten_from !== null && last >= overwritten_from;
+  return classes(last > commit && "rl-open", isOverwritten && "rl-fate-overwritten");
 }
 
 /** @param {number} index @param {LogRowState} server */

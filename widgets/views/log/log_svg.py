@@ -2,12 +2,13 @@
 
 from collections.abc import Iterator
 
+from raftcore.checks.fates import Fate
 from raftcore.trace.view import ClusterView, ServerView
 from widgets.models.log_layout import Cell, fit_columns, row_cells
-from widgets.models.logs import lost_from, with_saved_logs
+from widgets.models.logs import marked_fates, overwritten_from, with_saved_logs
 from widgets.palette import term_colours
 from widgets.views.ring.servers import role_name
-from widgets.views.svg import BAD, INK, LINE, SOFT, box, faded, picture, text
+from widgets.views.svg import BAD, GOOD, INK, LINE, SOFT, box, faded, picture, text
 
 HEAD_PX, ROW_PX, NAME_PX, CHARACTER_PX = 20, 40, 76, 7
 
@@ -17,7 +18,8 @@ def log_svg(view: ClusterView, width: int = 700) -> str:
     view = with_saved_logs(view)
     title = "Applied" if view.is_opaque and not view.has_saved_logs else "Logs"
     columns = fit_columns(view, (width - NAME_PX - 4) // CHARACTER_PX)
-    lost = lost_from(view)
+    overwritten = overwritten_from(view)
+    fates = marked_fates(view, [column.first for column in columns if not column.is_fold])
     drawn = [text(4, 14, title, bold=True, anchor="start")]
     drawn += [
         text(_x(it.left + it.width / 2), 14, it.heading, size=11, fill=SOFT) for it in columns
@@ -26,8 +28,10 @@ def log_svg(view: ClusterView, width: int = 700) -> str:
         y = HEAD_PX + ROW_PX * row
         shapes = list(_name(server, y))
         for cell in row_cells(server, columns):
-            is_lost = server.id in lost and cell.last >= lost[server.id]
-            shapes += _cell(cell, server, y, BAD if is_lost else SOFT)
+            fate = fates.get((server.id, cell.last)) if cell.is_entry else None
+            if server.id in overwritten and cell.last >= overwritten[server.id]:
+                fate = Fate.WILL_BE_OVERWRITTEN
+            shapes += _cell(cell, server, y, fate)
         drawn.append(faded(server, *shapes))
     return picture(width, rows_height(view), *drawn)
 
@@ -48,10 +52,11 @@ def _name(server: ServerView, y: float) -> Iterator[str]:
     yield text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")
 
 
-def _cell(cell: Cell, server: ServerView, y: float, edge: str) -> Iterator[str]:
+def _cell(cell: Cell, server: ServerView, y: float, fate: Fate | None) -> Iterator[str]:
     x, width = _x(cell.column.left), CHARACTER_PX * cell.column.width
     is_committed = cell.last <= server.known_committed
-    is_solid, ink = is_committed and cell.is_entry, INK
+    is_solid = is_committed and cell.is_entry and fate is not Fate.SKIPPED
+    ink = INK
     for left, right, term in cell.stripes:
         fill, ink = term_colours(term) if is_solid else (term_colours(term)[0], INK)
         opacity = 1 if is_solid else 0.35
@@ -60,11 +65,16 @@ def _cell(cell: Cell, server: ServerView, y: float, edge: str) -> Iterator[str]:
             yield text(x + 4, y + 11, str(term or "?"), size=9, fill=ink, anchor="start")
     if not cell.stripes:
         yield box(x + 1, y + 1, width - 2, 33, rx=4, fill=LINE)
+    elif fate is Fate.SAFE:
+        yield box(x + 2, y + 1, width - 4, 33, rx=4, fill="none", stroke=GOOD, stroke_width=2)
     elif not is_committed:
+        edge = BAD if fate is Fate.WILL_BE_OVERWRITTEN else SOFT
         yield box(
             x + 2, y + 1, width - 4, 33, rx=4, fill="none", stroke=edge, stroke_dasharray="4 3"
         )
     key, value = cell.lines
+    if cell.is_entry and fate in (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED):
+        yield box(x + 6, y + (24 if value else 18), width - 12, 1, fill=INK)  # struck through
     yield text(x + width / 2, y + (15 if value else 22), key, size=11, fill=ink)
     yield text(x + width / 2, y + 28, value, size=11, fill=ink)
     if server.alive and cell.last == server.commit_index:

@@ -25,7 +25,8 @@ class LogRowState(TypedDict):
 
     cells: for each ranked index, a position in the list of entries, or None.
     terms: the first index, last index and term of each colour in its folds.
-    lost_from: the index from which its entries will be overwritten.
+    fates: the ranked indexes whose entries have a marked fate, each with that fate.
+    overwritten_from: the index from which its entries will be overwritten.
     commit: its commit index; of a crashed server, the one that it had.
     match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
     in a word and in sentences.
@@ -43,7 +44,8 @@ class LogRowState(TypedDict):
     last: Index
     cells: list[int | None]
     terms: list[tuple[Index, Index, Term]]
-    lost_from: Index | None
+    fates: list[tuple[Index, str]]
+    overwritten_from: Index | None
     match: Index | None
     next: Index | None
     sending: str
@@ -67,7 +69,8 @@ class LogState(TypedDict):
     """All logs at the indexes `ranked`, of which the first is the most important.
 
     begin, end: the first and last index of any. is_scrolled: whether a fold is open.
-    leader: the latest one, or "". loss: a sentence about entries that will be lost, or "".
+    leader: the latest one, or "". fate, fate_text: the fate that matters most, and a sentence
+    about it; both "" if there is none.
     copies: for each ranked index that is not known to be committed.
     is_opaque: whether the servers run an opaque node. Then the rows show what they have applied,
     or with has_saved_logs, the logs that they have saved.
@@ -78,7 +81,8 @@ class LogState(TypedDict):
     ranked: list[Index]
     is_scrolled: bool
     leader: ServerId
-    loss: str
+    fate: str
+    fate_text: str
     is_opaque: bool
     has_saved_logs: bool
     copies: list[CopiesState]

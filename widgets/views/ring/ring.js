@@ -197,6 +197,7 @@ class Ring {
           selected: this.selection.servers.has(server.id),
           violated,
           highlighted,
+          canWin: state.chances.find(([id]) => id === server.id)?.[1],
         });
       },
     );

@@ -33,6 +33,7 @@ from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
+from widgets.text.cluster_status import chances
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.messages import message_text
 from widgets.text.quorums import current_quorums
@@ -175,6 +176,7 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "has_snapshots": any(one.snapshots for one in view.servers.values()),
         "is_opaque": view.is_opaque,
         "sides": sides(view),
+        "chances": list(chances(view).items()),
         "servers": [
             server_state(view, one, configuration, config.sync_ms, one.id in syncing)
             for one in view.servers.values()

@@ -8,6 +8,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from widgets.palette import term_colours
+from widgets.text.cluster_status import chances
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.quorums import current_quorums
 from widgets.views.ring.servers import groups_of, place, sides
@@ -46,8 +47,10 @@ def ring_svg(view: ClusterView) -> str:
     ]
     configuration, verb, groups = current_quorums(view)
     is_mixed = len({server.node for server in view.servers.values()}) > 1
+    can_win = chances(view)
     discs = [
-        disc(server, *seats[server.id], configuration, is_mixed) for server in view.servers.values()
+        disc(server, *seats[server.id], configuration, is_mixed, can_win.get(server.id))
+        for server in view.servers.values()
     ]
     names = ("Old configuration: ", "New configuration: ") if configuration.is_joint else ("",)
     quorums = [f"{name}{group.text(verb)}" for name, group in zip(names, groups, strict=False)]
@@ -115,13 +118,23 @@ def half_link(link: Link | None, healthy: Link, start: Point, end: Point) -> str
 
 
 def disc(
-    server: ServerView, x: float, y: float, configuration: Configuration, is_mixed: bool
+    server: ServerView,
+    x: float,
+    y: float,
+    configuration: Configuration,
+    is_mixed: bool,
+    can_win: bool | None,
 ) -> str:
-    """A server. Colour: term. Border: role. Pale: not a voter. is_mixed: name its Raft."""
+    """A server. Colour: term. Border: role. Pale: not a voter.
+
+    is_mixed: name its Raft. can_win: None if the picture does not say.
+    """
     fill, ink = term_colours(server.current_term)
     votes = place(server.id, configuration) == "voter"
     notes = [*MEMBER_NOTES[place(server.id, configuration)], *groups_of(server.id, configuration)]
     notes += [server.node] if is_mixed and server.node else []
+    if can_win is not None:
+        notes.append("can win" if can_win else "can't win")
     below = text(
         x,
         y + 46,

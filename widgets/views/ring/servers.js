@@ -2,7 +2,7 @@
 
 import { reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { SHAPES, serverText } from "../../text/ring.js";
+import { chanceText, SHAPES, serverText } from "../../text/ring.js";
 import { CROSS_MARK, pathBetween, positionOf, round, translateTo } from "./geometry.js";
 
 /** @import { Layout } from "./layout.js" */
@@ -13,6 +13,7 @@ export const PAUSE_MARK = "M-3.2 -4h2v8h-2zM1.2 -4h2v8h-2z";
 /** The circles of a server, and by how much each is larger than its disc. */
 const CIRCLES = { halo: 8, focus: 8, "timer-track": 3.5, timer: 3.5, disc: 0 };
 const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5.5, none: 2.5 };
+const CHANCE_BOX = { x: -26, y: -6.5, width: 52, height: 13, rx: 6.5 };
 const LETTER_EM = 0.57; // the mean width, in a wide font
 const MAX_SQUEEZE = 1.35;
 
@@ -31,6 +32,7 @@ export function makeServer(server, select) {
     svg("g", { class: "badge role" }, svg("circle", { r: 8.5 }), svg("text", { y: 4 })),
     svg("g", { class: "badge health" }, svg("circle", { r: 8.5 }), svg("path")),
     svg("g", { class: "votes" }),
+    svg("g", { class: "chance" }, svg("rect", CHANCE_BOX), svg("text", { y: 3.5 })),
   );
   const stopPress = onLongPress(node, () => select(server.id, true));
   node.addEventListener("click", (event) => stopPress() || select(server.id, event.shiftKey));
@@ -63,10 +65,10 @@ function onLongPress(node, act) {
 
 /**
  * @param {Element} node @param {ServerState} server @param {Layout} ring
- * @param {{ selected: boolean, violated: boolean, highlighted: boolean }} marks highlighted: the
- *   narration is about it.
+ * @param {{ selected: boolean, violated: boolean, highlighted: boolean, canWin?: boolean }} marks
+ *   highlighted: the narration is about it. canWin: undefined if the ring does not say.
  */
-export function updateServer(node, server, ring, { selected, violated, highlighted }) {
+export function updateServer(node, server, ring, { selected, violated, highlighted, canWin }) {
   const inner = (/** @type {string} */ name) =>
     /** @type {Element} */ (node.querySelector(`.${name}`));
   const condition = server.alive ? (server.paused ? "paused" : "") : "crashed";
@@ -82,10 +84,12 @@ export function updateServer(node, server, ring, { selected, violated, highlight
     selected ? "chosen" : "",
     termClass(server.alive ? server.term : 0),
   ];
+  const chance = canWin === undefined ? "" : chanceText(canWin);
+  const labels = [serverText(server), chance, violated && SHAPES.violated];
   setAttributes(node, {
     transform: translateTo(positionOf(ring, server.id)),
     class: classes.filter(Boolean).join(" "),
-    "aria-label": `${serverText(server)}${violated ? `, ${SHAPES.violated}` : ""}`,
+    "aria-label": labels.filter(Boolean).join(", "),
     "aria-pressed": String(selected),
   });
   for (const [name, larger] of Object.entries(CIRCLES))
@@ -109,6 +113,12 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   setAttributes(inner("health").children[1], {
     d: condition === "paused" ? PAUSE_MARK : CROSS_MARK,
   });
+  setAttributes(inner("chance"), {
+    class: canWin ? "chance can-win" : "chance",
+    display: chance ? null : "none",
+    transform: translateTo({ x: 0, y: ring.disc + 1 }),
+  });
+  setAttributes(inner("chance").children[1], { text: chance });
   updateVotes(inner("votes"), server, ring);
 }
 

@@ -165,6 +165,7 @@ class ClusterState(TypedDict):
     """Servers, clients and links, without messages.
 
     sides: the servers that links connect; one side unless there is a partition.
+    chances: the servers that are marked, each with whether it can win the next election.
     """
 
     healthy_delay_ms: list[float]
@@ -178,6 +179,7 @@ class ClusterState(TypedDict):
     servers: list[ServerState]
     clients: list[ClientState]
     sides: list[list[ServerId]]
+    chances: list[tuple[ServerId, bool]]
     membership: MembershipState
     links: list[LinkState]
 

@@ -295,7 +295,7 @@ def figure_8() -> Story:
         Step(
             445,
             "(c) S1 copies its old entry 2, the write, to S3. Now a majority has it, yet S1 does "
-            "not commit it. The next steps show why.",
+            "not commit it. The entry is still open: S5 could win, and would overwrite it.",
             show=LOGS,
             servers=["S1", "S2", "S3"],
             entry=2,

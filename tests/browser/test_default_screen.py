@@ -225,3 +225,10 @@ def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):
     toast, plot = (notebook.locator(part).bounding_box() for part in (".rl-notice", ".rl-commit"))
     assert plot["x"] <= toast["x"] <= toast["x"] + toast["width"] <= plot["x"] + plot["width"]
     assert plot["y"] <= toast["y"] <= toast["y"] + toast["height"] <= plot["y"] + plot["height"]
+
+
+def test_the_ring_shows_who_can_win_and_the_logs_why(notebook: Page):
+    dock(notebook, "lab = Lab(by_hand({'S1': '1 2', 'S2': '1', 'S3': '1 3'}), playing=False)")
+    marks = notebook.locator(".rl-ring .chance")
+    expect(marks).to_have_text(["can win", "can't win", "can win"], timeout=LIMIT_MS)
+    expect_whole(notebook, ".rl-log .rl-fate-open:not([role])")

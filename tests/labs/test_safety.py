@@ -1,11 +1,14 @@
 """What lab 05 says about its clusters, after what it asks the student to do."""
 
+from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of
 from helpers.raft_network import terms_of
 
 from raftcore import Cluster, Reason
 from raftcore.vocabulary.events import VoteDenied, VoteGranted
 from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
+from widgets.text.cluster_status import chances
+from widgets.views.log.log_grid import log_state
 
 LAB = "05_safety.ipynb"
 
@@ -102,6 +105,15 @@ def committed_after_s2_has_timed_out(cluster: Cluster) -> str:
     return str(server.log.term_at(2))
 
 
+def sentence_below_the_logs(cluster: Cluster) -> str:
+    return log_state(cluster.view, None)["fate_text"]
+
+
+def test_the_ring_marks_who_can_win():
+    marks = chances(cluster_of(LAB, 1).view)
+    assert marks == {"S1": False, "S2": True, "S3": True, "S4": True, "S5": False}
+
+
 def test_figure_8_overwrites_an_entry_on_three_servers():
     cluster = cluster_of(LAB, 4)
     elect(cluster, "S1", "S2", "S3")
@@ -110,6 +122,7 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     assert [log[:3] for log in logs(cluster).values()] == ["1 2", "1 2", "1 2", "1", "1 3"]
     assert (cluster.leader, cluster.view.servers["S1"].commit_index) == ("S1", 0)
     committing = cluster.fork()
+    assert sentence_below_the_logs(cluster) == Mentions("Entry 2 … open … keep … overwrite")
 
     cluster.crash("S1")
     elect(cluster, "S5", "S3")
@@ -120,6 +133,7 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     for _ in range(2):
         deliver(cluster, "S5", "S3")
     assert logs(cluster)["S3"] == "1 3"
+    assert sentence_below_the_logs(cluster) == Mentions("Entry 2 of S1 … open")
     assert committed_after_s2_has_timed_out(cluster.fork()) == "2"
 
     for follower in ("S3", "S4", "S4", "S4"):
@@ -130,6 +144,7 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     for _ in range(2):
         deliver(cluster, "S5", "S2")
     assert logs(cluster)["S2"] == "1 3"
+    assert sentence_below_the_logs(cluster) == Mentions("Entry 2 of S1 … will be overwritten")
     assert cluster.violations == ()
 
     deliver(committing, "S1", "S3")  # exercise 1

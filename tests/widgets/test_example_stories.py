@@ -6,6 +6,7 @@ from collections.abc import Callable
 import pytest
 
 from raftcore import Cluster
+from raftcore.checks import Fate, entry_fate
 from raftcore.staging import elect
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
@@ -186,6 +187,8 @@ def test_figure_8_loses_a_write_that_a_majority_had_and_that_was_never_answered(
     for name in ("S1", "S2", "S3"):
         assert stored.servers[name].log[2].command == Set("city", "Paris")
     assert (lost.city, lost.answered) == ("- - - - -", [])
+    fates = [entry_fate(story.run.fork(story.steps[n].at_ms).view, "S1", 2) for n in (4, -1)]
+    assert fates == [Fate.OPEN, Fate.WILL_BE_OVERWRITTEN]
 
 
 def test_s5_cannot_win_once_entry_3_of_figure_8_is_committed():

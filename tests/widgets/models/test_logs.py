@@ -84,8 +84,8 @@ def test_an_ordinary_run_has_no_marks(seed: int):
     cluster.run_until_elected()
     cluster.start_workload(rate=50)
     cluster.run_for(600)
-    for position in range(0, len(cluster.trace), 3):
-        view = cluster.trace.view_after(position)
+    for at_ms in range(int(cluster.now_ms)):
+        view = cluster.trace.view_after(cluster.trace.position_at(at_ms))
         assert marked_fates(view, ranked_indexes(view)) == {}
         assert chances(view) == {}
 

@@ -260,7 +260,7 @@ def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
 
 def test_the_log_grid_marks_the_entries_that_will_be_lost():
     figure = log_grid(two_leaders())
-    assert {round(y) for y in trace(figure, "will be lost").y if y is not None} == {0, 1}
+    assert {round(y) for y in trace(figure, "will be overwritten").y if y is not None} == {0, 1}
     assert {"city<br>Berlin", "mykey<br>myvalue"} <= set(trace(figure, "commands").text)
 
 

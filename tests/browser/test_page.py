@@ -359,6 +359,7 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     newest = logs.get_by_title("SET total second").last
     expect(newest.locator("span, b")).to_have_text(["total", "second"])
     expect(stores.locator("[data-key=total]")).to_have_text(["first"] * 2 + ["second"] * 3)
+    expect(stores.locator(".rl-stale th")).to_contain_text(["behind"] * 2)
     for cell in (newest, stores.get_by_text("second").last):
         expect(cell).to_be_in_viewport(ratio=0.99)
         assert cell.evaluate("cell => cell.scrollWidth <= cell.clientWidth")

@@ -42,7 +42,8 @@ DRAWN_STATES = """async (source) => {
 
 def write_and_wait(page: Page, number: int) -> None:
     assert page.evaluate(EXECUTE, [f"write({number})", LIMIT_MS]) == "ok"
-    expect(page.locator(".rl-kv [data-store=S1]")).to_contain_text(str(number), timeout=LIMIT_MS)
+    values = page.locator(".rl-kv [data-store=S1] [data-key]")
+    expect(values).to_contain_text([str(number)], timeout=LIMIT_MS)
 
 
 def test_a_frame_does_not_restyle_the_elements_around_the_lab(notebook: Page, browser: Browser):

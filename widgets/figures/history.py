@@ -6,10 +6,11 @@ in order. The operation that contradicts the others is red, and operations witho
 order are pale.
 """
 
+from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from math import inf, isfinite
-from typing import Any
+from typing import Any, TypeVar
 
 import plotly.graph_objects as go
 
@@ -22,7 +23,7 @@ from raftcore.checks.linearizability import (
     history,
 )
 from raftcore.trace.run import Run
-from raftcore.vocabulary.commands import Get
+from raftcore.vocabulary.commands import Command, Get
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from widgets.figures.background import Background, background_of, fault_bars
@@ -40,10 +41,13 @@ from widgets.figures.canvas import (
 from widgets.models.timeline import period
 from widgets.palette import term_colours
 from widgets.text.commands import command_text
-from widgets.text.format import clip
+from widgets.text.format import clip, shorten
+
+T = TypeVar("T")
 
 # white reads on slate, and slate on light and on dark
 SLATE, PAPER, INK = "#5b6770", "#ffffff", "#1f2a33"
+SEAM = "#dfe3e8"
 PALE = 0.35
 ROW, BOTTOM = 38, 40
 FAULT_NAMES, BAR, OPEN_BAR, DISC = 0.7, 0.62, 0.12, 0.37
@@ -57,6 +61,9 @@ KEY = "Filled: write. Hollow: read or failed write. Circle: linearization point.
 LONGEST_SENTENCE = 180
 
 MAX_OPERATIONS = 2_000
+
+SIMILAR = 5
+"""How many commands to each side, in sorted order, a shortened one is told from."""
 
 NUMBERED = 60
 """The maximum number of operations that get numbered discs."""
@@ -144,6 +151,8 @@ class _HistoryPlot:
         self._rows = self._lanes + len(clients)
         self._top = -FAULT_NAMES if background.faults else 0.0
         self._placed = set(result.longest_prefix)
+        self._commands = sorted({operation.command for operation in shown}, key=repr)
+        self._values = sorted({it.value for it in shown if isinstance(it.value, str)})
 
     def figure(self) -> Figure:
         window, names = (self._begin, self._end), (self._top, 0)
@@ -194,7 +203,7 @@ class _HistoryPlot:
             {
                 **place,
                 "y": self._middle(operation),
-                "text": _words(operation),
+                "text": self._words(operation),
                 "font": {"size": 11, "color": RED},
                 "showarrow": False,
             }
@@ -244,11 +253,16 @@ class _HistoryPlot:
             colour != RED and (isinstance(operation.command, Get) or operation.ok is False)
             for operation, colour in zip(shown, colours, strict=True)
         ]
+        # a light outline separates filled bars that touch
+        outlines = [
+            colour if empty or operation.ok is None else SEAM
+            for operation, empty, colour in zip(shown, hollow, colours, strict=True)
+        ]
         texts = {
             "text": [
                 ""
                 if operation.ok is None or operation == self._result.cannot_follow
-                else _words(operation)
+                else self._words(operation)
                 for operation in shown
             ],
             "hovertext": [self._hover(operation) for operation in shown],
@@ -258,7 +272,7 @@ class _HistoryPlot:
             "color": [
                 CLEAR if empty else colour for empty, colour in zip(hollow, colours, strict=True)
             ],
-            "line": {"color": colours, "width": 1.5},
+            "line": {"color": outlines, "width": 1.5},
             "opacity": [1.0 if self._counts(operation) else PALE for operation in shown],
         }
         place = self._spans(
@@ -353,27 +367,30 @@ class _HistoryPlot:
             notes.append("no order of the operations explains this outcome")
         return "<br>".join([plain(clip(str(operation))), *notes])
 
+    def _words(self, operation: Operation) -> str:
+        """The text of a bar: the command, and what a read returned."""
+        command = operation.command
+        words = command_text(command, 10, self._similar_commands(command))
+        if operation.ok is not None and isinstance(command, Get):
+            words += f" → {self._found(operation)}"
+        failed = " ✗" if operation.ok is False else ""
+        stale = " stale" if operation.stale else ""
+        return plain(f"{words}{failed}{stale}")
 
-def _words(operation: Operation) -> str:
-    """The text of a bar: the command, and what a read returned."""
-    found = (
-        ""
-        if operation.ok is None or not isinstance(operation.command, Get)
-        else f" → {_found(operation)}"
-    )
-    failed = " ✗" if operation.ok is False else ""
-    stale = " stale" if operation.stale else ""
-    return plain(f"{command_text(operation.command, 10)}{found}{failed}{stale}")
+    def _similar_commands(self, command: Command) -> Sequence[Command]:
+        place = bisect_left(self._commands, repr(command), key=repr)
+        return _around(self._commands, place)
+
+    def _found(self, operation: Operation) -> str:
+        value = operation.value
+        if isinstance(value, str):
+            return shorten(value, 12, _around(self._values, bisect_left(self._values, value)))
+        return "–" if value is None else "?"
 
 
-def _found(operation: Operation) -> str:
-    return (
-        clip(operation.value, 12)
-        if isinstance(operation.value, str)
-        else "–"
-        if operation.value is None
-        else "?"
-    )
+def _around(items: Sequence[T], place: int) -> Sequence[T]:
+    """The neighbours in a sorted list, which are the most similar items. All would be too slow."""
+    return items[max(place - SIMILAR, 0) : place + SIMILAR + 1]
 
 
 def moments(spans: Sequence[tuple[float, float]]) -> list[float]:

@@ -3,6 +3,7 @@
 
 import { html, setAttributes } from "./nodes.js";
 import { makeDetail, showDetail } from "./popover.js";
+import { differences, shorten } from "./shorten.js";
 import { shareTabStop } from "./tab_stop.js";
 
 export const NAME_PX = 66;
@@ -23,6 +24,8 @@ export class ServerRows {
     this.font = "";
     /** @type {Map<string, number>} */
     this.widths = new Map();
+    /** @type {Map<string, string>} */
+    this.shortened = new Map();
     this.context = /** @type {CanvasRenderingContext2D} */ (html("canvas").getContext("2d"));
     const onclick = (/** @type {any} */ event) => {
       const box = event.target.closest("[role=button]");
@@ -70,17 +73,22 @@ export class ServerRows {
     return width;
   }
 
-  /** The text, without its middle if it is too wide. @param {string} text @param {number} width */
-  fit(text, width, weight = 400) {
-    const needed = this.measure(text, weight);
-    if (needed <= width) return text;
-    const letters = [...text];
-    for (let kept = Math.floor((letters.length * width) / needed); kept > 1; kept -= 1) {
-      const tail = Math.round(kept / 3);
-      const short = [...letters.slice(0, kept - tail), "…", ...letters.slice(-tail)].join("");
-      if (this.measure(short, weight) <= width) return short;
+  /**
+   * The text, shortened if it is too wide.
+   * @param {string} text @param {number} width
+   * @param {string[]} others Texts that are shown with it, from which it must look different.
+   */
+  fit(text, width, others, weight = 400) {
+    if (this.measure(text, weight) <= width) return text;
+    const places = differences(text, others);
+    const key = `${weight} ${width} ${places} ${text}`;
+    let short = this.shortened.get(key);
+    if (short === undefined) {
+      if (this.shortened.size > MAX_MEASURED) this.shortened.clear();
+      short = shorten(text, places, (it) => this.measure(it, weight) <= width);
+      this.shortened.set(key, short);
     }
-    return "…";
+    return short;
   }
 
   /** @param {HTMLElement} box */

@@ -819,16 +819,17 @@ interface StatusState {
   unclear: boolean;
 }
 
-/** The heading of a server's row. */
+/** The heading of a server's row. standing: such as "4 behind", or "". */
 interface StoreHeading {
   id: string;
-  alive: boolean;
   applied: number;
+  condition: "current" | "behind" | "stale" | "diverged" | "crashed";
+  standing: string;
 }
 
 /** A key's column.
 
-values: each as a label and in full (None: absent). The first is that of the server `ahead`.
+values: each as a label and in full (None: absent). The first is that of the reference server.
 cells: for each server, a position in `values`. */
 interface KeyState {
   key: string;
@@ -840,7 +841,7 @@ interface KeyState {
 
 ranked: positions in `keys`, the most important first.
 total, differing: how many keys contain the filter, and how many of those differ.
-ahead: the server that has applied most. filter: absent in an exported page.
+trouble: a remark on diverged or stale stores, or "". filter: absent in an exported page.
 discontinuity: counts the jumps in time and from run to run. */
 interface StoresState {
   servers: StoreHeading[];
@@ -849,7 +850,7 @@ interface StoresState {
   skip: number;
   total: number;
   differing: number;
-  ahead: string;
+  trouble: string;
   filter?: string;
   discontinuity?: number;
 }

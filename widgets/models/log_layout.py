@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Term
@@ -18,13 +19,17 @@ FOLD, NARROWEST, WIDEST = 10, 6, 25
 
 
 class Column(Struct, frozen=True):
-    """One index, or a fold from `first` to `last`."""
+    """One index, or a fold from `first` to `last`.
+
+    rivals: the keys and values of all columns, from which its own must look different.
+    """
 
     first: Index
     last: Index
     left: int
     width: int
     is_fold: bool
+    rivals: frozenset[str] = frozenset()
 
     @property
     def heading(self) -> str:
@@ -54,13 +59,20 @@ def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> lis
     while True:
         columns = list(_with_folds(_with_lone_entries(view, widths), extent(view).stop))
         if len(widths) <= 1 or sum(column.width for column in columns) <= room:
-            return columns
+            rivals = frozenset(
+                text for index in widths for lines in _lines(view, index) for text in lines
+            )
+            return [replace(column, rivals=rivals) for column in columns]
         widths.popitem()
 
 
-def _width(view: ClusterView, index: Index) -> int:
+def _lines(view: ClusterView, index: Index) -> list[tuple[str, str]]:
     logs = [server.log for server in view.servers.values() if holds(server.log, index)]
-    lines = [command_lines(log[index].command) for log in logs]
+    return [command_lines(log[index].command) for log in logs]
+
+
+def _width(view: ClusterView, index: Index) -> int:
+    lines = _lines(view, index)
     # the term is beside a key that has a value below it
     needed = (max(text_width(key) + 3 * bool(value), text_width(value)) for key, value in lines)
     return max(NARROWEST, max(needed) + 1)
@@ -114,5 +126,8 @@ def row_cells(server: ServerView, columns: list[Column]) -> Iterator[Cell]:
             yield Cell(column, last, lines, stripes)
         else:
             key, value = command_lines(log[last].command)
-            lines = fit(key, column.width - 1 - 3 * bool(value)), fit(value, column.width - 1)
+            lines = (
+                fit(key, column.width - 1 - 3 * bool(value), column.rivals),
+                fit(value, column.width - 1, column.rivals),
+            )
             yield Cell(column, last, lines, [(left, left + width, log[last].term)])

@@ -20,7 +20,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Delete, Set
 from widgets.models.logs import first_conflict, holds
 from widgets.text.commands import value_text
-from widgets.text.format import text_width
+from widgets.text.format import fit, text_width
 
 MAX_KEYS = 12
 RECENT_ENTRIES = 100
@@ -215,6 +215,11 @@ class StoreKeys:
 
     def heading(self, key: str) -> str:
         return f"≠ {key}" if self.differs(key) else key
+
+    def short_heading(self, key: str, width: int, shown: Iterable[str]) -> str:
+        """The heading in `width` characters, which tells the key from the others that are shown."""
+        sign = self.heading(key).removesuffix(key)
+        return sign + fit(key, width - len(sign), shown)
 
     def rest_text(self, shown: list[str]) -> str:
         """How many keys are not shown, and whether they differ."""

@@ -1,6 +1,6 @@
 """Commands, configurations, log entries and actions in words."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import assert_never
 
 from msgspec import UNSET
@@ -18,7 +18,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     Entry,
 )
-from widgets.text.format import LONGEST_DETAIL, clip, shorten, span
+from widgets.text.format import LONGEST_DETAIL, shorten, span
 from widgets.text.reasons import reason_suffix
 
 
@@ -53,11 +53,17 @@ def server_numbers(servers: Iterable[ServerId]) -> str:
     )
 
 
-def command_text(command: Command | Configuration | None, limit: int = 30) -> str:
+def command_text(
+    command: Command | Configuration | None,
+    limit: int = 30,
+    others: Iterable[Command | Configuration | None] = (),
+) -> str:
     """A command as a person types it, with at most `limit` characters of each key and value.
 
-    >>> command_text(Set("city", "New York")), command_text(Cas("x", "1", "123456789"), 5)
-    ('SET city "New York"', 'CAS x 1 123…9')
+    What tells these from each other, and from those of the `others`, stays visible.
+
+    >>> command_text(Set("city", "New York")), command_text(Cas("x", "0", "123456789"), 5)
+    ('SET city "New York"', 'CAS x 0 123…9')
     >>> command_text(None), command_text(Configuration(("S1", "S2"), learners=("S3",)))
     ('no-op', 'voters 1 2+3')
     """
@@ -67,9 +73,20 @@ def command_text(command: Command | Configuration | None, limit: int = 30) -> st
         return configuration_label(command)
     if isinstance(command, OpenSession):
         return "open a session"
-    texts = {name: text for name, text in asdict(command).items() if type(text) is str}
-    short = {name: shorten(text, limit) for name, text in texts.items()}
+    texts = _texts_of(command)
+    rivals = [text for it in (command, *others) for text in _texts_of(it).values()]
+    short = {name: shorten(text, limit, rivals) for name, text in texts.items()}
     return format_command(replace(command, **short))
+
+
+def _texts_of(command: Command | Configuration | None) -> dict[str, str]:
+    fields = asdict(command) if command is not None else {}
+    return {name: text for name, text in fields.items() if type(text) is str}
+
+
+def commands_text(commands: Sequence[Command | Configuration | None]) -> str:
+    """A few commands, each in short."""
+    return ", ".join(command_text(command, 12, commands) for command in commands)
 
 
 def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
@@ -92,8 +109,8 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
         case Append(key, value):
             return key, f"+= {value_text(value)}"
         case Cas(key, expected, value):
-            before = "ABSENT" if expected is None else value_text(expected)
-            return key, f"{before}→{value_text(value)}"
+            before = "ABSENT" if expected is None else value_text(expected, [value])
+            return key, f"{before}→{value_text(value, [expected])}"
         case Get(key) | Delete(key):
             return key, type(command).__name__.upper()
         case _:
@@ -133,7 +150,7 @@ def outcome_text(done: events.Completed) -> str:
     if done.ok is None:
         return f"{what} unknown: gave up after {done.latency_ms:,.0f} ms"
     verdict = "ok" if done.ok else f"failed{reason_suffix(FAILURES.get(type(done.command)))}"
-    value = f"{'' if done.ok else ':'} {clip(done.value, 40)}" if done.value is not None else ""
+    value = f"{'' if done.ok else ':'} {shorten(done.value, 40)}" if done.value is not None else ""
     if done.value is None and isinstance(done.command, Get) and done.ok:
         value = ", the key is absent"
     return f"{what} {verdict}{value}, index {done.index}, {done.latency_ms:,.0f} ms"

@@ -12,11 +12,12 @@ from raftcore.vocabulary.link_state import Link
 from widgets.text.commands import (
     action_text,
     command_text,
+    commands_text,
     outcome_text,
     timing_text,
 )
 from widgets.text.faults import disk_fault_texts, link_fault_texts
-from widgets.text.format import clip, printable, span
+from widgets.text.format import clip, printable, shorten, span
 from widgets.text.messages import message_text
 from widgets.text.reasons import reason_text
 
@@ -32,17 +33,16 @@ def role_changed(event: events.RoleChanged) -> str:
 def entries_appended(event: events.EntriesAppended) -> str:
     last = event.first_index + len(event.entries) - 1
     where = f"entry {last}" if last == event.first_index else f"entries {event.first_index}–{last}"
-    return (
-        f"{event.server} appended {where}: "
-        f"{', '.join(command_text(entry.command, 12) for entry in event.entries[:4])}"
-    )
+    named = commands_text([entry.command for entry in event.entries[:4]])
+    rest = f" and {len(event.entries) - 4} more" if len(event.entries) > 4 else ""
+    return f"{event.server} appended {where}: {named}{rest}"
 
 
 def applied(event: events.Applied) -> str:
     if event.changed_key is None:
         return f"{event.server} applied entry {event.index}"
-    value = "deleted" if event.new_value is None else f"= {clip(event.new_value, 40)}"
-    return f"{event.server} applied entry {event.index}: {clip(event.changed_key, 40)} {value}"
+    value = "deleted" if event.new_value is None else f"= {shorten(event.new_value, 40)}"
+    return f"{event.server} applied entry {event.index}: {shorten(event.changed_key, 40)} {value}"
 
 
 def synced(event: events.Synced) -> str:

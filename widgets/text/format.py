@@ -9,8 +9,8 @@ LONGEST = 200
 LONGEST_DETAIL = 1_000
 """The maximum length of a value that is shown after a click."""
 
-SIGNS = "≠ ", "+=", "→"
-"""Without these, a heading or a log entry would mean something else."""
+SIGNS = "+=", "→"
+"""Without these, a log entry would mean something else."""
 
 WORD = 8
 """How far the word around a difference is kept, in characters to each side."""

@@ -24,8 +24,8 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from widgets.text.commands import command_text
-from widgets.text.format import clip, printable
+from widgets.text.commands import command_text, commands_text
+from widgets.text.format import clip, printable, shorten
 from widgets.text.reasons import reason_suffix, reason_text
 
 LONGEST_VALUE, MOST_FIELDS = 120, 12
@@ -125,7 +125,8 @@ def _known_fields(message: Message) -> str:
 
 
 def _opaque_commands(message: Opaque) -> str:
-    named = [command_text(it.operation if it else None, 12) for it in first_commands(message)]
+    commands = [it.operation if it else None for it in first_commands(message)]
+    named = [command_text(command, 12, commands) for command in commands]
     if not named:
         return ""
     rest = len(message.body.get("_terms", ())) - len(named)
@@ -161,14 +162,14 @@ def entries_text(entries: tuple[Entry, ...]) -> str:
     """The entries of an AppendEntries: the first commands, and how many more."""
     if not entries:
         return "heartbeat"
-    named = ", ".join(command_text(entry.command, 12) for entry in entries[:3])
+    named = commands_text([entry.command for entry in entries[:3]])
     rest = f" and {len(entries) - 3} more" if len(entries) > 3 else ""
     return f"AppendEntries {named}{rest}"
 
 
 def client_reply(reply: ClientReply) -> str:
     if reply.reason is None or reply.is_answer:
-        value = f", value {clip(reply.value, 40)}" if reply.value is not None else ""
+        value = f", value {shorten(reply.value, 40)}" if reply.value is not None else ""
         return (
             f"answers {'ok' if reply.ok else 'failed'}{reason_suffix(reply.reason)}{value}, "
             f"index {reply.index}"

@@ -67,15 +67,10 @@ export const ENTRY = {
 
 export const STORES = {
   title: "kvStore",
-  about: "Each server's key–value store. A dash: the key is absent. Green: just changed.",
+  about: "Each server's key–value store. A dash: the key is absent. Blue: just changed.",
   find: "Find a key",
   next: "Show the next keys",
   back: "Back",
-  /** @param {number} count @param {string} ahead */
-  differ: (count, ahead) =>
-    `${count.toLocaleString("en")} ${count === 1 ? "key differs" : "keys differ"} from ${ahead}`,
-  /** @param {string} ahead */
-  ahead: (ahead) => `${ahead} has applied the most entries.`,
   /** @param {number} count @param {number} differing */
   more: (count, differing) =>
     `${count.toLocaleString("en")} more, ${differing ? `${differing.toLocaleString("en")} different` : "all equal"}`,
@@ -83,9 +78,20 @@ export const STORES = {
   value: (key, value) => (value === null ? `${key} is absent` : `${key} = ${value}`),
   /** @param {number} count */
   notInPage: (count) => `This page has only ${count} keys of each moment. The lab shows them all.`,
-  crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
-  /** @param {StoreHeading} server */
-  applied: ({ id, applied }) => `${id} has applied its log up to entry ${applied}.`,
+  conditions: {
+    current: "",
+    behind: "It has yet to apply the latest committed entries, which is normal.",
+    stale:
+      "A stale store is behind, and cut off from the leader " +
+      "or missing an entry that is older than an election timeout.",
+    diverged: "Diverged stores differ in a way that lag does not explain. Raft never allows this.",
+    crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
+  },
+  /** @param {StoreHeading} server @returns {string} */
+  condition: ({ id, applied, condition }) =>
+    condition === "crashed"
+      ? STORES.conditions.crashed
+      : `${id} has applied its log up to entry ${applied}. ${STORES.conditions[condition]}`.trim(),
   noMatch: "No such key.",
   empty: "No running server has a key.",
 };

@@ -46,3 +46,14 @@ def test_a_search_ignores_case():
     table = KvTable()
     table.handle_locally({"type": "FilterKeys", "text": "Y"})
     assert [it["key"] for it in table.view_state(Frame(view=split_brain()))["keys"]] == ["y"]
+
+
+def test_long_keys_and_values_that_differ_look_different_in_the_static_picture():
+    def store(state: str) -> Map[str, str]:
+        job = f"kind: Job, version: v1, state: {state}, owner: the billing team"
+        return Map({f"/registry/services/{it}/shop-system/dns": job for it in ("ends", "specs")})
+
+    servers = server("S1", kv_store=store("running")), server("S2", kv_store=store("waiting"))
+    svg = stores_svg(cluster_view(*servers))
+    for word in ("ends", "specs", "running", "waiting", "diverged"):
+        assert word in svg

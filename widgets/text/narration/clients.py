@@ -3,7 +3,7 @@
 from raftcore.vocabulary import events
 from raftcore.vocabulary.commands import Get, ReadMode
 from widgets.text.commands import command_text
-from widgets.text.format import clip
+from widgets.text.format import shorten
 from widgets.text.narration.moment import EventContext, Narration
 
 READS = {
@@ -15,15 +15,15 @@ READS = {
 
 def completed(event: events.Completed, context: EventContext) -> Narration:
     """A client knows the outcome of its command, or has given up."""
-    what = clip(command_text(event.command), 40)
+    what = command_text(event.command, 18)
     if event.ok is None:
         text = (
             f"{event.client} gives up after {event.latency_ms:,.0f} ms: "
             f"nobody told it whether “{what}” was carried out. §8"
         )
     elif isinstance(event.command, Get):
-        value = "has no value" if event.value is None else f"is {clip(event.value, 30)}"
-        text = f"{event.client} is told that {clip(event.command.key, 30)} {value}. §8"
+        value = "has no value" if event.value is None else f"is {shorten(event.value, 30)}"
+        text = f"{event.client} is told that {shorten(event.command.key, 30)} {value}. §8"
     else:
         outcome = "was carried out" if event.ok else "failed and changed nothing"
         text = f"{event.client} is told that “{what}” {outcome}. §8"
@@ -32,7 +32,7 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
 
 def invoked(event: events.Invoked, context: EventContext) -> Narration:
     sent = next(iter(context.later(events.MessageSent, event.client)), None)
-    what = clip(command_text(event.command), 40)
+    what = command_text(event.command, 18)
     if sent is None:
         return Narration(f"{event.client} wants to {what}. §8", (event.client,))
     return Narration(

@@ -26,7 +26,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import Reason
 from widgets.text.commands import command_text
-from widgets.text.format import clip
 from widgets.text.messages import message_name
 from widgets.text.narration.moment import EventContext, Narration
 
@@ -215,7 +214,7 @@ def sent(event: events.MessageSent, context: EventContext) -> Narration:
             (event.source,),
         )
     if isinstance(event.message, ClientRequest):
-        what = clip(command_text(event.message.command), 40)
+        what = command_text(event.message.command, 18)
         return Narration(
             f"{event.source} asks {event.target} to {what}. §8",
             (event.source, event.target),

@@ -17,7 +17,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import Reason
 from widgets.text.commands import command_text
-from widgets.text.format import clip
 from widgets.text.narration.moment import EventContext, Narration, count_text, entries_text
 from widgets.text.quorums import quorums, tally
 
@@ -181,7 +180,7 @@ def _command(entry: Entry) -> str:
         return "a configuration"
     if isinstance(entry.command, OpenSession):
         return f"a session for {entry.client_id}"
-    return f"{entry.client_id}'s “{clip(command_text(entry.command), 30)}”"
+    return f"{entry.client_id}'s “{command_text(entry.command, 18)}”"
 
 
 def synced(event: events.Synced, context: EventContext) -> Narration:

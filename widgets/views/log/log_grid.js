@@ -6,7 +6,7 @@ import { defineView } from "../../js/runtime.js";
 import { COMPACT_FROM, NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
 import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
 import { fitColumns, foldWidth, rankFrom } from "./log_columns.js";
-import { columnKey, entryWidth, fateClass, sharedKey, updateLogRow } from "./log_row.js";
+import { allTexts, columnKey, entryWidth, fateClass, sharedKey, updateLogRow } from "./log_row.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { Column } from "./log_columns.js" */
@@ -169,7 +169,9 @@ function updateHead(head, column, grid) {
   const hasRoom = !grid.isCompact || width >= COMPACT_HEAD_PX;
   setAttributes(head, { style: widthStyle(width), title: copies ? LOG.copies(copies) : null });
   setAttributes(index, { text: first === last ? `${first}` : `${first}–${last}` });
-  setAttributes(key, { text: isFold ? "" : rows.fit(sharedKey(first, grid), width) });
+  setAttributes(key, {
+    text: isFold ? "" : rows.fit(sharedKey(first, grid), width, allTexts(grid)),
+  });
   setAttributes(count, {
     text: copies && hasRoom ? `${copies.count} of ${copies.voters}` : "",
     class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",

@@ -62,6 +62,22 @@ function linesOf([term, key, value], index, grid) {
   ];
 }
 
+/** @type {WeakMap<Grid, string[]>} */
+const textsOfGrids = new WeakMap();
+
+/** The keys and values, which must look different when shortened. @param {Grid} grid */
+export function allTexts(grid) {
+  let texts = textsOfGrids.get(grid);
+  if (!texts) {
+    texts = grid.state.ranked.flatMap((index) => {
+      const lines = entriesAt(index, grid.state).flatMap((entry) => linesOf(entry, index, grid));
+      return [sharedKey(index, grid), ...lines.map(({ text }) => text)];
+    });
+    textsOfGrids.set(grid, texts);
+  }
+  return texts;
+}
+
 /** The width in which all entries of an index can be read. @param {number} index @param {Grid} grid */
 export function entryWidth(index, grid) {
   const lines = entriesAt(index, grid.state).flatMap((entry) => linesOf(entry, index, grid));
@@ -188,7 +204,9 @@ function updateEntry(cell, { first: index, width }, server, grid) {
   const lines = entry ? linesOf(entry, index, grid) : [];
   const texts = [
     entry && `${entry[0] || "?"}`,
-    ...lines.map(({ text, weight, margin }) => grid.rows.fit(text, width - margin, weight)),
+    ...lines.map(({ text, weight, margin }) =>
+      grid.rows.fit(text, width - margin, allTexts(grid), weight),
+    ),
   ];
   for (const [place, node] of [...box.children].entries())
     setAttributes(node, { text: texts[place] ?? "" });

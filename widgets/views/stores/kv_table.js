@@ -15,6 +15,7 @@ const NARROWEST_PX = 64;
 const READABLE_PX = 130;
 const WIDEST_PX = 184;
 const PADDING_PX = 10;
+const STANDING_SCALE = 0.8; // its small, narrow type against the measured one
 
 /** @type {WeakMap<Element, number>} */
 const highlightTimers = new WeakMap();
@@ -81,18 +82,27 @@ class KvTable {
     this.draw(isSameList && before.discontinuity === state.discontinuity);
   }
 
+  /** How much wider than usual the names' column is, for stores that are far behind. */
+  get extraWidth() {
+    const { state, rows } = this;
+    const widths = state.servers.map(
+      ({ id, standing }) => rows.measure(`${id} `, 600) + STANDING_SCALE * rows.measure(standing),
+    );
+    return Math.max(0, Math.ceil(Math.max(...widths)) + 2 - NAME_PX);
+  }
+
   /** The most important keys that fit. @returns {Column[]} */
   arrange() {
     const { state, rows } = this;
     const fitting = new Map();
-    let room = rows.room;
+    let room = rows.room - this.extraWidth;
     // two keys if both can be read, and otherwise one
-    const half = Math.max(rows.room / 2, Math.min(rows.room, READABLE_PX));
+    const half = Math.max(room / 2, Math.min(room, READABLE_PX));
     const widest = Math.floor(Math.min(WIDEST_PX, half));
     for (const place of state.ranked.slice(this.skip - state.skip)) {
       const { key, values } = state.keys[place];
       const needed = Math.max(
-        rows.measure(`≠ ${key}`, 600),
+        rows.measure("≠ ", 600) + rows.measure(key, 600),
         ...values.map(([text]) => rows.measure(text)),
       );
       const width = Math.min(Math.max(NARROWEST_PX, needed + PADDING_PX), widest);
@@ -108,11 +118,15 @@ class KvTable {
     const { state, rows } = this;
     if (!state || !rows.room) return;
     const keys = this.arrange();
+    const names = state.keys.map(({ key }) => key);
     const columns = ["name", ...keys, "rest"];
     reconcile(rows.head, columns, columnKey, makeHead, (head, column) => {
+      if (column === "name") setAttributes(head, { style: widthStyle(NAME_PX + this.extraWidth) });
       if (typeof column === "string") return;
       const { key, width } = column;
-      const text = rows.fit(differs(column) ? `≠ ${key}` : key, width - PADDING_PX, 600);
+      const sign = differs(column) ? "≠ " : "";
+      const room = width - PADDING_PX - rows.measure(sign, 600);
+      const text = sign + rows.fit(key, room, names, 600);
       setAttributes(head, { text, style: widthStyle(width) });
     });
     reconcile(
@@ -121,8 +135,7 @@ class KvTable {
       (server) => server.id,
       (server) => html("tr", { "data-store": server.id }),
       (row, server) => {
-        const title = server.alive ? STORES.applied(server) : STORES.crashed;
-        setAttributes(row, { class: server.alive ? null : "rl-crashed", title });
+        setAttributes(row, { class: `rl-${server.condition}`, title: STORES.condition(server) });
         reconcile(
           row,
           columns,
@@ -130,8 +143,7 @@ class KvTable {
           (column) => makeCell(column, server),
           (cell, column) => {
             if (typeof column !== "string") this.updateValue(cell, column, server, mayHighlight);
-            else if (column === "name")
-              setAttributes(cell.children[1], { text: server.alive ? "" : "crashed" });
+            else if (column === "name") setAttributes(cell.children[1], { text: server.standing });
           },
         );
       },
@@ -142,14 +154,15 @@ class KvTable {
 
   /** @param {Column[]} keys */
   drawFoot(keys) {
-    const { total, differing, filter, ahead } = this.state;
+    const { total, differing, filter, trouble, servers } = this.state;
     const more = total - keys.length;
     const none = filter ? STORES.noMatch : STORES.empty;
-    const text = differing ? STORES.differ(differing, ahead) : "";
+    const isDiverged = servers.some(({ condition }) => condition === "diverged");
+    const worst = isDiverged ? "diverged" : "stale";
     setAttributes(this.legend, {
-      text: total ? text : none,
-      title: differing ? STORES.ahead(ahead) : null,
-      class: differing ? "rl-key" : null,
+      text: total ? trouble : none,
+      title: trouble ? STORES.conditions[worst] : null,
+      class: total && trouble ? `rl-key rl-${worst}` : null,
     });
     this.rows.foot.classList.toggle("rl-paged", more > 0);
     setAttributes(this.more, { text: STORES.more(more, differing - keys.filter(differs).length) });
@@ -166,16 +179,18 @@ class KvTable {
     const [box] = cell.children;
     const number = cells[this.state.servers.indexOf(server)];
     const [text, whole] = values[number];
-    const title = server.alive ? STORES.value(key, whole === "" ? text : whole) : null;
+    const isAlive = server.condition !== "crashed";
+    const labels = values.map(([label]) => label);
+    const title = isAlive ? STORES.value(key, whole === "" ? text : whole) : null;
     const before = box.getAttribute("title");
     // a key that only comes into view has not changed
     const isNew = before ? before !== title : values.length > 1 && number === 0;
     if (mayHighlight && title && isNew) highlight(cell);
     setAttributes(cell, { class: number ? "rl-differs" : null });
     setAttributes(box, {
-      ...buttonRole(box, server.alive && `${server.id}: ${title}`),
+      ...buttonRole(box, isAlive && `${server.id}: ${title}`),
       title,
-      text: server.alive ? this.rows.fit(text, width - PADDING_PX) : "",
+      text: isAlive ? this.rows.fit(text, width - PADDING_PX, labels) : "",
     });
   }
 
@@ -197,7 +212,7 @@ function columnKey(column) {
 /** @param {Column | string} column */
 function makeHead(column) {
   if (typeof column !== "string") return html("th", { scope: "col", title: column.key });
-  const name = { scope: "col", class: "rl-name", title: STORES.about, style: widthStyle(NAME_PX) };
+  const name = { scope: "col", class: "rl-name", title: STORES.about };
   return column === "name" ? html("th", name, STORES.title) : html("td");
 }
 

@@ -1,5 +1,6 @@
 """The key-value stores: a row for each server, and a column for each of the most important keys."""
 
+from collections.abc import Iterable
 from itertools import islice
 
 from raftcore.trace.run import Run
@@ -7,18 +8,17 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import MAX_KEY_BYTES
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.stores import MAX_KEYS, StoreKeys, most_advanced
+from widgets.models.stores import MAX_KEYS, StoreKeys
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
-from widgets.text.commands import value_text
 from widgets.text.format import LONGEST_DETAIL, shorten
 from widgets.views.base import View
-from widgets.views.stores.state import KeyState, StoresState
+from widgets.views.stores.state import KeyState, StoreHeading, StoresState
 from widgets.views.stores.stores_svg import stores_svg
 
 
 class KvTable(View):
-    """Each server's key-value store, with the keys that differ between servers first.
+    """Each server's key-value store and how far it is behind, with the keys that differ first.
 
     Args:
         run: The cluster or recording to follow. Only a lab omits it, for its own views.
@@ -58,34 +58,45 @@ def stores_state(
     keys.follow(view)
     ranked = list(islice(keys.ranked(), skip, skip + count))
     shown = sorted(ranked)  # this order rarely changes, which keeps an exported page small
-    ahead, servers = most_advanced(view), list(view.servers.values())
+    servers = list(view.servers.values())
     return {
-        "servers": [{"id": it.id, "alive": it.alive, "applied": it.last_applied} for it in servers],
-        "keys": [key_column(key, keys, servers, ahead) for key in shown],
+        "servers": [store_heading(it, keys) for it in servers],
+        "keys": [key_column(key, keys, servers) for key in shown],
         "ranked": [shown.index(key) for key in ranked],
         "skip": skip,
         "total": len(keys.all),
         "differing": len(keys.differing),
-        "ahead": ahead.id,
+        "trouble": keys.trouble_text(),
     }
 
 
-def key_column(key: str, keys: StoreKeys, servers: list[ServerView], ahead: ServerView) -> KeyState:
+def store_heading(server: ServerView, keys: StoreKeys) -> StoreHeading:
+    standing = keys.standings[server.id]
+    return {
+        "id": server.id,
+        "applied": server.last_applied,
+        "condition": standing.condition,
+        "standing": standing.text,
+    }
+
+
+def key_column(key: str, keys: StoreKeys, servers: list[ServerView]) -> KeyState:
     """One key. Most servers have the same value, so each distinct value is sent once."""
-    numbers = {ahead.kv_store.get(key): 0}
+    numbers = {keys.reference.kv_store.get(key): 0}
     cells = [0] * len(servers)
     if keys.differs(key):
         cells = [
             numbers.setdefault(it.kv_store.get(key), len(numbers)) if it.alive else 0
             for it in servers
         ]
-    values = [(value_text(it), it if key == keys.text else detail(it)) for it in numbers]
+    labels = keys.labels(key)
+    values = [(labels[it], it if key == keys.text else detail(it, numbers)) for it in numbers]
     return {"key": key, "cells": cells, "values": values}
 
 
-def detail(value: str | None) -> str | None:
+def detail(value: str | None, others: Iterable[str | None]) -> str | None:
     """What a click on a value shows."""
     if value is None or len(value) <= LONGEST_DETAIL:
         return value
     note = f"To see all {len(value):,} characters, search for this key in the lab."
-    return f"{shorten(value, LONGEST_DETAIL)}\n{note}"
+    return f"{shorten(value, LONGEST_DETAIL, filter(None, others))}\n{note}"

@@ -3,20 +3,22 @@
 from typing import NotRequired, TypedDict
 
 from raftcore.vocabulary.basic_types import Index, ServerId
+from widgets.models.stores import Condition
 
 
 class StoreHeading(TypedDict):
-    """The heading of a server's row."""
+    """The heading of a server's row. standing: such as "4 behind", or ""."""
 
     id: ServerId
-    alive: bool
     applied: Index
+    condition: Condition
+    standing: str
 
 
 class KeyState(TypedDict):
     """A key's column.
 
-    values: each as a label and in full (None: absent). The first is that of the server `ahead`.
+    values: each as a label and in full (None: absent). The first is that of the reference server.
     cells: for each server, a position in `values`.
     """
 
@@ -30,7 +32,7 @@ class StoresState(TypedDict):
 
     ranked: positions in `keys`, the most important first.
     total, differing: how many keys contain the filter, and how many of those differ.
-    ahead: the server that has applied most. filter: absent in an exported page.
+    trouble: a remark on diverged or stale stores, or "". filter: absent in an exported page.
     discontinuity: counts the jumps in time and from run to run.
     """
 
@@ -40,6 +42,6 @@ class StoresState(TypedDict):
     skip: int
     total: int
     differing: int
-    ahead: ServerId
+    trouble: str
     filter: NotRequired[str]
     discontinuity: NotRequired[int]

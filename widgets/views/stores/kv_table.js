@@ -15,6 +15,7 @@ const NARROWEST_PX = 64;
 const READABLE_PX = 130;
 const WIDEST_PX = 184;
 const PADDING_PX = 10;
+const USUAL_STANDING = "1 behind".length; // this fits, so the usual lag moves no column
 const STANDING_SCALE = 0.8; // its small, narrow type against the measured one
 
 /** @type {WeakMap<Element, number>} */
@@ -85,7 +86,8 @@ class KvTable {
   /** How much wider than usual the names' column is, for stores that are far behind. */
   get extraWidth() {
     const { state, rows } = this;
-    const widths = state.servers.map(
+    const long = state.servers.filter(({ standing }) => standing.length > USUAL_STANDING);
+    const widths = long.map(
       ({ id, standing }) => rows.measure(`${id} `, 600) + STANDING_SCALE * rows.measure(standing),
     );
     return Math.max(0, Math.ceil(Math.max(...widths)) + 2 - NAME_PX);

@@ -6,11 +6,13 @@
 - Client histories: `linearizability`.
 - Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties
   that it has exercised.
-- `fates` says whether an entry can still be lost, and `winners` who can win an election.
-- `explain` answers why an entry is not committed, why there is no leader, and similar questions.
+- `fates` says whether an entry can still be lost.
+- `explain` answers why an entry is not committed, why there is no leader, who can win an election,
+  and similar questions.
 """
 
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.checks.explain.winners import can_win
 from raftcore.checks.fates import Fate, committed_as, entry_fate, fate_text
 from raftcore.checks.linearizability import (
     LinearizabilityResult,
@@ -20,7 +22,6 @@ from raftcore.checks.linearizability import (
     history,
 )
 from raftcore.checks.violation import Violation
-from raftcore.checks.winners import can_win
 
 __all__ = [
     "Fate",

@@ -6,7 +6,6 @@ assume Raft's own rules and honest disks; otherwise there are none.
 
 from enum import StrEnum
 
-from raftcore.checks.explain.connectivity import is_running
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -152,7 +151,7 @@ def _electable(view: ClusterView) -> list[ServerView]:
             server.configuration, {voter.id for voter in servers if voter.log.end <= server.log.end}
         )
     ]
-    return sorted(electable, key=lambda server: not is_running(server))
+    return sorted(electable, key=lambda server: server.paused or not server.alive)
 
 
 def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[ServerView]:

@@ -10,6 +10,7 @@ from contextlib import suppress
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.checks.explain.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     NotConverged,
@@ -21,7 +22,6 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     works_off_backlog,
 )
-from raftcore.checks.liveness.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.checks.liveness.overdue import gave_up
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.sim_client import SubmittedCommand

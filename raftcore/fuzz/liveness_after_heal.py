@@ -5,6 +5,7 @@ clients are answered (§9.3).
 from collections.abc import Collection
 from contextlib import suppress
 
+from raftcore.checks.explain.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.checks.liveness.convergence import (
     CONVERGENCE,
     CONVERGING,
@@ -14,7 +15,6 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     still_catches_up,
 )
-from raftcore.checks.liveness.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.cluster.cluster import Cluster
 from raftcore.fuzz.availability import (
     NOT_APPLICABLE,

@@ -11,7 +11,7 @@ from contextlib import suppress
 from itertools import permutations
 from random import Random
 
-from raftcore.checks.liveness.eligible_leaders import has_quorum_from
+from raftcore.checks.explain.eligible_leaders import has_quorum_from
 from raftcore.cluster.cluster import Cluster
 from raftcore.fuzz.liveness_after_heal import heal_all
 from raftcore.trace.view import LEADERSHIP, ClusterView

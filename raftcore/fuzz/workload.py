@@ -7,8 +7,8 @@ from random import Random
 
 from msgspec.structs import replace
 
+from raftcore.checks.explain.eligible_leaders import guarantees_leader
 from raftcore.checks.explain.timing import broadcast_ms
-from raftcore.checks.liveness.eligible_leaders import guarantees_leader
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.rulebook import Rulebook

@@ -7,7 +7,7 @@ import pytest
 from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Rules
-from raftcore.checks.liveness.eligible_leaders import guarantees_leader, has_reliable_network
+from raftcore.checks.explain.eligible_leaders import guarantees_leader, has_reliable_network
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.abstract_states import abstract_states

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority, refuse_everything
+from raftcore.checks.explain.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
-from raftcore.checks.liveness.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.consensus.extensions.reads import answer_read
 from raftcore.consensus.replication import (
     advance_commit_index,

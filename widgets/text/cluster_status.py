@@ -14,8 +14,8 @@ from raftcore.checks.explain.connectivity import (
     somebody_can_win,
 )
 from raftcore.checks.explain.election import SLOW_TIMER_MS, first_election_timeout
+from raftcore.checks.explain.winners import can_win
 from raftcore.checks.format import join_with_and
-from raftcore.checks.winners import can_win
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum

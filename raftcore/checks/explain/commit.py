@@ -13,6 +13,7 @@ from raftcore.checks.explain.connectivity import (
 from raftcore.checks.explain.election import why_no_leader
 from raftcore.checks.explain.node_reasons import ABOUT_COMMITS, recent_departure
 from raftcore.checks.explain.slow_parts import bad_link, slow_disk
+from raftcore.checks.fates import Fate, entry_fate, fate_text
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -50,8 +51,17 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
     holder = _holder(view, index, server)
     if holder.is_opaque:
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
+    fate = entry_fate(view, holder.id, index)
     if holder.alive and holder.commit_index >= index:
-        return f"Entry {index} is committed, and {holder.id} knows it. §5.3"
+        known = f"Entry {index} is committed, and {holder.id} knows it. §5.3"
+        if fate is Fate.SKIPPED:
+            return f"{known} {fate_text(view, holder.id, index)} Thesis 6.3"
+        return known
+    if fate is Fate.WILL_BE_OVERWRITTEN:
+        return (
+            "Never: it conflicts with an entry that every later leader will have. "
+            f"{fate_text(view, holder.id, index)} §5.3, §5.4.1"
+        )
     informed = next(
         (
             other
@@ -62,10 +72,30 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
     )
     if informed:
         return _committed_elsewhere(view, holder, informed, index)
+    waits = _what_it_waits_for(view, holder, index, fate)
+    leader = view.latest_leader
+    is_ordinary = (
+        leader and leader.id == view.leader and leader.current_term == _term(holder, index)
+    )
+    if fate is None or is_ordinary:
+        return waits
+    return f"{fate_text(view, holder.id, index)} {waits}"
+
+
+def _what_it_waits_for(
+    view: ClusterView, holder: ServerView, index: Index, fate: Fate | None
+) -> str:
+    """Explain an entry that no running server knows to be committed."""
     if holder.alive and holder in view.leaders:
         return _not_counted_by_leader(view, holder, index)
     leader, term = view.latest_leader, _term(holder, index)
-    if (leader is None or leader.current_term < term) and _may_be_committed(view, holder, index):
+    needs_leader = leader is None or leader.current_term < term
+    if needs_leader and fate in (Fate.COMMITTED, Fate.SKIPPED):
+        return (
+            "A crash loses only the volatile commitIndex (Figure 2), which the next leader "
+            f"will restore. {why_no_leader(view)}"
+        )
+    if needs_leader and fate is None and _may_be_committed(view, holder, index):
         return (
             f"No running server knows whether entry {index} of {holder.id} is committed: "
             "commitIndex is volatile and lost in a crash "
@@ -83,7 +113,8 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
         return (
             f"{paused_prefix(leader)}Entry {index} of {holder.id} (term {term}) is not in the log "
             f"of {leader.id}, the leader of term "
-            f"{leader.current_term}; {holder.id} will delete it. §5.3"
+            f"{leader.current_term}; {holder.id} will delete it if that leader's entries "
+            "reach it. §5.3"
         )
     return _not_counted_by_leader(view, leader, index)
 

@@ -90,11 +90,11 @@ def reachable_voters(
 
 def somebody_can_win(view: ClusterView) -> bool:
     """Whether a running server can be elected while links and servers stay as they are."""
-    return any(can_win(view, server) for server in view.servers.values())
+    return any(has_enough_support(view, server) for server in view.servers.values())
 
 
-def can_win(view: ClusterView, server: ServerView) -> bool:
-    """Whether a server can be elected.
+def has_enough_support(view: ClusterView, server: ServerView) -> bool:
+    """Whether a quorum that the server reaches would vote for it, with the logs as they are now.
 
     Each server counts votes by the latest configuration in its own log (§6).
     """

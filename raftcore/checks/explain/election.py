@@ -3,9 +3,9 @@
 from msgspec.structs import replace
 
 from raftcore.checks.explain.connectivity import (
-    can_win,
     clause,
     clauses_by_server,
+    has_enough_support,
     is_running,
     majority_needed,
     missing_voters,
@@ -19,6 +19,7 @@ from raftcore.checks.explain.node_reasons import ABOUT_ELECTIONS, recent_departu
 from raftcore.checks.explain.refusal import vote_refused
 from raftcore.checks.explain.slow_parts import slow_disk, slow_parts
 from raftcore.checks.explain.timing import timing_problem
+from raftcore.checks.explain.winners import can_win
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
@@ -54,8 +55,35 @@ def why_no_leader(view: ClusterView) -> str:
     )
     # a node may ignore check_quorum
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
-    sentences = filter(None, [timing_problem(config), slow_parts(view), now])
+    sentences = filter(None, [timing_problem(config), slow_parts(view), now, _who_can_win(view)])
     return " ".join(sentences) + recent_departure(view, ABOUT_ELECTIONS)
+
+
+def _who_can_win(view: ClusterView) -> str:
+    """Which servers can win and why the other running voters can't; "" if that is not certain."""
+    winners = can_win(view)
+    if not winners:
+        return ""
+    voters = [view.servers[name] for name in view.configuration.all_voters]
+    losers = [voter.id for voter in voters if is_running(voter) and voter.id not in winners]
+    each = "its log" if len(winners) == 1 else "each log"
+    text = f"{join_with_and(winners)} can win: a majority would find {each} up to date"
+    if losers:
+        text += f". {clauses_by_server(losers, lambda name: _why_cannot_win(view, name))}"
+    return f"{text}. §5.4.1"
+
+
+def _why_cannot_win(view: ClusterView, name: ServerId) -> str:
+    """Why a running server can't win, as a predicate that fits one server or several."""
+    server = view.servers[name]
+    configuration = server.configuration
+    if name not in configuration.all_voters:
+        return "can't, without the entry that grants a vote (§6)"
+    reached = reachable_voters(view, server, configuration)
+    if groups_without_majority(configuration, reached):
+        return "can't reach a majority"
+    ahead = [other for other in reached if view.servers[other].log.end > server.log.end]
+    return f"can't, since {clause(ahead, 'has a more up-to-date log')}"
 
 
 def _no_opaque_leader(view: ClusterView) -> str:
@@ -90,7 +118,7 @@ def _may_stand(view: ClusterView) -> list[ServerView]:
     voters = [
         server
         for server in view.servers.values()
-        if server.id in view.configuration.all_voters or can_win(view, server)
+        if server.id in view.configuration.all_voters or has_enough_support(view, server)
     ]
     return [
         server

@@ -1,7 +1,7 @@
 """Liveness: after faults end, or while a quorum stays connected, a leader, agreement and answers to
 clients come in bounded time.
 
-convergence.py has the conditions and their time limits, eligible_leaders.py decides when Raft
-guarantees a leader despite faults, and overdue.py applies both to a running cluster. Fuzzing checks
-liveness at the end of each run.
+convergence.py has the conditions and their time limits, explain/eligible_leaders.py decides when
+Raft guarantees a leader despite faults, and overdue.py applies both to a running cluster. Fuzzing
+checks liveness at the end of each run.
 """

@@ -5,6 +5,18 @@ from itertools import chain, pairwise, takewhile
 
 from msgspec.structs import replace
 
+from raftcore.checks.explain.eligible_leaders import (
+    all_healthy,
+    can_communicate,
+    eligible_leaders,
+    guarantees_leader,
+    has_disruptive_server,
+    has_reliable_network,
+    is_healthy,
+    may_lead_badly,
+    with_actual_delays,
+    with_fastest_clock,
+)
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
@@ -18,18 +30,6 @@ from raftcore.checks.liveness.convergence import (
     still_catches_up,
     unfinished_change,
     works_off_backlog,
-)
-from raftcore.checks.liveness.eligible_leaders import (
-    all_healthy,
-    can_communicate,
-    eligible_leaders,
-    guarantees_leader,
-    has_disruptive_server,
-    has_reliable_network,
-    is_healthy,
-    may_lead_badly,
-    with_actual_delays,
-    with_fastest_clock,
 )
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId

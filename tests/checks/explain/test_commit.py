@@ -150,8 +150,7 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
         )
     cluster.run_until(lambda view: view.servers[later].commit_index >= 2)
     assert why_not_committed(cluster.view, 2, "S2") == Mentions(
-        f"Never … index 2 … committed … term {view.servers[later].current_term} … S2 … delete "
-        "… entry … §5.3"
+        "Never … conflicts … Entry 2 of S1 and S2 … overwritten … C1 … waiting … §5.3"
     )
 
 
@@ -232,12 +231,8 @@ def test_a_crash_loses_the_commit_index() -> None:
     cluster.client("C1").set("x", "1")
     for name in cluster.server_ids:
         cluster.crash(name)
-    unknown = (
-        "No running server knows whether entry 2 of S1 is committed: "
-        "commitIndex is volatile and lost in a crash (Figure 2). The next "
-        "leader will find out. "
-    )
-    assert why_not_committed(cluster.view, 2) == f"{unknown}{why_no_leader(cluster.view)}"
+    unknown = "Entry 2 is committed … no running server knows … §5.4.1 … volatile … next leader … "
+    assert why_not_committed(cluster.view, 2) == Mentions(unknown + why_no_leader(cluster.view))
     cluster.restart("S1")
     assert why_not_committed(cluster.view, 2) == Mentions(
         f"{unknown}A leader … votes … 2 of 3 … S2 and S3 … crashed … §5.2"
@@ -259,7 +254,7 @@ def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
     restarted = next(at for at, event in enumerate(cluster.trace) if isinstance(event, Restarted))
     view = cluster.trace.view_after(restarted + 1)
     assert not view.configuration.members, "its configuration follows in the next event"
-    assert why_not_committed(view, 2) == Mentions("No … knows … entry 2 of S1 … committed")
+    assert why_not_committed(view, 2) == Mentions("Entry 2 is committed … no … knows")
 
 
 def test_a_leader_of_an_earlier_term_does_not_know_what_a_later_leader_committed() -> None:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Config
 from raftcore._support.persistent_map import Map
+from raftcore.checks.explain.eligible_leaders import with_actual_delays
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     CONVERGENCE,
@@ -18,7 +19,6 @@ from raftcore.checks.liveness.convergence import (
     answer_limit_ms,
     convergence_limit_ms,
 )
-from raftcore.checks.liveness.eligible_leaders import with_actual_delays
 from raftcore.checks.liveness.overdue import CATCH_UP_TIMEOUTS, overdue
 from raftcore.trace.view import ClusterView, OperationView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT

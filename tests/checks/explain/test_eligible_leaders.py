@@ -7,7 +7,7 @@ from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster
-from raftcore.checks.liveness.eligible_leaders import (
+from raftcore.checks.explain.eligible_leaders import (
     all_healthy,
     can_communicate,
     eligible_leaders,

@@ -9,8 +9,8 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
-from raftcore.checks.explain.connectivity import is_running
-from raftcore.checks.liveness.eligible_leaders import eligible_leaders
+from raftcore.checks.explain.connectivity import has_enough_support, is_running
+from raftcore.checks.explain.eligible_leaders import eligible_leaders
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
@@ -40,6 +40,11 @@ def can_win(view: ClusterView) -> tuple[ServerId, ...] | None:
     config = view.config
     replies_come_in_time = 2 * config.delay_ms[0] < config.election_timeout_ms[1]
     if view.entry_history is None or config.loss == 1 or not replies_come_in_time:
+        return None
+    # a server that is starting has not reported its configuration yet
+    if any(server.alive and server.timer_ms is None for server in view.servers.values()):
+        return None
+    if any(has_enough_support(view, leader) for leader in view.leaders):
         return None
     changing = _changing_logs(view)
     if changing and _membership_may_change(view):

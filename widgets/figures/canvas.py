@@ -19,6 +19,7 @@ Numbers: TypeAlias = NDArray[np.float64]
 Span: TypeAlias = tuple[float, float]
 
 GREY, RED = "#77838f", "#d0453b"  # readable on light and on dark
+GREEN = "#23964d"
 # Okabe and Ito's; they read on light and on dark
 BLUE, ORANGE, PINK = "#56b4e9", "#e69f00", "#cc79a7"
 FAINT = "rgba(119, 131, 143, 0.35)"

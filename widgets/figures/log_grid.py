@@ -7,13 +7,14 @@ from typing import ClassVar
 import pandas as pd
 from msgspec import Struct
 
+from raftcore.checks.fates import Fate
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
-from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
+from widgets.figures.canvas import GREEN, GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
     CELL_FONT,
     HEADINGS,
@@ -31,7 +32,14 @@ from widgets.figures.panels import (
     static_figure,
 )
 from widgets.models.log_layout import Cell, Column, fit_columns, row_cells
-from widgets.models.logs import holds, overwritten_from, with_saved_logs
+from widgets.models.logs import (
+    fate_sentence,
+    holds,
+    marked_fates,
+    overwritten_from,
+    ranked_indexes,
+    with_saved_logs,
+)
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text
@@ -44,6 +52,14 @@ STATES = {
     False: "not known to be committed",
     None: "a crashed server does not know what is committed",
 }
+LEGENDS = {
+    Fate.WILL_BE_OVERWRITTEN: "red: will be overwritten",
+    Fate.SAFE: "green: safe",
+    Fate.SKIPPED: "solid grey: skipped as a repeat",
+}
+"""The fates that have a border of their own."""
+
+DASHED = "3px,2px"
 
 
 def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = None) -> Figure:
@@ -52,6 +68,10 @@ def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = No
     A cell shows the key above the value; hover over it for the whole command. Its colour and the
     number in its corner give the term. It is filled if the server knows that the entry is
     committed, dashed if not, and pale without a border if the server is crashed.
+
+    An entry that will be overwritten has a red border, and one that is safe, although no running
+    server knows it to be committed, has a green one. A command that will be overwritten, or was
+    skipped as a repeat, is struck through. A sentence below the logs explains the main mark.
 
     Args:
         run: A cluster or a recording.
@@ -84,20 +104,24 @@ class LogCell(Struct, frozen=True):
 
 
 class Placed(Struct, frozen=True):
-    """A cell in the row of its server."""
+    """A cell in the row of its server. fate: None unless it is worth a mark."""
 
     row: int
     server: ServerView
     cell: Cell
+    fate: Fate | None
 
     @property
     def committed(self) -> bool | None:
         return self.cell.last <= self.server.commit_index if self.server.alive else None
 
     @property
+    def is_filled(self) -> bool:
+        return self.cell.is_entry and bool(self.committed) and self.fate is not Fate.SKIPPED
+
+    @property
     def ink(self) -> str:
-        is_filled = self.cell.is_entry and self.committed
-        return term_colours(self.server.log[self.cell.last].term)[1] if is_filled else GREY
+        return term_colours(self.server.log[self.cell.last].term)[1] if self.is_filled else GREY
 
 
 class Logs(Panel):
@@ -113,31 +137,34 @@ class Logs(Panel):
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> Drawing:
         view = with_saved_logs(frame.view)
         is_applied = view.is_opaque and not view.has_saved_logs
-        servers, lost = list(view.servers.values()), overwritten_from(view)
+        servers = list(view.servers.values())
         columns = self._columns = fit_columns(view, room.characters, self._first)
-        cells = [
-            Placed(row, server, cell)
-            for row, server in enumerate(servers)
-            for cell in row_cells(server, columns)
-        ]
+        cells = list(_placed(view, columns))
         entries = [it for it in cells if it.cell.is_entry]
         folds = [it for it in cells if not it.cell.is_entry]
-        doomed = [it for it in cells if it.cell.last >= lost.get(it.server.id, inf)]
+        marked = {fate: [it for it in cells if it.fate is fate] for fate in LEGENDS}
         unsure = [
-            it for it in cells if it.cell.stripes and it.committed is False and it not in doomed
+            it
+            for it in cells
+            if it.cell.stripes and it.committed is False and it.fate not in LEGENDS
         ]
-        legend = "dashed: not known to be committed" + "; red: will be overwritten" * bool(lost)
+        legend = [f"dashed: {STATES[False]}", *(LEGENDS[fate] for fate in LEGENDS if marked[fate])]
+        notes = ["; ".join(legend)]
+        if sentence := fate_sentence(view, ranked_indexes(view, self._first)):
+            notes.append(sentence[1])
         return Drawing(
             title="<b>Applied entries</b>" if is_applied else "<b>Logs</b>",
-            notes=[] if is_applied else [legend],
+            notes=[] if is_applied else notes,
             height_px=room.scaled(ROW_PX) * len(servers),
             traces=[
                 boxes("entries", [_entry(it) for it in entries], 2 * HALF_HEIGHT),
                 boxes("folds", [box for it in folds for box in _fold(it)], 1.6 * HALF_HEIGHT),
                 _texts("terms", [_term(it) for it in entries], room.text_px - 2),
                 _texts("commands", [_label(it) for it in cells], room.text_px),
-                _dashes(STATES[False], unsure, GREY, 1),
-                _dashes("will be overwritten", doomed, RED, 2),
+                _borders(STATES[False], unsure, GREY, 1, DASHED),
+                _borders("will be overwritten", marked[Fate.WILL_BE_OVERWRITTEN], RED, 2, DASHED),
+                _borders("safe", marked[Fate.SAFE], GREEN, 2, "solid"),
+                _borders("skipped", marked[Fate.SKIPPED], GREY, 1, "solid"),
             ],
             xaxis={
                 "range": [0, row_length(sum(it.width for it in columns), room)],
@@ -156,6 +183,17 @@ class Logs(Panel):
             "committed": "boolean",
         }
         return cell_table(view, _cells(view, self._columns), types)
+
+
+def _placed(view: ClusterView, columns: list[Column]) -> Iterator[Placed]:
+    overwritten = overwritten_from(view)
+    fates = marked_fates(view, [column.first for column in columns if not column.is_fold])
+    for row, server in enumerate(view.servers.values()):
+        for cell in row_cells(server, columns):
+            fate = fates.get((server.id, cell.last))
+            if cell.last >= overwritten.get(server.id, inf):  # also in a fold
+                fate = Fate.WILL_BE_OVERWRITTEN
+            yield Placed(row, server, cell, fate if cell.stripes else None)
 
 
 def _cells(view: ClusterView, columns: list[Column]) -> list[LogCell]:
@@ -187,7 +225,9 @@ def _entry(placed: Placed) -> Box:
         f"{server.id}, index {index:,}, term {term or 'unknown'}<br>"
         f"{plain(command_text(server.log[index].command, LONGEST))}<br>{STATES[placed.committed]}"
     )
-    return Box(placed.row, left, right, "", hover, fill if placed.committed else pale(fill, 0.16))
+    if placed.fate:
+        hover += f"<br>fate: {placed.fate.value}"
+    return Box(placed.row, left, right, "", hover, fill if placed.is_filled else pale(fill, 0.16))
 
 
 def _fold(placed: Placed) -> Iterator[Box]:
@@ -208,8 +248,13 @@ def _term(placed: Placed) -> Box:
 
 
 def _label(placed: Placed) -> Box:
-    column, text = placed.cell.column, "<br>".join(map(plain, filter(None, placed.cell.lines)))
-    return Box(placed.row, column.left, column.left + column.width, text, ink=placed.ink)
+    column = placed.cell.column
+    lines = [plain(line) for line in placed.cell.lines if line]
+    if placed.cell.is_entry and placed.fate in (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED):
+        lines = [f"<s>{line}</s>" for line in lines]
+    text = "<br>".join(lines)
+    y = placed.row + 0.03  # plotly sets two lines a little high
+    return Box(y, column.left, column.left + column.width, text, ink=placed.ink)
 
 
 def _texts(name: str, shown: list[Box], size: float) -> Trace:
@@ -225,7 +270,7 @@ def _texts(name: str, shown: list[Box], size: float) -> Trace:
     return Trace(name, style, data)
 
 
-def _dashes(name: str, cells: list[Placed], colour: str, width: int) -> Trace:
+def _borders(name: str, cells: list[Placed], colour: str, width: int, dash: str) -> Trace:
     """The cells' borders as lines, since plotly can't dash a bar's border."""
     x, y = list[float | None](), list[float | None]()
     for placed in cells:
@@ -233,6 +278,6 @@ def _dashes(name: str, cells: list[Placed], colour: str, width: int) -> Trace:
         top, bottom = placed.row - HALF_HEIGHT, placed.row + HALF_HEIGHT
         x += [left, right, right, left, left, None]
         y += [top, top, bottom, bottom, top, None]
-    line = {"color": colour, "width": width, "dash": "3px,2px"}
+    line = {"color": colour, "width": width, "dash": dash}
     style = {"type": "scatter", "mode": "lines", "line": line, "hoverinfo": "skip"}
     return Trace(name, style, {"x": x, "y": y})

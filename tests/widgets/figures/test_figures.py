@@ -261,7 +261,31 @@ def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
 def test_the_log_grid_marks_the_entries_that_will_be_lost():
     figure = log_grid(two_leaders())
     assert {round(y) for y in trace(figure, "will be overwritten").y if y is not None} == {0, 1}
-    assert {"city<br>Berlin", "mykey<br>myvalue"} <= set(trace(figure, "commands").text)
+    assert {"<s>city</s><br><s>Berlin</s>", "mykey<br>myvalue"} <= set(
+        trace(figure, "commands").text
+    )
+
+
+def test_the_log_grid_marks_a_safe_entry_only_once_its_leader_has_crashed():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client("C1").set("city", "Berlin")
+    assert not trace(log_grid(cluster), "safe").y
+    cluster.crash(cluster.leader)
+    figure = log_grid(cluster)
+    assert {round(y) for y in trace(figure, "safe").y if y is not None} == {0, 1, 2}
+    assert figure.layout.annotations[1].text == Mentions("green: safe … Entry 3")
+
+
+def test_the_log_grid_strikes_out_a_command_that_was_skipped():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client("C1").set("x", "a")
+    cluster.set_link(cluster.leader, "C1", up=False)
+    cluster.submit("C1", "APPEND x b")
+    cluster.run_for(100)
+    cluster.heal()
+    cluster.run_for(1_000)
+    first, repeat = trace(log_grid(cluster), "commands").text[-2:]
+    assert (first, repeat) == ("x<br>+= b", "<s>x</s><br><s>+= b</s>")
 
 
 def test_a_compacted_log_begins_with_its_snapshot():

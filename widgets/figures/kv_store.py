@@ -10,7 +10,7 @@ from msgspec import Struct
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from widgets.figures.canvas import ORANGE, Figure, Props, Span, plain
+from widgets.figures.canvas import GREY, ORANGE, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
     CELL_FONT,
     HEADINGS,
@@ -26,19 +26,30 @@ from widgets.figures.panels import (
     server_rows,
     static_figure,
 )
-from widgets.models.stores import StoreKeys, most_advanced
+from widgets.models.stores import Condition, StoreKeys
 from widgets.play.frame import Frame
-from widgets.text.commands import value_text
 from widgets.text.format import fit, shorten
 
 VALUES: Props = {"constraintext": "none", "textfont": CELL_FONT}
+STANDINGS: Props = {**VALUES, "insidetextanchor": "start"}
+STANDING_CHARACTERS = 10
+"""The room that is always kept for "99 behind", so that the columns don't move with the lag."""
+
+FILLS: dict[Condition, str] = {
+    "current": SHADE,
+    "behind": pale(GREY, 0.06),
+    "stale": pale(ORANGE, 0.3),
+    "diverged": pale(RED, 0.4),
+}
 
 
 def kv_store(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's key-value store at one moment.
 
     The figure shows as many keys as fit: first those that differ between servers, then the most
-    recently written. A value is orange if the server that has applied most has a different one.
+    recently written. Each row says how many committed entries its store has not applied. A value
+    that differs is pale during the usual lag of replication, orange if its server is cut off or has
+    been behind for long, and red if its store has diverged, which is a violation.
 
     Args:
         run: A cluster or a recording.
@@ -75,7 +86,9 @@ class Stores(Panel):
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> Drawing:
         view = frame.view
         self._keys.follow(view)
-        widths = self._keys.fit(room.characters)
+        standings = self._keys.standings.values()
+        standing_width = max(STANDING_CHARACTERS, *(len(it.text) + 1 for it in standings))
+        widths = self._keys.fit(room.characters - standing_width)
         wanted = sorted(widths, key=lambda key: (not self._keys.differs(key), key))
         keys = self._shown = _keep_columns(self._shown, wanted)
         if self._is_compact and not keys:
@@ -90,21 +103,21 @@ class Stores(Panel):
             )
         edges = list(accumulate((widths[key] for key in keys), initial=0))
         spans = dict(zip(keys, pairwise(edges), strict=True))
-        remarks = [self._keys.rest_text(keys)]
-        if self._keys.differing:
-            remarks.insert(0, f"orange: differs from {most_advanced(view).id}")
-        end = row_length(edges[-1], room)
+        remarks = [self._keys.trouble_text(), self._keys.rest_text(keys)]
+        headings = [self._keys.short_heading(key, widths[key] - 1, keys) for key in keys]
         return Drawing(
             title="<b>kvStore</b>",
             notes=["; ".join(filter(None, remarks))],
             height_px=room.scaled(16 if self._is_compact else 22) * len(view.servers),
-            traces=[boxes("values", list(_values(view, spans, end)), 0.9, **VALUES)],
+            traces=[
+                boxes("values", list(_values(view, self._keys, spans)), 0.9, **VALUES),
+                boxes("standings", list(_standings(self._keys, edges[-1])), 0.9, **STANDINGS),
+            ],
             xaxis={
                 "visible": True,
-                "range": [0, end],
+                "range": [0, row_length(edges[-1] + standing_width, room)],
                 "tickvals": [sum(span) / 2 for span in spans.values()] or [0],
-                "ticktext": [plain(fit(self._keys.heading(key), widths[key] - 1)) for key in keys]
-                or [" "],
+                "ticktext": [plain(heading) for heading in headings] or [" "],
             },
             yaxis={"visible": True, **server_rows(list(view.servers))},
         )
@@ -125,20 +138,38 @@ def _keep_columns(before: list[str], wanted: list[str]) -> list[str]:
     return [*(key if key in wanted else next(added) for key in kept), *added]
 
 
-def _values(view: ClusterView, spans: dict[str, tuple[int, int]], end: float) -> Iterator[Box]:
-    latest = most_advanced(view).kv_store
-    for row, server in enumerate(view.servers.values()):
-        if not (server.alive and spans):
-            text = "empty" if server.alive else "no store while crashed"
-            yield Box(row, 0, len(text) + 1, text, server.id)
-            continue
-        for key, (left, right) in spans.items():
+def _values(view: ClusterView, keys: StoreKeys, spans: dict[str, tuple[int, int]]) -> Iterator[Box]:
+    for key, (left, right) in spans.items():
+        labels = keys.labels(key)
+        for row, server in enumerate(view.servers.values()):
+            if not server.alive:
+                continue
             value = server.kv_store.get(key)
-            text = fit(value_text(value), right - left - 1)
-            whole = "is absent" if value is None else f"= {shorten(value, 50)}"
-            hover = f"{server.id}: {shorten(key, 50)} {whole}"
-            fill = SHADE if value == latest.get(key) else pale(ORANGE, 0.22)
+            text = fit(labels[value], right - left - 1, labels.values())
+            whole = (
+                "is absent" if value is None else f"= {shorten(labels[value], 50, labels.values())}"
+            )
+            hover = f"{server.id}: {shorten(key, 50, spans)} {whole}"
+            fill = FILLS[keys.condition_of(server, key)]
             yield Box(row, left + 0.2, right - 0.2, plain(text), plain(hover), fill)
+
+
+def _standings(keys: StoreKeys, values_end: int) -> Iterator[Box]:
+    """What each row says of its store, after the values."""
+    for row, (name, standing) in enumerate(keys.standings.items()):
+        text = standing.text
+        left = values_end
+        if standing.condition == "crashed":
+            text = "no store while crashed"
+            left = 0
+        elif not keys.all:
+            text = ", ".join(filter(None, ("empty", text)))
+        right = left + len(text) + 1
+        if standing.condition in ("stale", "diverged"):
+            text = f"<b>{text}</b>"
+        if text:
+            ink = RED if standing.condition == "diverged" else GREY
+            yield Box(row, left, right, text, f"{name}: {standing.condition}", ink=ink)
 
 
 def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:

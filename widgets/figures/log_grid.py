@@ -227,7 +227,11 @@ def _entry(placed: Placed) -> Box:
     )
     if placed.fate:
         hover += f"<br>fate: {placed.fate.value}"
-    return Box(placed.row, left, right, "", hover, fill if placed.is_filled else pale(fill, 0.16))
+    # Plotly hides the labels that don't fit in any panel only if the top panel's bars have text.
+    blank = "\N{NO-BREAK SPACE}"
+    return Box(
+        placed.row, left, right, blank, hover, fill if placed.is_filled else pale(fill, 0.16)
+    )
 
 
 def _fold(placed: Placed) -> Iterator[Box]:

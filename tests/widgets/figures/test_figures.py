@@ -36,8 +36,11 @@ from widgets.figures import (
     timeline,
 )
 from widgets.figures.causality import cone_of
+from widgets.figures.kv_store import Stores
+from widgets.figures.panels import PanelFigure
 from widgets.models.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.palette import term_colours
+from widgets.play.frame import Frame
 from widgets.views.space_time.scene import BEFORE, MAX_MESSAGES, MessageFlight, scene_of
 
 OF_CAMPAIGNS = {"distributions", "sweep"}
@@ -296,6 +299,39 @@ def test_a_compacted_log_begins_with_its_snapshot():
     blocks = trace(log_grid(cluster), "folds")
     bases = [server.log.base_index for server in cluster.view.servers.values()]
     assert [int(text.split()[-1]) for text in blocks.hovertext] == bases
+
+
+# ---- stores
+
+
+def test_stale_and_diverged_stores_look_different_and_say_so():
+    cluster = two_leaders()
+    servers = cluster.view.servers
+    wrong = replace(servers["S5"], kv_store=servers["S5"].kv_store.set("color", "?"))
+    view = replace(cluster.view, servers={**servers, "S5": wrong})
+    drawn = PanelFigure(Stores())
+    drawn.update(Frame(view=view, trace=cluster.trace, end_ms=view.at_ms), None)
+    values = trace(drawn.figure, "values")
+    fills = dict(zip(values.text, values.marker.color, strict=True))
+    assert len({fills["green"], fills["red"], fills["?"]}) == 3
+    standings = trace(drawn.figure, "standings")
+    said = dict(zip(standings.y, standings.text, strict=True))
+    assert said == {0: Mentions("6 behind"), 1: Mentions("6 behind"), 4: Mentions("diverged")}
+
+
+def test_long_keys_and_values_that_differ_in_the_middle_look_different():
+    cluster = Cluster(size=3, seed=7)
+    keys = [f"/registry/services/{part}/shop-system/shop-dns" for part in ("endpoints", "specs")]
+    job = '{"kind": "Job", "version": "v1", "state": "%s", "owner": {"team": "billing-1"}}'
+    for key in keys:
+        cluster.client("C1").set(key, job % "waiting")
+    cluster.run_for(200)
+    cluster.isolate(next(name for name in cluster.server_ids if name != cluster.leader))
+    for key in keys:
+        cluster.client("C1").set(key, job % "running")
+    figure = kv_store(cluster)
+    assert len(set(figure.layout.xaxis.ticktext)) == 2
+    assert len(set(trace(figure, "values").text)) == 2
 
 
 # ---- clients

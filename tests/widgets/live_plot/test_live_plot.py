@@ -147,7 +147,7 @@ def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster
         write(cluster, f"k{number:02}", "1")
     cluster.take_snapshot(cluster.view.leader)
     cluster.run_for(100)
-    plot = resized(LivePlot(cluster), 580)
+    plot = resized(LivePlot(cluster), 650)
     (notes,) = plot.figure.select_traces({"name": "commands"})
     assert {"snapshot", "x<br>1", "k11<br>1"} <= set(notes.text)
     assert "5 more, 4 different" in plot.figure.layout.annotations[4].text

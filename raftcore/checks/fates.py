@@ -23,8 +23,9 @@ class Fate(StrEnum):
 
     Attributes:
         COMMITTED: Some server has committed it.
-        SAFE: No server has committed it yet, but every later leader has it. A quorum saved it, or a
-            later entry of the same log, while in that entry's term (thesis, appendix B).
+        SAFE: No server has committed it in this run, but every later leader has it. A quorum
+            saved it, or a later entry of the same log, while in that entry's term (thesis,
+            appendix B).
         OPEN: It is not safe, and conflicts with no safe entry.
         WILL_BE_OVERWRITTEN: It conflicts with a safe entry, so it will never be committed.
         SKIPPED: It is committed, but was not carried out: its session had already seen that command
@@ -49,7 +50,7 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
     Returns:
         The fate, or None if the lab makes no claim. It makes none with custom rules, other Rafts or
         live servers, or once a disk has lied or was damaged. Nor does it for an entry that the run
-        started with, if that may have been committed before.
+        started with, if that is not safe and yet no server could overwrite it.
 
     Raises:
         ServerNotFound: The server is not in this cluster.
@@ -168,22 +169,32 @@ def _safe_text(view: ClusterView, holder: ServerView, index: Index, fate: Fate) 
         )
         return f"Entry {index} is committed{unaware}."
     return (
-        f"Entry {index} is {fate}, though no running server knows it: "
+        f"Entry {index} is {fate}, though no running server knows that yet: "
         "only a server that has it can win (§5.4.1)."
     )
 
 
 def _open_text(view: ClusterView, holder: ServerView, index: Index) -> str:
     term = holder.log.term_at(index)
-    keepers = [server for server in _electable(view) if _holds(server, index, term)]
+    start = f"Entry {index} of {holder.id} is open"
+    if not holder.alive and index > holder.synced_index:
+        return f"{start}: it was not synced before the crash, so {holder.id} may have lost it."
+    holders = [server for server in _electable(view) if _holds(server, index, term)]
+    keepers = [server for server in holders if server.alive or index <= server.synced_index]
     keepers.sort(key=lambda server: server not in view.leaders)
     rivals = _would_overwrite(view, index, term)
-    outcomes = [f"{server.id} would keep it" for server in keepers[:1]]
-    outcomes += [f"{server.id} would overwrite it" for server in rivals[:1]]
-    start = f"Entry {index} of {holder.id} is open"
-    if not outcomes:
-        return f"{start}: it is not committed yet."
-    return f"{start}: as leader, {', and '.join(outcomes)}."
+    if keepers and rivals:
+        return (
+            f"{start}: as leader, {keepers[0].id} would keep it, and {rivals[0].id} would "
+            "overwrite it."
+        )
+    if keepers:
+        return f"{start}: as leader, {keepers[0].id} would keep it, but it is not safe yet."
+    if rivals and not holders:
+        return (
+            f"{start}: no server that has it could win now, and {rivals[0].id} would overwrite it."
+        )
+    return f"{start}: it is not safe yet."
 
 
 def _overwritten_text(view: ClusterView, holder: ServerView, index: Index) -> str:

@@ -156,7 +156,7 @@ def answer(page: Page):
 def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explained(notebook: Page):
     opened(notebook, CUT_OFF)
     entry = notebook.get_by_role(
-        "button", name=re.compile(r"^entry \d+ of S\d is not known to be committed: ")
+        "button", name=re.compile(r"^entry \d+ of S\d is not known to be committed\b")
     ).first
     entry.click()
     expect(answer(notebook)).to_contain_text(

@@ -206,3 +206,26 @@ def test_an_unknown_entry_or_server_is_refused() -> None:
         entry_fate(view, "S1", 2)
     with pytest.raises(ServerNotFound, match="S9"):
         entry_fate(view, "S9", 1)
+
+
+def test_a_crashed_server_is_not_said_to_keep_an_entry_that_it_had_not_synced() -> None:
+    cluster = led_by_s1(3)
+    cluster.client().set("x", "1")
+    cluster.set_disk("S1", sync_ms=200)
+    cluster.cut("S1", "S2")
+    cluster.cut("S1", "S3")
+    index = cluster.servers["S1"].log.last_index + 1
+    cluster.submit("SET x 2")
+    cluster.run_until(lambda view: view.servers["S1"].log.last_index == index)
+    cluster.crash("S1")
+    assert fate_text(cluster.view, "S1", index) == Mentions("not synced … may have lost")
+
+
+def test_why_says_who_can_win_while_a_cut_off_leader_is_still_followed() -> None:
+    cluster = Cluster(seed=2)
+    cluster.client().set("x", "1")
+    cluster.run_for(100)
+    cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
+    cluster.run_for(60)
+    assert cluster.leader == "S2"
+    assert why_no_leader(cluster.view) == Mentions("S3 … S4 … S5 … can win … S1 … §5.4.1")

@@ -251,6 +251,8 @@ def _standings(view: ClusterView, diverged: dict[ServerId, str]) -> dict[ServerI
 
 def _is_stale(view: ClusterView, server: ServerView, ahead: ServerView) -> bool:
     """Whether a store that is behind lags by more than replication usually does."""
+    if server.id not in view.configuration.members:  # it is not meant to catch up
+        return False
     leader = view.latest_leader
     if leader and (leader.id, server.id) in view.cut_ms:
         return True

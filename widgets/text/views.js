@@ -58,7 +58,7 @@ export const ENTRY = {
   mayBeLost: "not synced before the crash: it may be lost",
   /** @type {Record<string, string>} */
   fates: {
-    safe: "but safe",
+    safe: "and safe",
     open: "and still open",
     "will be overwritten": "and will be overwritten",
     skipped: "and skipped as a repeat",

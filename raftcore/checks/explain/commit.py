@@ -52,11 +52,9 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
     if holder.is_opaque:
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     fate = entry_fate(view, holder.id, index)
+    skipped = f" {fate_text(view, holder.id, index)} Thesis 6.3" if fate is Fate.SKIPPED else ""
     if holder.alive and holder.commit_index >= index:
-        known = f"Entry {index} is committed, and {holder.id} knows it. §5.3"
-        if fate is Fate.SKIPPED:
-            return f"{known} {fate_text(view, holder.id, index)} Thesis 6.3"
-        return known
+        return f"Entry {index} is committed, and {holder.id} knows it. §5.3{skipped}"
     if fate is Fate.WILL_BE_OVERWRITTEN:
         return (
             "Never: it conflicts with an entry that every later leader will have. "
@@ -71,11 +69,16 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
         None,
     )
     if informed:
-        return _committed_elsewhere(view, holder, informed, index)
+        return _committed_elsewhere(view, holder, informed, index) + skipped
     waits = _what_it_waits_for(view, holder, index, fate)
     leader = view.latest_leader
     is_ordinary = (
-        leader and leader.id == view.leader and leader.current_term == _term(holder, index)
+        leader
+        and leader.id == view.leader
+        and leader.current_term == _term(holder, index)
+        and not groups_without_majority(
+            leader.configuration, reachable_voters(view, leader, leader.configuration)
+        )
     )
     if fate is None or is_ordinary:
         return waits

@@ -41,7 +41,8 @@ def why_no_leader(view: ClusterView) -> str:
     """
     require_view(view)
     if view.leader is not None:
-        return _has_leader(view, view.servers[view.leader])
+        has_leader = _has_leader(view, view.servers[view.leader])
+        return f"{has_leader} {_who_can_win(view)}".rstrip()
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
     if view.is_opaque:

@@ -27,7 +27,7 @@ def test_an_entry_in_a_minority_is_not_committed() -> None:
         "S1 commits entry 2 … 3 of 5 … stored … S1 and S2 … S3, S4 and S5 … cut … S1 … "
         f"{cut_ms:,.0f} ms … no majority … answered … S1 … {heard_ms:,.0f} ms … §5.3"
     )
-    assert why_not_committed(cluster.view, 2, "S2") == sentence
+    assert why_not_committed(cluster.view, 2, "S2") == sentence.replace("of S1", "of S2", 1)
 
 
 def test_the_sentence_says_what_is_wrong_with_each_follower() -> None:

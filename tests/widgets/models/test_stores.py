@@ -126,3 +126,15 @@ def test_ordinary_lag_is_not_trouble_and_faults_are_not_divergence():
     cluster.start_nemesis(every_ms=300)
     cluster.run_for(3_000)
     assert conditions_in(cluster) - {"crashed"} == {"current", "behind", "stale"}
+
+
+def test_the_store_of_a_removed_server_is_not_called_stale():
+    cluster = Cluster(seed=2)
+    cluster.client().set("x", "1")
+    cluster.remove_server("S4")
+    cluster.run_for(500)
+    cluster.client().set("x", "2")
+    cluster.run_for(1_000)
+    keys = StoreKeys()
+    keys.follow(cluster.view)
+    assert keys.trouble_text() == ""

@@ -28,7 +28,7 @@ def eight_commands() -> Cluster:
 
 
 def two_leaders() -> Cluster:
-    """20 keys. SET city Berlin will be overwritten, and the stores differ in balance, color and mykey."""
+    """20 keys. SET city Berlin will be overwritten; the stores differ in three keys."""
     users = [f"user:{number} customer-{number + 40}@example.org" for number in range(15)]
     writes = [*users, "balance 900", "color red", "name alice", "city Paris"]
     patient = Config(client_retry_ms=5_000)  # a retry would be a second entry

@@ -26,11 +26,6 @@ settings.register_profile(
 )
 settings.load_profile("steady")
 
-# A shell that starts the tests in the background lets them ignore interrupts, and some of them send
-# interrupts.
-signal.signal(signal.SIGINT, signal.default_int_handler)
-
-
 gc.disable()  # until all tests are collected
 
 
@@ -66,6 +61,9 @@ def pytest_collection_finish() -> None:
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
+    # Some tests send interrupts. A shell that starts the tests in the background makes them ignore
+    # those, and an earlier test may have left its own handler.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     for mark in item.iter_markers("go"):
         if missing := mark.kwargs["missing"]:
             skip_or_fail(missing)

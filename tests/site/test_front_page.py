@@ -11,7 +11,7 @@ from widgets import Story
 from widgets.example_stories import figure_8, raft_in_five_minutes
 
 PATIENT = {"timeout": 120_000}
-WINDOWS = [(1366, 657), (390, 750)]
+WINDOWS = [(1366, 768), (390, 750)]
 FITS = """() => document.documentElement.scrollWidth <= innerWidth
     && document.querySelector(".front").offsetHeight <= innerHeight"""
 

@@ -52,7 +52,8 @@ from raftcore.vocabulary.persistent_state import Checkpoint, HardState, Snapshot
 from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.source_lines import definition_place
 
-_SAVED, _DEADLINE_REACHED = Saved(), DeadlineReached()
+_SAVED = Saved()
+_DEADLINE_REACHED = DeadlineReached()
 _TIMED_OUT = DeadlineReached(forced=True)
 
 
@@ -271,7 +272,8 @@ class Server:
     def _use_new_deadline(self) -> None:
         state = self.node.state
         state.now_ms = self._clock.now_ms
-        events, state.events = state.events, []
+        events = state.events
+        state.events = []
         if self.alive and self._is_started:
             self._process_ready(Ready((), (), None, (), 0, (), events, state.deadline_ms))
             self._schedule()
@@ -306,7 +308,8 @@ class Server:
             # the snapshot contains these entries; reads may wait for them (thesis 6.4)
             for earlier in self._held:
                 earlier.apply = ()
-                ready.reads, earlier.reads = (*earlier.reads, *ready.reads), ()
+                ready.reads = (*earlier.reads, *ready.reads)
+                earlier.reads = ()
         try:
             for record in ready.save:
                 if type(record) is Checkpoint:
@@ -433,9 +436,11 @@ class Server:
         if not self.alive:
             return
         if self._unsaved:
-            self._unsaved, self._syncing = False, True
+            self._unsaved = False
+            self._syncing = True
             self._wal.sync(self._disk_synced)
-        wake_ms, now_ms = self._deadline_ms, self._clock.now_ms
+        wake_ms = self._deadline_ms
+        now_ms = self._clock.now_ms
         # after a long sync or a pause; after an error in a rule
         if wake_ms < now_ms or (self._inbox and not self._syncing):
             wake_ms = now_ms
@@ -471,7 +476,8 @@ class Server:
                 "it writes everything again"
             )
             return
-        self._syncing, self._just_saved = False, True
+        self._syncing = False
+        self._just_saved = True
         if self._emit:
             saved = self.node.hard_state
             self._emit(
@@ -508,7 +514,8 @@ class Server:
         """Carry out the held Readys, process the inbox, and only then check the deadline."""
         if self._just_saved:
             self._just_saved = False
-            held, self._held = self._held, []
+            held = self._held
+            self._held = []
             for ready in held:
                 self._carry_out(ready)
             self._process_ready(self.node.step(_SAVED, now_ms))

@@ -67,7 +67,8 @@ def cluster_with_leader(
         clients: How many clients already have a session, from `SET x 0`.
     """
     cluster = Cluster(size, seed, config, rules)
-    chosen, (first_ms, last_ms) = f"S{cluster.scenario.seed % size + 1}", config.election_timeout_ms
+    chosen = f"S{cluster.scenario.seed % size + 1}"
+    first_ms, last_ms = config.election_timeout_ms
     cluster.set_timers(
         {name: min(first_ms, 800.0) if name == chosen else last_ms for name in cluster.server_ids}
     )
@@ -136,7 +137,8 @@ def by_hand(
         ServerNotFound: A name is not in this cluster.
     """
     given: object = logs
-    size, names = len(logs) if isinstance(given, Mapping) else 1, as_list(senders)
+    size = len(logs) if isinstance(given, Mapping) else 1
+    names = as_list(senders)
     if names is None:
         raise ConfigError(
             f"senders={short_repr(senders)} must be a list of servers, for example ['S1']"

@@ -28,14 +28,17 @@ from raftcore.fuzz import silent
 from raftcore.nodes import Node
 
 SOLUTIONS = Path(__file__).parents[1] / "tests" / "solutions"
-SOLUTION, TUTORIAL = SOLUTIONS / "plain_raft.py", SOLUTIONS / "tutorial_raft.py"
+SOLUTION = SOLUTIONS / "plain_raft.py"
+TUTORIAL = SOLUTIONS / "tutorial_raft.py"
 REASONS = Path(__file__).with_name("node_survivors.toml")
 MISTAKES = Path(__file__).with_name("node_mistakes.toml")
 
 LIMIT_S = 3
 """Processor time for one scenario, since a mutant may loop or flood the network."""
 
-KILLED, STOPPED, SURVIVED = "killed", "stopped", "survived"
+KILLED = "killed"
+STOPPED = "stopped"
+SURVIVED = "survived"
 EXIT_KILLED = 3
 
 COMPARISONS: dict[type[ast.cmpop], list[type[ast.cmpop]]] = {
@@ -192,7 +195,8 @@ def measure(prefixes: tuple[str, ...], seeds: int) -> bool:
     """Print a line for each mutant. Returns whether each survivor has a reason."""
     groups = tomllib.loads(REASONS.read_text(encoding="utf-8"))["survivors"]
     explained = {name for group in groups for name in group["mutants"]}
-    sources, order = dict(mutants()), cheapest_first()
+    sources = dict(mutants())
+    order = cheapest_first()
     wrong = [f"listed, but not a mutant: {name}" for name in sorted(explained - sources.keys())]
     counts: Counter[str] = Counter()
     killers: deque[str] = deque(maxlen=1)  # the last one often fails the next seed or mutant too

@@ -58,7 +58,8 @@ class CompareLayout(FrameObserver):
 
     def show(self, frame: Frame) -> None:
         """Show one run or two: the older one, from which the other was forked, on the left."""
-        selected, compared = frame.lab.selected_run, frame.lab.compared_run
+        selected = frame.lab.selected_run
+        compared = frame.lab.compared_run
         two = compared is not None
         if (compared is not None and selected > compared) != self._is_swapped:
             self._is_swapped = not self._is_swapped

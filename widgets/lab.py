@@ -337,7 +337,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
     def _watch(self, watched: bool) -> None:
         """Pause while the lab is not open in any browser."""
-        self._is_watched, self._is_hidden = watched, not watched
+        self._is_watched = watched
+        self._is_hidden = not watched
         dock_pane.watch(self, watched)
         if not watched and self._left_cell:
             self.leave_cell(self._left_cell)
@@ -363,7 +364,9 @@ class _LabInCell:
     """Closes a lab when the cell that created it runs again (cell_outputs.py)."""
 
     def __init__(self, lab: Lab, cell: str) -> None:
-        self._lab, self._cell, self._page = lab, cell, cell_outputs.current_page()
+        self._lab = lab
+        self._cell = cell
+        self._page = cell_outputs.current_page()
 
     def close(self) -> None:
         is_same_page = cell_outputs.current_page() == self._page

@@ -79,7 +79,8 @@ class ModelExplorer(Unsendable, VBox):
 
         Each frame is a discontinuity: a choice also decides when an earlier message arrives.
         """
-        model_path, self._frame_number = self.model_path, self._frame_number + 1
+        model_path = self.model_path
+        self._frame_number = self._frame_number + 1
         frame = Frame(
             view=model_path.view,
             end_ms=model_path.now_ms,

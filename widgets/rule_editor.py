@@ -127,7 +127,8 @@ class RuleEditor(View):
                     self._continue_hunt()
                 case {"type": "StopHunt"}:
                     if self._hunt:
-                        self._hunt, self._status = None, "The hunt was stopped."
+                        self._hunt = None
+                        self._status = "The hunt was stopped."
                 case _:
                     return False
         except RaftLabError as error:
@@ -136,7 +137,10 @@ class RuleEditor(View):
 
     def _begin(self, rule: str, source: str) -> Rulebook:
         """Forget the latest outcome, and execute the text. Raises RuleError and ConfigError."""
-        self._hunt, self._cluster, self._status, self._error = None, None, "", ""
+        self._hunt = None
+        self._cluster = None
+        self._status = ""
+        self._error = ""
         return Rulebook(everywhere=Rules(**{rule: EditedRule(rule, source).define()}))
 
     def _lab_player(self) -> Player:
@@ -149,7 +153,8 @@ class RuleEditor(View):
         return player
 
     def _run_lab(self, rule: str, rules: Rulebook) -> None:
-        player, cluster = self._lab_player(), Cluster(config=FIGURE_2, rules=rules)
+        player = self._lab_player()
+        cluster = Cluster(config=FIGURE_2, rules=rules)
         skip_to_first_election(cluster)
         show_from_start(player, cluster, f"Your {rule}")
         player.play()
@@ -162,7 +167,8 @@ class RuleEditor(View):
             try:
                 self._status = next(self._hunt)
             except StopIteration as end:
-                self._hunt, self._status = None, end.value
+                self._hunt = None
+                self._status = end.value
 
     def _search(self, rule: str, rules: Rulebook) -> Generator[str, None, str]:
         """Yield the status before each step, and return the outcome. Raises RuleError."""
@@ -180,7 +186,8 @@ class RuleEditor(View):
         return f"No violation in {DEFAULT_RUNS:,} runs. That does not prove the rule correct."
 
     def _show_counterexample(self, rule: str, found: Counterexample) -> str:
-        player, cluster = self._lab_player(), found.cluster()
+        player = self._lab_player()
+        cluster = found.cluster()
         show_from_start(player, cluster, f"Counterexample to your {rule}")
         open_run(player, cluster, playing=False)
         if cluster.violations:

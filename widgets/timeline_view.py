@@ -97,7 +97,8 @@ class Timeline(View):
         if self._figure is None:
             return
         self._figure.update({"text/plain": "Loading plotly …"}, raw=True)
-        earlier, self._plot = self._plot, LivePlot(player.playhead.main.branch.run)
+        earlier = self._plot
+        self._plot = LivePlot(player.playhead.main.branch.run)
         self._figure.update(self._plot.output_data(), raw=True)
         if earlier is not None:
             earlier.close()
@@ -125,6 +126,7 @@ class Timeline(View):
         self._window.follow(frame.end_ms)
         violations = tuple(broken.violation for broken in frame.check_report.visible_violations)
         if self._drawn != (drawn := (self._window, self._window.series.changes, violations)):
-            self._drawn, self._next_number = drawn, frame.number + FRAMES_PER_DRAWING
+            self._drawn = drawn
+            self._next_number = frame.number + FRAMES_PER_DRAWING
             self._shapes = draw(self._window.series, violations)
             self.drawing = browser_data(self._shapes, self._window.begin_ms)

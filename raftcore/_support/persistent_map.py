@@ -34,7 +34,8 @@ class Map(Mapping[K, V]):
 
     def __init__(self, items: Mapping[K, V] | Iterable[tuple[K, V]] = ()) -> None:
         leaf = dict(items)
-        self._root, self._length = _split(leaf, 0), len(leaf)
+        self._root = _split(leaf, 0)
+        self._length = len(leaf)
 
     def set(self, key: K, value: V) -> Self:
         """A copy in which the key has this value."""
@@ -83,14 +84,17 @@ class Map(Mapping[K, V]):
         return type(self), (dict(self.items()),)
 
     def _leaf(self, key: object) -> dict[K, V]:
-        node, shift = self._root, 0
+        node = self._root
+        shift = 0
         while isinstance(node, list):
-            node, shift = node[(hash(key) >> shift) % _WIDTH], shift + _BITS
+            node = node[(hash(key) >> shift) % _WIDTH]
+            shift = shift + _BITS
         return node
 
     def _copy(self, root: _Node, length: int) -> Self:
         copy = object.__new__(type(self))
-        copy._root, copy._length = root, length
+        copy._root = root
+        copy._length = length
         return copy
 
 

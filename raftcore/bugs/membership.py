@@ -23,7 +23,8 @@ from raftcore.vocabulary.quorum import has_majority
 
 def snapshot_old_configuration(me: NodeState, index: Index, data: bytes) -> None:
     """Take a snapshot with the first configuration in the log."""
-    before, (_, configuration) = me.snapshot, me.log.configurations[0]
+    before = me.snapshot
+    _, configuration = me.log.configurations[0]
     snapshots.take_snapshot(me, index, data)
     if me.snapshot and me.snapshot is not before:
         # wrong: the entries that changed it are compacted now

@@ -60,7 +60,8 @@ class WritesTermThenVote(WriteAheadLog):
     def sync(self, done: Callable[[bool], None]) -> None:
         """Sync what was written, and then write the vote."""
         super().sync(done)
-        vote, self._vote = self._vote, None
+        vote = self._vote
+        self._vote = None
         if vote:
             super().append(vote)  # wrong: the sync that the server waits for does not cover it
 

@@ -34,9 +34,12 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.step_rules import ProgressRule as Rule
 
-NO_LEADER, DEPOSED = "No leader", "Leader does not stay"
-NO_ANSWER, NOT_APPLIED = "No answer", "Not applied"
-TOO_MANY_MESSAGES, TOO_MANY_BYTES = "Too many messages", "Too many bytes"
+NO_LEADER = "No leader"
+DEPOSED = "Leader does not stay"
+NO_ANSWER = "No answer"
+NOT_APPLIED = "Not applied"
+TOO_MANY_MESSAGES = "Too many messages"
+TOO_MANY_BYTES = "Too many bytes"
 
 STUCK = NO_LEADER, NO_ANSWER, NOT_APPLIED, CONVERGENCE, ANSWERED
 
@@ -115,7 +118,8 @@ def _changes_progress(step: ev.Departed, event: ev.Event) -> bool:
     )
 
 
-_asks, _grants = _sends(RequestVote, PreVote), _sends(RequestVoteReply, flag="vote_granted")
+_asks = _sends(RequestVote, PreVote)
+_grants = _sends(RequestVoteReply, flag="vote_granted")
 
 FOLLOWING: Mapping[Rule, Remedy] = {
     Rule.ADOPT_TERM: _does(ev.RoleChanged),
@@ -191,13 +195,15 @@ def _joined(*sentences: str) -> str:
 
 def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     """The cause of a failure at the end of this trace; None without nodes, or if none is found."""
-    kind, at_ms = failure.property, failure.at_ms
+    kind = failure.property
+    at_ms = failure.at_ms
     if kind not in (*STUCK, DEPOSED, TOO_MANY_MESSAGES, TOO_MANY_BYTES, RUNAWAY):
         return None
     view = trace.view_at(at_ms)
     if not view.has_nodes:
         return None
-    events, group = trace[: trace.position_at(at_ms)], _largest_group(view)
+    events = trace[: trace.position_at(at_ms)]
+    group = _largest_group(view)
     if view.is_opaque:  # the lab can count its messages, but does not know what they mean
         recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
         among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
@@ -206,9 +212,11 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         seen = seen and f"unknown{why}. Lately {seen}"
         step = _first_departure(events, view, RECOGNISED, group) if kind in STUCK else None
     elif kind == DEPOSED:
-        step, seen = _why_deposed(trace, events), ""
+        step = _why_deposed(trace, events)
+        seen = ""
     elif kind in STUCK:
-        step, seen = _why_stuck(events, view, group), _recent_stall(trace, events, view, group)
+        step = _why_stuck(events, view, group)
+        seen = _recent_stall(trace, events, view, group)
     else:
         # messages that multiply end a run within a few round trips
         grace_ms = GRACE_MS / 3 if kind == RUNAWAY else GRACE_MS
@@ -233,7 +241,8 @@ def _last_progress(
 
     None if there was progress until shortly before the failure.
     """
-    since_ms, received = _calm_since(events), ""
+    since_ms = _calm_since(events)
+    received = ""
     if kind == NO_LEADER or not _leader_of(view, group):
         stall = "No server has become leader"
         wins = (one.at_ms for one in events if type(one) is ev.RoleChanged and one.role is LEADER)
@@ -250,7 +259,8 @@ def _last_progress(
         ]
         if ends:
             before = events[: ends[-1]]
-            since_ms, received = before[-1].at_ms, last_received(before, server)
+            since_ms = before[-1].at_ms
+            received = last_received(before, server)
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return None
     when = received and f", when {received}"

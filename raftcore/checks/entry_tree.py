@@ -91,7 +91,8 @@ class EntryTree:
             if found.variants is not None:
                 found.variants[server] = entry
             return found
-        index, command = parent.index + 1, entry.command
+        index = parent.index + 1
+        command = entry.command
         latest_configuration = (
             (index, command) if type(command) is Configuration else parent.latest_configuration
         )
@@ -109,9 +110,11 @@ class EntryTree:
 
     def remove(self, node: EntryNode) -> None:
         """Remove an entry that no server has any more and no other server knew."""
-        newer, here = None, self._latest.get(node.index)
+        newer = None
+        here = self._latest.get(node.index)
         while here is not None and here is not node:
-            newer, here = here, here.sibling
+            newer = here
+            here = here.sibling
         if here is None:
             return
         if newer is not None:

@@ -65,7 +65,8 @@ def contrast(one: str | None, other: str | None) -> tuple[str, str]:
     begin = next(differing, min(len(one), len(other))) - 8
     if begin > 12:
         one, other = (f"{text[:12]}…{text[begin:]}" for text in (one, other))
-    one, other = shorten(one), shorten(other)
+    one = shorten(one)
+    other = shorten(other)
     return (repr(one), repr(other)) if _look_alike(one, other) else (one, other)
 
 
@@ -75,7 +76,8 @@ def _look_alike(one: str, other: str) -> bool:
 
 def contrast_entries(one: Entry, other: Entry) -> tuple[str, str]:
     """Two entries by their commands, and by their terms where the commands are the same."""
-    first, second = describe_entry(one), describe_entry(other)
+    first = describe_entry(one)
+    second = describe_entry(other)
     if isinstance(one.command, Command) and isinstance(other.command, Command):
         first, second = contrast(format_command(one.command), format_command(other.command))
     if first == second and one.term != other.term:

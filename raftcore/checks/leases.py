@@ -79,11 +79,10 @@ class LeasePolicy:
             self._violated_until_ms = now_ms + (self._violated_until_ms - now_ms) * factor
 
     def _change_rate(self, server: ServerId, rate: float, now_ms: float) -> None:
-        before, self._rates[server] = self._slowest_rate, rate
-        slow, fast = (
-            min(self._rates, key=self._rates.__getitem__),
-            max(self._rates, key=self._rates.__getitem__),
-        )
+        before = self._slowest_rate
+        self._rates[server] = rate
+        slow = min(self._rates, key=self._rates.__getitem__)
+        fast = max(self._rates, key=self._rates.__getitem__)
         self._slowest_rate, fastest_rate = self._rates[slow], self._rates[fast]
         if fastest_rate > (1 + self._drift) * self._slowest_rate:
             self.violated_because = (

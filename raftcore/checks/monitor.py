@@ -66,8 +66,10 @@ class Monitor:
             self.coverage.ignore(HIDDEN_IN_OPAQUE)
 
     def absorb(self, events: Iterable[Event]) -> None:
-        dispatch, position = self._dispatch, self.position - 1
-        coverage, pending = self.coverage, self.coverage.pending
+        dispatch = self._dispatch
+        position = self.position - 1
+        coverage = self.coverage
+        pending = self.coverage.pending
         for position, event in enumerate(events, self.position):
             event_type: type = type(event)
             # by its type

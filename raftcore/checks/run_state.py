@@ -65,7 +65,8 @@ class RunState:
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
-        self.config, self.is_opaque = config, False
+        self.config = config
+        self.is_opaque = False
         self.entry_tree = EntryTree()
         self.initial_configuration = Configuration(tuple(server_ids))
         self.servers = {
@@ -106,7 +107,8 @@ class RunState:
 
         Snapshots contain the committed entries.
         """
-        index, base_index = node.index, server.base.index
+        index = node.index
+        base_index = server.base.index
         if index > base_index:
             return index <= server.last.index and server.entries[index - base_index - 1] is node
         return index <= self.committed_index and self.committed[index] is node
@@ -116,7 +118,8 @@ class RunState:
 
         missing_index: the index of one that it lacks.
         """
-        low, high = 0, missing_index
+        low = 0
+        high = missing_index
         while high - low > 1:
             middle = (low + high) // 2
             if self.contains(server, self.committed[middle]):
@@ -153,7 +156,8 @@ class RunState:
         parent: EntryNode,
     ) -> None:
         self.event_parent = parent
-        self.event_nodes, self.new_nodes = [], []
+        self.event_nodes = []
+        self.new_nodes = []
         for entry in event.entries:
             parent = self.entry_tree.insert(parent, entry, position, event.server)
             self.event_nodes.append(parent)
@@ -180,7 +184,9 @@ class RunState:
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> None:
         server = self.servers[event.server]
-        server.term, server.role, server.role_at = event.term, event.role, position
+        server.term = event.term
+        server.role = event.role
+        server.role_at = position
         if event.role is LEADER:
             self.latest_leader_term = max(self.latest_leader_term, event.term)
             if server.votes.keys() == {event.server}:
@@ -204,17 +210,16 @@ class RunState:
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> None:
         server = self.servers[event.server]
-        server.synced_term, server.synced_vote, server.synced_index = (
-            event.current_term,
-            event.voted_for,
-            event.last_index,
-        )
+        server.synced_term = event.current_term
+        server.synced_vote = event.voted_for
+        server.synced_index = event.last_index
         server.synced_at = position
 
     @on(ev.Committed)
     def committed_up_to(self, position: int, event: ev.Committed) -> None:
         server = self.servers[event.server]
-        server.commit_index, server.commit_at = event.index, position
+        server.commit_index = event.index
+        server.commit_at = position
         if event.index <= self.committed_index:
             return
         commitment = Commitment(max(server.term, self.commitments[-1].term), position, event.server)
@@ -254,12 +259,14 @@ class RunState:
 
     @on(ev.SnapshotTaken)
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> None:
-        server, index = self.servers[event.server], event.last_included_index
+        server = self.servers[event.server]
+        index = event.last_included_index
         server.compact(server.node_at(index) or self._snapshot(index, event.last_included_term))
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> None:
-        server, index = self.servers[event.server], event.last_included_index
+        server = self.servers[event.server]
+        index = event.last_included_index
         base = self._snapshot(index, event.last_included_term)
         if event.kept:
             server.compact(base)
@@ -296,13 +303,15 @@ class RunState:
         server.append(self.event_parent, self.event_nodes)
         if event.snapshot_index > server.base.index:
             server.compact(self._snapshot(event.snapshot_index))
-        server.term, server.synced_at = event.current_term, position
+        server.term = event.current_term
+        server.synced_at = position
         # Entries on disk beyond the last sync count as synced after the next one.
         server.synced_index = min(synced_index, server.last.index)
         if event.current_term < server.synced_term or (
             event.current_term == server.synced_term and server.synced_vote
         ):
-            server.synced_term, server.synced_vote = event.current_term, event.voted_for
+            server.synced_term = event.current_term
+            server.synced_vote = event.voted_for
         server.commit_index = server.last_applied = event.snapshot_index
         for node in maybe_lost:
             if not any(self.contains(other, node) for other in self.servers.values()):
@@ -323,4 +332,5 @@ class RunState:
     @on(ev.Completed)
     def completed(self, position: int, event: ev.Completed) -> None:
         if event.ok is not None and event.index > self.answered_index:
-            self.answered_index, self.answered_at = event.index, position
+            self.answered_index = event.index
+            self.answered_at = position

@@ -62,7 +62,8 @@ def _describe_handout(command: argparse.ArgumentParser) -> None:
 
 def _describe_grade(command: argparse.ArgumentParser) -> None:
     command.set_defaults(run=grade)
-    add, what = command.add_argument, command.add_mutually_exclusive_group(required=True)
+    add = command.add_argument
+    what = command.add_mutually_exclusive_group(required=True)
     add("submissions", type=Path, help="a platform's download, or a folder of submissions")
     what.add_argument("--course", type=Path, metavar="FILE", help="grade what this course assigns")
     what.add_argument("--exercise", choices=EXERCISES, help="grade one exercise, without a course")
@@ -211,7 +212,8 @@ def _grade_class(wanted: argparse.Namespace, whole: Course, scratch: Path) -> in
     settings = _settings(wanted, book.course)
     name = wanted.assignment if wanted.course else whole.assignments[0].name
     output = wanted.output or Path(f"grades-{name}" if name else "grades")
-    grader, progress = Grader(settings, make_cache(output), wanted.cores), ProgressLine(sys.stderr)
+    grader = Grader(settings, make_cache(output), wanted.cores)
+    progress = ProgressLine(sys.stderr)
     with closing(grader.grade(jobs)) as marks:
         for done, (job, graded) in enumerate(marks, start=1):
             mark = book.enter(job, graded)
@@ -255,7 +257,8 @@ def _places(submissions: Path, course: Course) -> dict[str, list[Path]]:
 
 def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) -> list[Job]:
     """What is to be graded. Authors without a submission get their marks at once."""
-    jobs, students = list[Job](), book.course.students
+    jobs = list[Job]()
+    students = book.course.students
     for assignment in book.course.assignments:
         folders = [
             place if place.is_dir() else _unpack_download(place, scratch)

@@ -34,7 +34,8 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
         epilog="Example: raft-lab test --node my_raft.py:MyRaft --only elections",
     )
     command.set_defaults(run=run)
-    node, add = command.add_mutually_exclusive_group(required=True), command.add_argument
+    node = command.add_mutually_exclusive_group(required=True)
+    add = command.add_argument
     node.add_argument(
         "--node", metavar="MODULE:CLASS", help="a Node subclass; FILE.py:CLASS works too"
     )
@@ -63,7 +64,8 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
 
 def run(wanted: argparse.Namespace) -> int:
     """Run the command. Returns 1 if anything failed, and 0 otherwise."""
-    node, progress = _chosen_node(wanted), ProgressLine(sys.stderr)
+    node = _chosen_node(wanted)
+    progress = ProgressLine(sys.stderr)
     usual_min_size = 1 if wanted.mit is None else MIT_MIN_SIZE
 
     def show_early(result: ScenarioResult) -> None:
@@ -211,7 +213,8 @@ def junit_xml(results: Sequence[ScenarioResult]) -> bytes:
         for result in own:
             case = ET.SubElement(suite, "testcase", classname=part, name=result.title)
             if not result.passed:
-                kind, message = "failure" if result.failed else "skipped", result.sentence
+                kind = "failure" if result.failed else "skipped"
+                message = result.sentence
                 ET.SubElement(case, kind, message=NOT_IN_XML.sub("?", message))
         suite.set("failures", str(len(suite.findall("*/failure"))))
         suite.set("skipped", str(len(suite.findall("*/skipped"))))

@@ -50,10 +50,13 @@ def update_copy(folder: Path) -> None:
     Raises:
         OSError: A file can't be read or written.
     """
-    originals, before = lab_files(), _read_checksums(folder)
-    checksums, copied = {}, 0
+    originals = lab_files()
+    before = _read_checksums(folder)
+    checksums = {}
+    copied = 0
     for name, contents in originals.items():
-        file, latest = folder / name, _checksum(contents)
+        file = folder / name
+        latest = _checksum(contents)
         found = _checksum_of(file)
         checksums[name] = latest
         if found == latest:

@@ -208,7 +208,8 @@ def _config(settings: Sequence[str]) -> Config | None:
     """The configuration of a new cluster with these settings, each NAME=VALUE; None if there are
     none. Raises ConfigError.
     """
-    kinds, values = get_type_hints(Config), dict[str, Any]()
+    kinds = get_type_hints(Config)
+    values = dict[str, Any]()
     for setting in settings:
         name, equals, text = setting.partition("=")
         if not equals:

@@ -60,7 +60,8 @@ def _run(words: Sequence[str]) -> int:
     if words[0] in LIVE_COMMANDS:
         raise ConfigError(f"{words[0]} is a command of live mode; use raft-lab live {words[0]}")
     if words[0] == "live":
-        parser, words = _live_parser(), words[1:] or ["--help"]
+        parser = _live_parser()
+        words = words[1:] or ["--help"]
     else:
         parser = _lab_parser(words[0])
     parsed, others = parser.parse_known_args(words)

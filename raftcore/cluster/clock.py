@@ -52,7 +52,8 @@ class VirtualClock:
 
         Returns whether that time was reached.
         """
-        queue, self._is_stopped = self.queue, False
+        queue = self.queue
+        self._is_stopped = False
         for _ in repeat(None, limit):
             if queue[0][0] > until_ms:
                 return True

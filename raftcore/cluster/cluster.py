@@ -240,7 +240,8 @@ class Cluster(ActionMethods):
             if at_ms is None or at_ms >= self.now_ms:
                 self._simulation.complete_moment()  # a link can't stop between its events
                 at_ms = self.now_ms
-            given, rules = self._simulation.given, self._rules.everywhere
+            given = self._simulation.given
+            rules = self._rules.everywhere
             return Link.of(self, at_ms, given, rules, self.checks == "full")
 
     @classmethod
@@ -398,7 +399,8 @@ class Cluster(ActionMethods):
             ControlError: The cluster keeps no trace.
         """
         with self._lock:
-            view, now_ms = self.trace.view(), self.now_ms
+            view = self.trace.view()
+            now_ms = self.now_ms
             return view if view.at_ms == now_ms else replace(view, at_ms=now_ms)
 
     @property

@@ -52,7 +52,8 @@ class ClusterChecks:
                 f'checks={short_repr(checks)} must be True, False or "full", '
                 "which includes the state invariants"
             )
-        self._config, self._trace = config, trace
+        self._config = config
+        self._trace = trace
         self._watch = Monitor(trace.server_ids, config) if trace is not None and checks else None
         # those that the monitor does not find itself, in the order of their evidence
         self._reported: list[Violation] = []
@@ -118,7 +119,8 @@ class ClusterChecks:
             self._watch.absorb(self._trace[self._watch.position :])
         except BaseException:
             # it has processed half an event, so a new one must start from the beginning
-            self._watch, self._merged = Monitor(self._trace.server_ids, self._config), 0
+            self._watch = Monitor(self._trace.server_ids, self._config)
+            self._merged = 0
             raise
 
     def run(self, clock: VirtualClock, until_ms: float, limit: int) -> bool:

@@ -146,7 +146,8 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
 
 def _changes(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
-    usual, settings = asdict(Config()), asdict(scenario.config)
+    usual = asdict(Config())
+    settings = asdict(scenario.config)
     if any(rule.rule == NODE for rule in scenario.rules):  # see Rulebook.fitted
         del settings["leader_guard"], settings["snapshot_chunk_bytes"]
     return {name: value for name, value in settings.items() if value != usual[name]}

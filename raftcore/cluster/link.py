@@ -105,7 +105,8 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
 
     def fragment(self) -> str:
         """The end of an address, from "#" on. Raises ControlError if the run is too large."""
-        data, usual = msgspec.to_builtins(self), msgspec.to_builtins(PRODUCTION)
+        data = msgspec.to_builtins(self)
+        usual = msgspec.to_builtins(PRODUCTION)
         config = data["scenario"]["config"]
         data["scenario"]["config"] = {
             key: value for key, value in config.items() if value != usual[key]

@@ -139,7 +139,8 @@ class _DirectedLink:
         """Deliver a message, or drop it if the link is cut, the server is down or its inbox is
         full.
         """
-        net, receive = self.net, self.receive
+        net = self.net
+        receive = self.receive
         if not self.link.up:
             net.drop(flight, Reason.LINK_CUT)
         elif receive is None:
@@ -212,7 +213,8 @@ class LoopbackTransport:
         # otherwise each of many clients would look at all others
         for directions in () if is_new else self._directions.values():
             if address in directions:
-                directions[address].receive, directions[address].inbox = receive, inbox
+                directions[address].receive = receive
+                directions[address].inbox = inbox
 
     def _direction(self, source: Address, target: Address) -> _DirectedLink:
         """One direction, created on first use."""
@@ -263,7 +265,8 @@ class LoopbackTransport:
         return others
 
     def send(self, source: Address, envelopes: Iterable[Envelope]) -> None:
-        clock, emit = self.clock, self.emit
+        clock = self.clock
+        emit = self.emit
         for target, message in envelopes:
             try:
                 direction = self._directions[source][target]

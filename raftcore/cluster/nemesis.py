@@ -44,7 +44,8 @@ class Nemesis:
         if self._is_stopped:
             return
         self._end_fault()
-        settings, clock = self._settings, self._world.clock
+        settings = self._settings
+        clock = self._world.clock
         end_ms = settings.at_ms + number * settings.every_ms
         fault_ms = max(clock.now_ms, end_ms - (settings.duration_ms or settings.every_ms / 2))
         clock.call_at(fault_ms, self._begin_fault, self._random.choice(settings.kinds))
@@ -119,7 +120,8 @@ class Nemesis:
 
     def _restore(self, field: str, faulty: object, before: dict[Direction, Any]) -> None:
         """Undo the change of one field of some links, by Heal if that has the same effect."""
-        network, now_ms = self._world.network, self._world.now_ms
+        network = self._world.network
+        now_ms = self._world.now_ms
         changes = {
             ends: {field: value}
             for ends, value in before.items()

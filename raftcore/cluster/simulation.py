@@ -315,7 +315,8 @@ class Simulation:
             if not self._run_clock(clock, min(until_ms, action_ms), limit):
                 actions = len(self.actions) + self.world.workload_commands
                 causes = actions + len(self.world.servers) ** 2
-                pending, heartbeat_ms = len(clock.queue), self.world.config.heartbeat_ms
+                pending = len(clock.queue)
+                heartbeat_ms = self.world.config.heartbeat_ms
                 self._supervisor.check_runaway(clock.now_ms, pending, limit, causes, heartbeat_ms)
                 return False
             clock.now_ms = max(clock.now_ms, min(until_ms, action_ms))

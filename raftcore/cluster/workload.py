@@ -99,7 +99,9 @@ class Workload:
     def _submit(self) -> None:
         if self._is_stopped:
             return
-        world, settings, random = self._world, self._settings, self._random
+        world = self._world
+        settings = self._settings
+        random = self._random
         world.workload_commands += 1
         number = world.workload_commands
         key = f"order:{random.randint(1, settings.keys)}"

@@ -204,7 +204,8 @@ class SimWorld:
 
     def restart_server(self, name: ServerId) -> None:
         """Restart a server from its disk. If recovery fails, it stays down with a Halted event."""
-        old, server = self.servers[name], self._recovered_or_halted(name)
+        old = self.servers[name]
+        server = self._recovered_or_halted(name)
         if server is None:
             return
         server.set_clock_rate(old.node.state.clock_rate)
@@ -335,7 +336,8 @@ class SimWorld:
 
         Links change in network.set_healthy.
         """
-        before, self.config = self.config, config
+        before = self.config
+        self.config = config
         self._healthy_disk = DiskState(config.sync_ms)
         for client in self.clients.values():
             client.config = config
@@ -397,10 +399,8 @@ class SimWorld:
     @property
     def totals(self) -> Totals:
         states = [server.node.state for server in self.servers.values()]
-        term, commit_index = (
-            max(state.current_term for state in states),
-            max(state.commit_index for state in states),
-        )
+        term = max(state.current_term for state in states)
+        commit_index = max(state.commit_index for state in states)
         return Totals(
             term,
             max(commit_index, self._commit_index_before_restarts),
@@ -424,7 +424,8 @@ class SimWorld:
 
 def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
     """The event that says how much of its log, term and vote a server still has."""
-    before, state = old.node.state.log, new.node.state
+    before = old.node.state.log
+    state = new.node.state
     kept_index = base = state.log.base_index
     # otherwise the crash brought back entries that the trace has dropped already
     if old.node.state.snapshot_index <= base:

@@ -95,13 +95,12 @@ class _Calls:
             case ev.MessageSent(message=Opaque(is_reply=True)):
                 self.requests[event.id] = self.handled.get((event.target, event.source), 0)
             case ev.MessageSent(message=Opaque(label=label), copy_of=0):
-                kind, now_ms = (
-                    (event.source, event.target, label),
-                    self._own_ms(event.source, event),
-                )
+                kind = (event.source, event.target, label)
+                now_ms = self._own_ms(event.source, event)
                 if kind in self.latest and now_ms < self.deadlines[self.latest[kind]]:
                     self.deadlines[self.latest[kind]] += 9 * CALL_MS
-                self.latest[kind], self.deadlines[event.id] = event.id, now_ms + CALL_MS
+                self.latest[kind] = event.id
+                self.deadlines[event.id] = now_ms + CALL_MS
             case ev.MessageDelivered(message=Opaque(is_reply=False)):
                 self.handled[event.source, event.target] = event.id
 
@@ -117,7 +116,8 @@ class _Calls:
 class _History:
     def __init__(self) -> None:
         self.servers: defaultdict[ServerId, _Server] = defaultdict(_Server)
-        self.last_leader, self.calls = "", _Calls()
+        self.last_leader = ""
+        self.calls = _Calls()
         self.terms: dict[tuple[ServerId, Index], Term] = {}
         # by id: the id of the original, and its sender at that time
         self.sent: dict[int, tuple[int, _Server]] = {}
@@ -191,7 +191,8 @@ class _History:
         self.last_leader = leader
 
     def _arrived(self, event: ev.MessageDelivered) -> list[Premise]:
-        (original, sender), receiver = self.sent[event.id], self.servers[event.target]
+        original, sender = self.sent[event.id]
+        receiver = self.servers[event.target]
         is_repeated = original in self.arrived
         self.arrived.add(original)
         if is_reply(event.message):

@@ -17,8 +17,10 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnaps
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
 from raftcore.vocabulary.messages import AppendEntries, Opaque
 
-ELECTIONS, REPLICATION = "elections", "replication"
-PERSISTENCE, SNAPSHOTS = "persistence", "snapshots"
+ELECTIONS = "elections"
+REPLICATION = "replication"
+PERSISTENCE = "persistence"
+SNAPSHOTS = "snapshots"
 
 Play = Callable[[Script], None]
 
@@ -226,7 +228,8 @@ def single_server(script: Script) -> None:
 def messages_for_commands(script: Script) -> None:
     """Beside heartbeats, a command takes at most ten messages for each follower."""
     script.commit()
-    before, start_ms = script.cluster.totals.messages, script.cluster.now_ms
+    before = script.cluster.totals.messages
+    start_ms = script.cluster.now_ms
     script.commit(20)
     heartbeats = _heartbeats(script, script.cluster.now_ms - start_ms)
     script.expect_messages(2 * heartbeats + 20 * 10 * 2, before, "for 20 commands")
@@ -535,7 +538,8 @@ def _figure_8_by_faults(script: Script) -> None:
     clients += script.add_clients(1, second)
     script.run(50)
     holder, other_holder, bystander = script.others(first, second)
-    majority, applied = [first, holder, other_holder], cluster.view.servers[first].last_applied
+    majority = [first, holder, other_holder]
+    applied = cluster.view.servers[first].last_applied
     cluster.partition(majority, [second], clients)
     script.leader(majority)
     script.run(1_000, lambda view: view.servers[first].last_applied > applied)
@@ -606,7 +610,8 @@ def unreliable_churn(script: Script) -> None:
 
 
 def _churn(script: Script) -> None:
-    cluster, random = script.cluster, script.random
+    cluster = script.cluster
+    random = script.random
     for _ in range(15):
         script.submit(3)
         down = [server.id for server in cluster.view.servers.values() if not server.alive]

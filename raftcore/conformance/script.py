@@ -38,9 +38,12 @@ from raftcore.vocabulary.events import MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 
-NOT_DEPOSED, NOT_SAVED = "Leader does not step down", "Term is not saved"
-NOT_COMPACTED, SLOW_BACKUP = "Log is not compacted", "Leader backs up slowly"
-WRONG_TIMER, GIVEN_UP = "Wrong election timer", "Leader does not retry"
+NOT_DEPOSED = "Leader does not step down"
+NOT_SAVED = "Term is not saved"
+NOT_COMPACTED = "Log is not compacted"
+SLOW_BACKUP = "Leader backs up slowly"
+WRONG_TIMER = "Wrong election timer"
+GIVEN_UP = "Leader does not retry"
 
 EXPECTATIONS = frozenset(
     {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP, WRONG_TIMER, GIVEN_UP}
@@ -76,8 +79,11 @@ class Script:
     """
 
     def __init__(self, cluster: Cluster, rules: Rulebook, ignored: Collection[str]) -> None:
-        self._ignored, self.is_opaque = ignored, rules.is_opaque
-        self.cluster, self.servers, self._rules = cluster, cluster.server_ids, rules
+        self._ignored = ignored
+        self.is_opaque = rules.is_opaque
+        self.cluster = cluster
+        self.servers = cluster.server_ids
+        self._rules = rules
         self.is_mit = isinstance(rules.node_of(self.servers[0]), MitRaft)
         self.random = Random(f"named scenario {cluster.scenario.seed}")
         self._submitted: list[SubmittedCommand] = []
@@ -319,7 +325,8 @@ class Script:
 
     def _times_out_despite(self, held: Sequence[int], duration_ms: float) -> bool:
         """Cut off the receiver, and repeat these messages as often as a heartbeat."""
-        cluster, start_ms = self.cluster, self.cluster.now_ms
+        cluster = self.cluster
+        start_ms = self.cluster.now_ms
         first = cluster.view.messages[held[0]]
 
         def asks(view: ClusterView) -> bool:
@@ -455,7 +462,8 @@ class Script:
 
     def expect_disks_shrink(self) -> None:
         """Overwrite one key with large values, and expect snapshots to free half of their space."""
-        commands, size = 24, 2_000
+        commands = 24
+        size = 2_000
         for number in range(commands):
             command = Set("large", str(number).ljust(size, "."))
             self._submitted.append(self.cluster.submit("C1", command))

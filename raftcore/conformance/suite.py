@@ -169,9 +169,11 @@ def check_node(
         ConfigError: An argument is not valid.
         RuleError: The node does not even start with an empty disk.
     """
-    rules, left_out = with_long_timeout(rules_of(node)), Exclusions.of(ignore, min_size)
+    rules = with_long_timeout(rules_of(node))
+    left_out = Exclusions.of(ignore, min_size)
     planned = [_planned(*run, rules, left_out) for run in _chosen_runs(only, seed, runs)]
-    jobs, count = [job for job in planned if job.is_applicable], count_cores(cores)
+    jobs = [job for job in planned if job.is_applicable]
+    count = count_cores(cores)
     Cluster(3, rules=rules).close()
     with progress_callback(on_progress) as show:
         outcomes = _run_all(jobs, count, show, on_first_failure)
@@ -245,7 +247,8 @@ def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, st
                 f"{', '.join(PARTS)} (or MIT's 3A to 3D), and the scenarios are "
                 f"{', '.join(SCENARIOS)}"
             )
-    first, count = as_int(seed), as_int(runs)
+    first = as_int(seed)
+    count = as_int(runs)
     if first is None:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
     if count is None or count < 0:
@@ -279,7 +282,8 @@ def _run_all(
     Notes in each job its last attempt, and whether its premise was reached.
     """
     outcomes: list[Outcome] = []
-    work, hangs = partial(_run, tuple(jobs)), 0
+    work = partial(_run, tuple(jobs))
+    hangs = 0
     with closing(map_seeds(work, range(len(jobs)), min(cores, len(jobs)))) as finished:
         for place, (outcome, attempt, is_reached) in finished:
             jobs[place] = _attempted(jobs[place], attempt, is_reached)
@@ -310,7 +314,8 @@ def _attempted(job: ScenarioResult, attempt: int, is_reached: bool) -> ScenarioR
 
 def _run(jobs: Sequence[ScenarioResult], place: int) -> tuple[Outcome, int, bool]:
     """Run a job's attempts. Return the outcome, the last attempt's number, and `is_reached`."""
-    job, is_reached = jobs[place], False
+    job = jobs[place]
+    is_reached = False
     repeats = 1 if job.part == RANDOM else SCENARIOS[job.name].repeats
     for attempt in range(max(repeats, ATTEMPTS)):
         outcome, has_premise = _run_once(replace(job, attempt=attempt))
@@ -322,7 +327,8 @@ def _run(jobs: Sequence[ScenarioResult], place: int) -> tuple[Outcome, int, bool
 
 def _run_once(job: ScenarioResult) -> tuple[Outcome, bool]:
     """The outcome, and whether the premise occurred. A random run needs none."""
-    ignored, min_size = job.left_out.ignored, job.left_out.min_size
+    ignored = job.left_out.ignored
+    min_size = job.left_out.min_size
     try:
         if job.part == RANDOM:
             return run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure, True
@@ -359,10 +365,12 @@ def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> lis
             kind = outcome.kind
             result = _with_failure(results[place], _cut(jobs[place], outcome))
         else:
-            kind, result = "", replace(results[place], sentence=outcome)
+            kind = ""
+            result = replace(results[place], sentence=outcome)
         results[place] = replace(result, like=first.get(kind, ""))
         first.setdefault(kind, result.title)
-    ran, not_run = results[: len(outcomes)], results[len(outcomes) :]
+    ran = results[: len(outcomes)]
+    not_run = results[len(outcomes) :]
     sentence = f"not run, because {MAX_HANGS} runs in a row ran into a limit"
     return ran + [replace(job, sentence=sentence, was_run=False) for job in not_run]
 
@@ -387,7 +395,8 @@ def _shrunk(
     failures: dict[int, Failure], jobs: Sequence[ScenarioResult], place: int
 ) -> Counterexample:
     """Shrink a failure, and strip its rules so that a worker process can return it."""
-    failure, job = failures[place], jobs[place]
+    failure = failures[place]
+    job = jobs[place]
     shrinkable = [
         n for n, failed in failures.items() if failed.violation.property not in EXPECTATIONS
     ]

@@ -142,7 +142,8 @@ class BaseState:
 
         A leader keeps sending to removed servers until they know that they are removed.
         """
-        before, self.configuration = self.configuration.members, self.log.configuration
+        before = self.configuration.members
+        self.configuration = self.log.configuration
         self.emit_configuration()
         if self.role is LEADER:
             for peer in self.peers:
@@ -184,7 +185,8 @@ class BaseState:
 
         It refuses the reads that are waiting, so that their clients ask another server.
         """
-        leader_state, self.leader_state = self.leader_state, None
+        leader_state = self.leader_state
+        self.leader_state = None
         self.pre_votes = set()
         self.removed_peers = ()
         if leader_state is None:
@@ -234,7 +236,8 @@ class BaseState:
         """
         factor = config.election_timeout_ms[0] / self.config.election_timeout_ms[0]
         self._rescale_times(now_ms, factor)
-        self.now_ms, self.config = now_ms, config
+        self.now_ms = now_ms
+        self.config = config
         self._scale_timeouts()
         if self.leader_state is None:
             self.reset_election_timer()
@@ -243,7 +246,8 @@ class BaseState:
         self.deadline_ms = now_ms
         self.leader_state.check_quorum_from_ms = now_ms + self.max_timeout_ms
         if change := self.leader_state.change:  # restart the catch-up round
-            change.target_index, change.began_ms = self.log.last_index, now_ms
+            change.target_index = self.log.last_index
+            change.began_ms = now_ms
         if self.leader_state.transfer:
             self.leader_state.transfer = replace(
                 self.leader_state.transfer, deadline_ms=now_ms + self.max_timeout_ms
@@ -257,7 +261,8 @@ class BaseState:
             progress.snapshot_ms = rescaled_moment(progress.snapshot_ms, now_ms, factor)
         if self.leader_state:
             self.leader_state.rescale(now_ms, factor)
-            heard_ms, until_ms = self.leader_state.quorum_heard_ms, self.leader_state.lease_until_ms
+            heard_ms = self.leader_state.quorum_heard_ms
+            until_ms = self.leader_state.lease_until_ms
             if until_ms > -inf:
                 self.emit(QuorumHeard(now_ms, self.id, heard_ms, until_ms))
 
@@ -284,5 +289,6 @@ def refuse(
     me: BaseState, request: ClientRequest, reason: Reason, leader_id: ServerId | None = None
 ) -> ClientReply:
     """The reply to a request that is not carried out. `leader_id`: who to ask instead (§8)."""
-    client, number = request.client_id, request.sequence_num
+    client = request.client_id
+    number = request.sequence_num
     return ClientReply(client, number, me.id, ok=False, leader_id=leader_id, reason=reason)

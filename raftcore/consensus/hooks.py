@@ -43,7 +43,8 @@ class Node(Protocol):
 
 def dispatch(node: Node, stimulus: ExtensionRpc | Operation) -> None:
     """Handle an input that Figure 2 does not have."""
-    me, rules = node.state, node.rules
+    me = node.state
+    rules = node.rules
     match stimulus:
         # snapshots (§7)
         case SnapshotReady():
@@ -83,7 +84,8 @@ def on_elected(me: NodeState) -> None:
 
 def is_cut_off(node: Node) -> bool:
     """Whether this leader must step down because no majority answers it (thesis 6.2)."""
-    me, leader_state = node.state, node.state.leader_state
+    me = node.state
+    leader_state = node.state.leader_state
     assert leader_state
     confirm_rounds(me, leader_state)
     return me.now_ms >= leader_state.check_quorum_from_ms and node.rules.has_lost_majority(me)
@@ -91,7 +93,8 @@ def is_cut_off(node: Node) -> bool:
 
 def before_heartbeats(node: Node) -> None:
     """Start the next heartbeat round, and continue a transfer or a membership change."""
-    me, leader_state = node.state, node.state.leader_state
+    me = node.state
+    leader_state = node.state.leader_state
     assert leader_state
     start_round(me)
     if leader_state.transfer:
@@ -121,7 +124,8 @@ def advance_transfer_and_change(node: Node) -> None:
 
 def after_commit(node: Node, before: Index) -> None:
     """Continue the reads and changes that were waiting for the commit index to pass `before`."""
-    me, log_end = node.state, node.state.log.last_index
+    me = node.state
+    log_end = node.state.log.last_index
     assert me.leader_state
     if me.leader_state.early_reads:
         start_early_reads(me)
@@ -152,7 +156,8 @@ def _advance_change(node: Node) -> None:
 
     Then retry commits and reads, because a new configuration may need fewer servers for them.
     """
-    me, log_end = node.state, node.state.log.last_index
+    me = node.state
+    log_end = node.state.log.last_index
     node.rules.advance_change(me)
     if me.leader_state and me.log.last_index > log_end:
         if me.leader_state.reads:
@@ -174,7 +179,9 @@ def start_pre_vote(node: Node) -> None:
 
 
 def _answer_pre_vote(node: Node, request: PreVote) -> None:
-    me, candidate, term = node.state, request.candidate_id, request.next_term
+    me = node.state
+    candidate = request.candidate_id
+    term = request.next_term
     reply: PreVoteReply | None
     if stays_with_leader(node, request, term):
         reply = deny_pre_vote(me, request, Reason.LEADER_HEARD)

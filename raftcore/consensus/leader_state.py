@@ -42,7 +42,8 @@ class SnapshotProgress(Struct, kw_only=True):
         """
         if offset == self.offset or (offset < self.offset and answered_round <= self.offset_round):
             return False
-        self.offset, self.offset_round = offset, known_round
+        self.offset = offset
+        self.offset_round = known_round
         return True
 
 
@@ -145,7 +146,8 @@ class LeaderState(Struct):
         """
         sent = self.sent
         if sent:
-            (first, first_ms), (last, last_ms) = sent[0], sent[-1]
+            first, first_ms = sent[0]
+            last, last_ms = sent[-1]
             close_in_number = self.round - last <= (last - first) / EXACT_ROUNDS
             if close_in_number and now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS:
                 return

@@ -96,7 +96,8 @@ class LogStore:
         index = self.last_index + 1
         self._mark(index)
         self.entries.append(entry)
-        self.last_index, self.last_term = index, entry.term
+        self.last_index = index
+        self.last_term = entry.term
         if type(entry.command) is Configuration:
             self._adopt(index, entry.command)
         return index
@@ -112,9 +113,11 @@ class LogStore:
                 f"so it can't be compacted up to {index}"
             )
         self.version += 1
-        term, configuration = self.term_at(index), self.configuration_at(index)
+        term = self.term_at(index)
+        configuration = self.configuration_at(index)
         del self.entries[: index - self.base_index]
-        self.base_index, self.base_term = index, term
+        self.base_index = index
+        self.base_term = term
         later = [(at, found) for at, found in self.configurations if at > index]
         self.configurations = [(index, configuration), *later]
         if self.changed_from:  # compacted entries can't be saved any more

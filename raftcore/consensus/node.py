@@ -89,7 +89,8 @@ class RaftNode:
         return HardState(self.state.current_term, self.state.voted_for)
 
     def _dispatch(self, stimulus: Stimulus) -> None:
-        me, rules = self.state, self.rules
+        me = self.state
+        rules = self.rules
         if type(stimulus) is RequestVote and hooks.stays_with_leader(self, stimulus, stimulus.term):
             self._answer_vote(stimulus, deny_vote(me, Reason.LEADER_HEARD))
             return  # a server that hears a leader ignores the candidate's term (end of §6)
@@ -127,7 +128,8 @@ class RaftNode:
     # ---- followers (§5.2)
 
     def _answer_append(self, request: AppendEntries, reply: AppendEntriesReply) -> None:
-        me, leader = self.state, request.leader_id
+        me = self.state
+        leader = request.leader_id
         me.send(leader, reply)
         if reply.reason:
             index = request.prev_log_index
@@ -183,7 +185,8 @@ class RaftNode:
 
     def _answer_client_requests(self, requests: tuple[ClientRequest, ...]) -> None:
         """Append and replicate commands. A read may instead wait for heartbeats (§8)."""
-        me, rules = self.state, self.rules
+        me = self.state
+        rules = self.rules
         for request in requests:
             is_read = type(request.command) is Get and request.command.mode is not ReadMode.LOG
             answer = rules.answer_read if is_read else rules.answer_client_request
@@ -205,7 +208,8 @@ class RaftNode:
     def continue_replication(self, follower: ServerId) -> None:
         """After a follower's reply, commit what is possible and send what it lacks."""
         me = self.state
-        progress, leader_state = me.progress.get(follower), me.leader_state
+        progress = me.progress.get(follower)
+        leader_state = me.leader_state
         if progress is None or leader_state is None:
             return
         if leader_state.reads:  # they wait for replies from a majority (§8)

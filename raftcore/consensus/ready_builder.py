@@ -15,7 +15,8 @@ class ReadyBuilder:
 
     def __init__(self, state: NodeState) -> None:
         self.state = state
-        self._saved_term, self._saved_vote = state.current_term, state.voted_for
+        self._saved_term = state.current_term
+        self._saved_vote = state.voted_for
         self._saved_snapshot = state.snapshot
         self._saved_version = state.log.version
         self._emitted_commit = state.commit_index
@@ -44,12 +45,15 @@ class ReadyBuilder:
             me.events,
             me.deadline_ms,
         )
-        me.outbox, me.reads, me.events = [], [], []
+        me.outbox = []
+        me.reads = []
+        me.events = []
         me.installed_snapshot = None
         return ready
 
     def _newly_committed(self) -> tuple[Entry, ...]:
-        me, applied = self.state, self.state.last_applied
+        me = self.state
+        applied = self.state.last_applied
         if me.commit_index != self._emitted_commit:  # a leader has already emitted it
             self.emit_commit()
         if me.commit_index < applied:  # a custom rule lowered it; applied entries stay applied
@@ -68,7 +72,8 @@ class ReadyBuilder:
         self._saved_version = me.log.version
         records: list[Record] = []
         if me.current_term != self._saved_term or me.voted_for != self._saved_vote:
-            self._saved_term, self._saved_vote = me.current_term, me.voted_for
+            self._saved_term = me.current_term
+            self._saved_vote = me.voted_for
             records.append(HardState(me.current_term, me.voted_for))
         if me.log.changed_from:
             records.append(self._log_change())
@@ -81,8 +86,10 @@ class ReadyBuilder:
         return records
 
     def _log_change(self) -> LogSuffix:
-        me, log = self.state, self.state.log
-        first_index, entries = log.changed_from, log.after(log.changed_from - 1, log.last_index)
+        me = self.state
+        log = self.state.log
+        first_index = log.changed_from
+        entries = log.after(log.changed_from - 1, log.last_index)
         if log.truncated:
             me.synced_index = min(me.synced_index, first_index - 1)
             me.emit(LogTruncated(me.now_ms, me.id, first_index - 1))

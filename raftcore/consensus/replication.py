@@ -69,7 +69,9 @@ def answer_client_request(me: NodeState, request: ClientRequest) -> ClientReply 
         return refuse(me, request, Reason.NOT_LEADER, me.leader_id)
     if me.leader_state and me.leader_state.transfer:  # its successor must be able to catch up
         return refuse(me, request, Reason.TRANSFERRING)  # leadership transfer, thesis 3.10
-    client, number, session = request.client_id, request.sequence_num, request.session_id
+    client = request.client_id
+    number = request.sequence_num
+    session = request.session_id
     me.log.append(Entry(me.current_term, request.command, client, number, session, me.now_ms))
     return None
 
@@ -79,8 +81,10 @@ def start_append_entries(me: NodeState, follower: ServerId) -> None:
 
     If they have been compacted, send a snapshot instead (§7).
     """
-    progress, config = me.progress[follower], me.config
-    next_index, last_index = progress.next_index, me.log.last_index
+    progress = me.progress[follower]
+    config = me.config
+    next_index = progress.next_index
+    last_index = me.log.last_index
     if next_index > last_index or progress.state is SNAPSHOT:
         return
     if next_index <= me.log.base_index:
@@ -115,7 +119,8 @@ def send_entries(
     me: NodeState, follower: ServerId, prev_log_index: Index, entries: tuple[Entry, ...]
 ) -> None:
     """Send an AppendEntries with the entries after `prev_log_index`."""
-    log, leader_state = me.log, me.leader_state
+    log = me.log
+    leader_state = me.leader_state
     assert leader_state
     prev_log_term = log.term_at(prev_log_index)
     message = AppendEntries(
@@ -136,7 +141,8 @@ def handle_append_entries_reply(me: NodeState, reply: AppendEntriesReply) -> Non
     A reply to a request from an earlier term is ignored, even if the follower was already in this
     term when it refused.
     """
-    follower, leader_state = reply.follower_id, me.leader_state
+    follower = reply.follower_id
+    leader_state = me.leader_state
     progress = me.progress.get(follower)
     if progress is None or leader_state is None:
         return

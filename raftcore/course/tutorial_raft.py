@@ -29,7 +29,8 @@ class Tutorial(Node):
     """Figure 2 with four mistakes. `log[0]` is a dummy, so `log[i]` is the entry with index i."""
 
     def on_start(self, saved: Saved) -> None:
-        self.term, self.vote = saved.current_term, saved.voted_for
+        self.term = saved.current_term
+        self.vote = saved.voted_for
         self.log = [Entry(0, None), *saved.entries]
         self.commit_index = self.last_applied = 0
         self.role = Role.FOLLOWER
@@ -81,17 +82,20 @@ class Tutorial(Node):
         self.set_timer("election", self.random.uniform(low, high))
 
     def remember(self, term: Term, vote: ServerId | None) -> None:
-        self.term, self.vote = term, vote
+        self.term = term
+        self.vote = vote
         self.save_term_and_vote(term, vote)
 
     def become_follower(self, term: Term) -> None:
         if self.role is Role.LEADER:
             self.wait()
-        self.role, self.leader = Role.FOLLOWER, None
+        self.role = Role.FOLLOWER
+        self.leader = None
         self.remember(term, None)
 
     def start_election(self) -> None:
-        self.role, self.leader = Role.CANDIDATE, None
+        self.role = Role.CANDIDATE
+        self.leader = None
         self.remember(self.term + 1, self.id)
         self.wait()
         end = len(self.log) - 1, self.log[-1].term
@@ -147,7 +151,8 @@ class Tutorial(Node):
 
     def advance(self, peer: ServerId, index: Index) -> None:
         if index > self.match[peer]:
-            self.match[peer], self.next[peer] = index, index + 1
+            self.match[peer] = index
+            self.next[peer] = index + 1
             self.count_copies()
             if index + 1 < len(self.log):
                 self.replicate(peer)

@@ -44,7 +44,9 @@ class RuleComparison:
     def __init__(
         self, reference: Rules, trace: Trace | None, on_difference: Callable[[Violation], object]
     ) -> None:
-        self._reference, self._trace, self._on_difference = reference, trace, on_difference
+        self._reference = reference
+        self._trace = trace
+        self._on_difference = on_difference
         self.difference: Violation | None = None
 
     def watch(self, rules: Rules, server: ServerId, clock: Clock) -> Rules:
@@ -60,7 +62,8 @@ class RuleComparison:
     def _compared(
         self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock
     ) -> Callable[..., Any]:
-        reference, title = getattr(self._reference, name), rule_title(name, rule)
+        reference = getattr(self._reference, name)
+        title = rule_title(name, rule)
 
         @rule_wrapper
         @wraps(rule)
@@ -248,7 +251,9 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
 
 def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
     """The state of Figure 2 that matters in this role, and that of the enabled extensions."""
-    log, config, leader_state = me.log, me.config, me.leader_state
+    log = me.log
+    config = me.config
+    leader_state = me.leader_state
     for name in ("role", "current_term", "voted_for", "commit_index", "snapshot"):
         yield name, getattr(me, name)
     yield "log.base_index", log.base_index

@@ -53,7 +53,8 @@ def complete(
 
 def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedState) -> None:
     """Count what is no longer in flight, and the heartbeat round that the follower has answered."""
-    progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
+    progress = me.progress.get(reply.follower_id)
+    leader_state = me.leader_state
     if progress is None or leader_state is None or reply.term != me.current_term:
         return
     if reply.reason is not STALE_TERM:  # otherwise it answers a request of an earlier term

@@ -33,7 +33,8 @@ NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
 
 def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
     """Describe a difference, such as "left me.commit_index = 5; Raft leaves 3"."""
-    right, wrong = expected[effect], actual[effect]
+    right = expected[effect]
+    wrong = actual[effect]
     if effect == "returned":
         return _answers(request, right, wrong)
     if effect == TIMER:
@@ -180,7 +181,8 @@ def _terms(entries: Sequence[Entry]) -> str:
 
 def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
     """Describe the first message that only one of the two rules sent."""
-    expected, actual = dict(right), dict(wrong)
+    expected = dict(right)
+    actual = dict(wrong)
     for target, message in right:
         if target not in actual:
             return f"sent nothing to {target}; Raft sends {type(message).__name__}"

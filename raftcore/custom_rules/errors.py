@@ -139,7 +139,8 @@ def _calls(trace: TracebackType, last: TracebackType) -> str:
         return ""
     places = [line_of(file, last.tb_lineno)]
     for frame in reversed([*takewhile(lambda frame: frame is not last, frames_of(trace))]):
-        code, line = frame.tb_frame.f_code, frame.tb_lineno
+        code = frame.tb_frame.f_code
+        line = frame.tb_lineno
         if is_user_code(code.co_filename):
             place = f"line {line}" if code.co_filename == file else line_of(code.co_filename, line)
             places.append(f"{code.co_name} in {place}")

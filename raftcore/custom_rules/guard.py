@@ -58,7 +58,8 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
     @rule_wrapper
     @wraps(rule)
     def checked_rule(*arguments: Any) -> Any:
-        failure, answer = None, None
+        failure = None
+        answer = None
         try:
             answer = rule(
                 *[
@@ -85,15 +86,15 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
     @rule_wrapper
     @wraps(rule)
     def checked_rule(me: NodeState, *arguments: Any) -> Any:
-        failure, answer = None, None
-        before, applied, emitted, sent, outbox = (
-            reported_state(me),
-            me.last_applied,
-            len(me.events),
-            len(me.outbox),
-            me.outbox,
-        )
-        events, votes = me.events, me.votes
+        failure = None
+        answer = None
+        before = reported_state(me)
+        applied = me.last_applied
+        emitted = len(me.events)
+        sent = len(me.outbox)
+        outbox = me.outbox
+        events = me.events
+        votes = me.votes
         writes = StateWrites(me)
         try:
             answer = rule(me, *arguments)
@@ -206,4 +207,6 @@ def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> st
     return "it must be a chunk of me.snapshot, with done set only in the last chunk"
 
 
-_EVENT, _ADDRESS, _MESSAGE = type_check(AnyEvent), type_check(Address), type_check(Message)
+_EVENT = type_check(AnyEvent)
+_ADDRESS = type_check(Address)
+_MESSAGE = type_check(Message)

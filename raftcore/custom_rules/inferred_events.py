@@ -57,11 +57,13 @@ def reported_state(me: NodeState) -> ReportedState:
         )
         for follower, follower_progress in me.progress.items()
     ]
-    votes, pre_votes = frozenset(me.votes), frozenset(me.pre_votes)
+    votes = frozenset(me.votes)
+    pre_votes = frozenset(me.pre_votes)
     change, transfer = (
         (me.leader_state.change, me.leader_state.transfer) if me.leader_state else (None, None)
     )
-    wanted, target = change.wanted if change else None, transfer.target if transfer else None
+    wanted = change.wanted if change else None
+    target = transfer.target if transfer else None
     return ReportedState(
         me.role,
         me.current_term,
@@ -89,7 +91,8 @@ def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> 
     if now == before:
         return
     (old_role, *previous), (role, *current) = _events_for(me, before), _events_for(me, now)
-    position, known = _after_latest_role(me.events, emitted), [*previous, *me.events[emitted:]]
+    position = _after_latest_role(me.events, emitted)
+    known = [*previous, *me.events[emitted:]]
     if role != (me.events[position - 1] if position > emitted else old_role):
         me.events.insert(position, role)
         position += 1
@@ -132,7 +135,8 @@ def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None
         )
     ):
         return
-    index, term = snapshot.last_included_index, snapshot.last_included_term
+    index = snapshot.last_included_index
+    term = snapshot.last_included_term
     if me.installed_snapshot:
         me.emit(
             SnapshotInstalled(
@@ -172,7 +176,9 @@ def _after_latest_role(events: list[Event], emitted: int) -> int:
 
 def _events_for(me: NodeState, facts: ReportedState) -> Iterator[Event]:
     """The events needed to reconstruct this state from scratch."""
-    now_ms, name, term = me.now_ms, me.id, facts.term
+    now_ms = me.now_ms
+    name = me.id
+    term = facts.term
     yield RoleChanged(now_ms, name, facts.role, term)
     if facts.voted_for is not None:
         yield VoteGranted(now_ms, name, facts.voted_for, term)

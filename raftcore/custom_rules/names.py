@@ -33,7 +33,8 @@ def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) 
         return CustomRule(server, rule, f"raftcore.nodes{COLON}{function.title}", importable=True)
     if isinstance(function, Program):
         return CustomRule(server, rule, repr(function), importable=False)
-    module, called = getattr(function, "__module__", None), getattr(function, "__qualname__", None)
+    module = getattr(function, "__module__", None)
+    called = getattr(function, "__qualname__", None)
     if is_dotted_name(module) and is_dotted_name(called) and module != "__main__":
         name = CustomRule(server, rule, f"{module}{COLON}{called}", importable=True)
         with suppress(ImportError, AttributeError, ValueError):

@@ -57,8 +57,10 @@ class PythonNode:
     """One Node instance, from start to crash. `thread` is running its current step, or is 0."""
 
     def __init__(self, kind: type[Node], timeout_s: float) -> None:
-        self.title, self._kind = node_title(kind), kind
-        self.thread, self.printed = 0, ""
+        self.title = node_title(kind)
+        self._kind = kind
+        self.thread = 0
+        self.printed = ""
         self._node: Node | None = None
         self._out, self._errors = _Capture(self), _Capture(self)
         self._step: Callable[[Input], AnyOutput] = limited(self._unlimited, timeout_s, self.title)
@@ -71,10 +73,12 @@ class PythonNode:
 
     def step(self, given: Input) -> AnyOutput:
         """Call the node, and return a validated copy of its output. Raises RuleError."""
-        out, errors = self._out, self._errors
+        out = self._out
+        errors = self._errors
         with _STREAMS_LOCK:
             out.stream, errors.stream, self.thread = sys.stdout, sys.stderr, get_ident()
-            sys.stdout, sys.stderr = out, errors
+            sys.stdout = out
+            sys.stderr = errors
             try:
                 output = self._step(given)
             except RuleError:
@@ -82,12 +86,15 @@ class PythonNode:
             except Exception as error:  # noqa: BLE001  it becomes a RuleError
                 raise raised_error(self.title, error, is_node=True) from None
             finally:
-                sys.stdout, sys.stderr, self.thread = out.stream, errors.stream, 0
+                sys.stdout = out.stream
+                sys.stderr = errors.stream
+                self.thread = 0
         return checked_output(self._kind, output)
 
     def take_printed(self) -> str:
         """Return the node's output since the last call."""
-        printed, self.printed = self.printed, ""
+        printed = self.printed
+        self.printed = ""
         return printed
 
     @staticmethod

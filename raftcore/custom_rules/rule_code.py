@@ -108,7 +108,8 @@ class RuleNames:
         """The line that imports the rule, or a comment that says how to define it."""
         name = self.of(rule)
         if self.is_imported(rule):
-            root, alias = rule.name.partition(".")[0], name.partition(".")[0]
+            root = rule.name.partition(".")[0]
+            alias = name.partition(".")[0]
             return f"from {rule.module} import {root}" + (f" as {alias}" if alias != root else "")
         what = "The node" if rule.rule == NODE else f"The rule {rule.rule}"
         if rule.has_valid_name:

@@ -38,7 +38,8 @@ class EntriesView:
     __slots__ = ("_own", "_shared", "_shared_count")
 
     def __init__(self, shared: list[Entry]) -> None:
-        self._shared, self._shared_count = shared, len(shared)
+        self._shared = shared
+        self._shared_count = len(shared)
         self._own: list[Entry] = []
 
     def __len__(self) -> int:
@@ -63,9 +64,11 @@ class EntriesView:
         start, stop, _ = at.indices(len(self))
         if stop < len(self):  # a compaction, which takes as long as the rest of the log in any case
             self._shared = self[:start] + self[stop:]
-            self._shared_count, self._own = len(self._shared), []
+            self._shared_count = len(self._shared)
+            self._own = []
         elif start < self._shared_count:
-            self._shared_count, self._own = start, []
+            self._shared_count = start
+            self._own = []
         else:
             del self._own[start - self._shared_count :]
 
@@ -84,8 +87,11 @@ def copy_state(me: NodeState) -> NodeState:
     state = _copy_fields(me, STATE_FIELDS)
     state.log = _copy_log(me.log)
     state.draw = lambda: 0.5
-    state.votes, state.pre_votes, state.reads = set(me.votes), set(me.pre_votes), list(me.reads)
-    state.outbox, state.events = [], []
+    state.votes = set(me.votes)
+    state.pre_votes = set(me.pre_votes)
+    state.reads = list(me.reads)
+    state.outbox = []
+    state.events = []
     state.progress = {peer: copy(progress) for peer, progress in me.progress.items()}
     for progress in state.progress.values():
         progress.in_flight = progress.in_flight.copy()

@@ -35,7 +35,8 @@ FIELD_TYPES: Mapping[str, Any] = {
 """The types of the writable fields, except those whose contents are checked separately."""
 
 _MUTABLE_FIELDS = {"votes", "pre_votes", "progress", "leader_state", "reads"}
-_read_only_values, _writable_values = attrgetter(*READ_ONLY_FIELDS), attrgetter(*_WRITABLE_FIELDS)
+_read_only_values = attrgetter(*READ_ONLY_FIELDS)
+_writable_values = attrgetter(*_WRITABLE_FIELDS)
 
 LOG_ADVICE = "wrote into me.log.entries; use me.log.append, me.log.merge or me.log.replace_from"
 
@@ -47,9 +48,12 @@ class StateWrites:
     """
 
     def __init__(self, me: NodeState) -> None:
-        self._read_only, self._writable = _read_only_values(me), _writable_values(me)
+        self._read_only = _read_only_values(me)
+        self._writable = _writable_values(me)
         self._deadline_ms = me.deadline_ms
-        self._log, self._entries, self._changed_from = me.log, me.log.entries, me.log.changed_from
+        self._log = me.log
+        self._entries = me.log.entries
+        self._changed_from = me.log.changed_from
         self._written_from: Index = 0
         me.log.changed_from = 0
 

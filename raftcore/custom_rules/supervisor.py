@@ -58,7 +58,8 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     """
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
-    code, kind = frame.tb_frame.f_code, type(error).__name__
+    code = frame.tb_frame.f_code
+    kind = type(error).__name__
     server_class = next((title for title, rule in rules.items() if isinstance(rule, type)), None)
     if server_class and is_user_code(code.co_filename) and frame.tb_next is None:
         return raised_error(server_class, error)
@@ -103,7 +104,8 @@ class RuleSupervisor:
     ) -> None:
         self._rules = rules
         self._catch_up_messages = catch_up_messages
-        self._in_instant, self._in_interval = _CallCounter(), _CallCounter()
+        self._in_instant = _CallCounter()
+        self._in_interval = _CallCounter()
 
     def explain(self, error: BaseException) -> BaseException:
         """Return the exception itself, or a RuleError that names the custom code behind it."""

@@ -57,7 +57,9 @@ class Call:
     """One call of a user's function. outer: the call that made it. error: set by the timeout."""
 
     def __init__(self, title: str, code: CodeType | None, timeout_s: float) -> None:
-        self._title, self._code, self._timeout_s = title, code, timeout_s
+        self._title = title
+        self._code = code
+        self._timeout_s = timeout_s
         self.outer: Call | None = None
         self.error: RuleError | None = None
         self._began_s: float | None = None
@@ -66,7 +68,8 @@ class Call:
     def must_stop(self, thread: int, passed_s: float) -> bool:
         """Count real time that has passed. After the timeout, set `error` and count again."""
         if self._began_s is None:
-            self._began_s, self._waited_s = time.process_time(), 0.0
+            self._began_s = time.process_time()
+            self._waited_s = 0.0
             return False
         self._waited_s += passed_s
         used_s = min(time.process_time() - self._began_s, self._waited_s)  # of all threads
@@ -81,7 +84,8 @@ class Call:
         return True
 
     def _error(self, frames: list[FrameType]) -> RuleError:
-        code, after_s = self._code, round(self._waited_s) or self._timeout_s
+        code = self._code
+        after_s = round(self._waited_s) or self._timeout_s
         sentence = f"{self._title} has not returned for {after_s:g} s"
         error = error_at(sentence, running_place(frames, code))
         name = code.co_name if code and is_user_code(code.co_filename) else self._title
@@ -126,7 +130,8 @@ class Watchdog:
 
     def _tick(self) -> float:
         """Real seconds since the last tick, without those in which this process was stopped."""
-        before_s, self._ticked_s = self._ticked_s, time.monotonic()
+        before_s = self._ticked_s
+        self._ticked_s = time.monotonic()
         return min(self._ticked_s - before_s, 2 * TICK_S)
 
     # ---- with threads
@@ -195,7 +200,9 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str) -> Callable[
     @rule_wrapper
     @wraps(rule)
     def call_rule(*arguments: Any) -> Any:
-        call, answer, failure = Call(title, code, timeout_s), None, None
+        call = Call(title, code, timeout_s)
+        answer = None
+        failure = None
         try:
             try:
                 WATCHDOG.begin(call)

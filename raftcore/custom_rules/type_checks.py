@@ -106,7 +106,8 @@ _FIELD_CHECKS: dict[str, TypeCheck] = {
 
 
 def _union_check(kind: Any) -> TypeCheck:
-    options, mismatch = get_args(kind), _must_be(kind)
+    options = get_args(kind)
+    mismatch = _must_be(kind)
     known = {option: type_check(option) for option in options if isinstance(option, type)}
     if float in known:
         known[int] = known[float]
@@ -123,7 +124,8 @@ def _union_check(kind: Any) -> TypeCheck:
 
 def _container_check(kind: Any, origin: type) -> TypeCheck:
     """Check a container's type and items; of a list or deque, only the first and last."""
-    parts, mismatch = get_args(kind), _must_be(kind)
+    parts = get_args(kind)
+    mismatch = _must_be(kind)
     if origin is tuple and parts[-1] is not ...:
         return _tuple_check(kind)
     check_part = type_check(parts[0] if origin is tuple else parts[-1])  # of a dict, its values
@@ -145,7 +147,8 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
 
 
 def _tuple_check(kind: Any) -> TypeCheck:
-    part_checks, mismatch = [type_check(part) for part in get_args(kind)], _must_be(kind)
+    part_checks = [type_check(part) for part in get_args(kind)]
+    mismatch = _must_be(kind)
 
     def check(value: Any) -> str:
         if type(value) is not tuple or len(value) != len(part_checks):

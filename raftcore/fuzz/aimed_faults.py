@@ -29,7 +29,9 @@ class AimedFaults(SplitBrainNemesis):
         """Let a majority without the leader elect another one, which is usually cut off soon and
         gets requests. Several times in a row, this leaves logs that conflict (Figures 7 and 8).
         """
-        cluster, random, mix = self.cluster, self.random, self._mix
+        cluster = self.cluster
+        random = self.random
+        mix = self._mix
         with suppress(ConditionNotReached):
             leader = self._elect_without_leader()
             cluster.run_for(random.choice([0, 0, 1, 4, 8]) * self.round_ms * random.random())
@@ -50,11 +52,13 @@ class AimedFaults(SplitBrainNemesis):
 
     def _elect_without_leader(self) -> ServerId:
         """Return the new leader. Raises ConditionNotReached."""
-        cluster, random = self.cluster, self.random
+        cluster = self.cluster
+        random = self.random
         for server in cluster.view.servers.values():
             if not server.alive and random.random() < 0.8:
                 cluster.restart(server.id)
-        old, names = cluster.view.latest_leader, list(cluster.server_ids)
+        old = cluster.view.latest_leader
+        names = list(cluster.server_ids)
         random.shuffle(names)
         if old and random.random() < 0.9:
             names.sort(key=lambda name: name == old.id)
@@ -79,7 +83,8 @@ class AimedFaults(SplitBrainNemesis):
         self.cluster.partition(self.cluster.server_ids)  # unlike a heal, it keeps other faults
 
     def make_links_unreliable(self, name: ServerId) -> None:
-        random, config = self.random, self.cluster.config
+        random = self.random
+        config = self.cluster.config
         longest_ms = config.election_timeout_ms[0] * random.choice([0.1, 0.3, 0.6])
         duplication, reordering = random.choice([(0.5, 0.0), (0.0, 0.5), (0.5, 0.5), (0.5, 0.5)])
         for other in self.others(name):
@@ -94,7 +99,8 @@ class AimedFaults(SplitBrainNemesis):
 
     def let_messages_be_overtaken(self, name: ServerId) -> None:
         """Slow one of this server's links briefly, so that later messages overtake earlier ones."""
-        cluster, random = self.cluster, self.random
+        cluster = self.cluster
+        random = self.random
         if not self.others(name):
             return
         source, target = random.sample([name, random.choice(self.others(name))], 2)

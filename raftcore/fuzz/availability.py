@@ -107,18 +107,21 @@ def check_clients_answered(
 def _check_probes(
     cluster: Cluster, commands: tuple[Command, ...], reason_to_answer: Callable[[ClusterView], str]
 ) -> LivenessResult:
-    bound_ms, began_ms = answer_limit_ms(cluster.config, len(cluster.server_ids)), cluster.now_ms
+    bound_ms = answer_limit_ms(cluster.config, len(cluster.server_ids))
+    began_ms = cluster.now_ms
     bound_ms += snapshot_ms(cluster.view, cluster.config)
     if not can_answer_in_time(cluster.config, len(cluster.server_ids)) or not reason_to_answer(
         cluster.view
     ):
         return NOT_APPLICABLE
-    probes, since_ms = ProbeClients(cluster, commands), began_ms
+    probes = ProbeClients(cluster, commands)
+    since_ms = began_ms
     while cluster.now_ms < began_ms + 2 * bound_ms:
         cluster.run_for(cluster.config.heartbeat_ms)
         if probes.all_answered():
             return LivenessResult((ANSWERED,))
-        reason, is_overdue = reason_to_answer(cluster.view), cluster.now_ms >= since_ms + bound_ms
+        reason = reason_to_answer(cluster.view)
+        is_overdue = cluster.now_ms >= since_ms + bound_ms
         if not reason or (
             is_overdue
             and works_off_backlog(cluster.trace.view_at(since_ms), cluster.view, cluster.config)
@@ -137,7 +140,8 @@ def check_retry_answered(cluster: Cluster) -> NotConverged | None:
     Nothing is checked without sessions, since the command could be applied twice, nor if clients
     wait very long before they retry.
     """
-    config, leader = cluster.config, cluster.leader
+    config = cluster.config
+    leader = cluster.leader
     if (
         leader is None
         or not config.client_sessions
@@ -145,11 +149,13 @@ def check_retry_answered(cluster: Cluster) -> NotConverged | None:
     ):
         return None
     client = next(_idle_clients(cluster.view))
-    operation, mended = _submit_and_lose_reply(cluster, client, leader), cluster.view
+    operation = _submit_and_lose_reply(cluster, client, leader)
+    mended = cluster.view
     bound_ms = answer_limit_ms(config, len(cluster.server_ids)) + snapshot_ms(mended, config)
     while operation.answer is None and cluster.now_ms < mended.at_ms + bound_ms:
         cluster.run_for(config.heartbeat_ms)
-    outcome, found = operation.answer, None
+    outcome = operation.answer
+    found = None
     if outcome is None and not works_off_backlog(mended, cluster.view, config):
         found = NotConverged(
             "unanswered", f"{client} has had no answer for {bound_ms:,.0f} ms", ANSWERED
@@ -202,7 +208,8 @@ class ProbeClients:
 
     def all_answered(self) -> bool:
         """Whether every command has an answer. Resubmits those whose client has given up."""
-        waiting, self._waiting = self._waiting, []
+        waiting = self._waiting
+        self._waiting = []
         for client, command, operation in waiting:
             if operation.answer is None:
                 self._waiting.append((client, command, operation))

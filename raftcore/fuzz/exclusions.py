@@ -25,7 +25,8 @@ class Exclusions(Struct, frozen=True):
     @classmethod
     def of(cls, ignore: object, min_size: object) -> Self:
         """Validate the arguments `ignore` and `min_size`. Raises ConfigError."""
-        names, size = as_list(ignore), as_int(min_size)
+        names = as_list(ignore)
+        size = as_int(min_size)
         if size is None or not 1 <= size <= MAX_SERVERS:
             raise ConfigError(
                 f"min_size={short_repr(min_size)} must be a whole number from 1 to {MAX_SERVERS}"

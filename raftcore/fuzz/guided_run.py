@@ -59,7 +59,8 @@ class GuidedRun(RandomRun):
 
     def run(self, stop: Callable[[], object] = bool) -> None:
         """Run with random and aimed faults, and end as a RandomRun does."""
-        random, mix = self.random, self._mix
+        random = self.random
+        mix = self._mix
         aimed = AimedFaults(self.cluster, random, mix)
         self._actions += [lambda: aimed.let_messages_be_overtaken(self._server())] * 2 * mix.links
         if mix.partitions:

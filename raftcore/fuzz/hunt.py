@@ -256,10 +256,13 @@ def hunt(
         >>> hunt(faults="crashes", seeds=2, cores=1, on_progress=silent) is None
         True
     """
-    book, mix, limit_s = Rulebook.of(rules, node), FaultMix.of(faults), _check_seconds(seconds)
+    book = Rulebook.of(rules, node)
+    mix = FaultMix.of(faults)
+    limit_s = _check_seconds(seconds)
     if seeds is None:
         seeds = DEFAULT_RUNS if seconds is None else count()
-    numbers, workers = check_seeds(seeds), count_cores(cores)
+    numbers = check_seeds(seeds)
+    workers = count_cores(cores)
     left_out = Exclusions.of(ignore, min_size)
     _check_choices(wanted, size, left_out)
     work = partial(
@@ -272,7 +275,8 @@ def hunt(
         ignored=left_out.ignored,
         min_size=left_out.min_size,
     )
-    note, counts = single_core_note(work, workers), RunStatistics(bool(book.nodes), book.is_opaque)
+    note = single_core_note(work, workers)
+    counts = RunStatistics(bool(book.nodes), book.is_opaque)
     with (
         hunt_progress(counts, on_progress) as show,
         closing(map_seeds(work, numbers, workers)) as runs,
@@ -307,7 +311,8 @@ def _failures(
     show: Callable[[str], object],
 ) -> Iterator[tuple[int, Failure]]:
     """Count the runs and yield their failures, until time is up or EXTRA_RUNS are tried."""
-    watch, enough = Stopwatch(), inf
+    watch = Stopwatch()
+    enough = inf
     for seed, result in runs:
         counts.add(seed, result)
         if result.failure:

@@ -23,14 +23,16 @@ class HuntProgress:
     """What a notebook displays of a hunt."""
 
     def __init__(self, counts: RunStatistics) -> None:
-        self._counts, self._watch = counts, Stopwatch()
+        self._counts = counts
+        self._watch = Stopwatch()
         self.message = "the first run has not finished yet"
 
     def __repr__(self) -> str:
         return self.message
 
     def _repr_html_(self) -> str:
-        runs, states = self._counts.runs, len(self._counts.states)
+        runs = self._counts.runs
+        states = len(self._counts.states)
         text = f'<div style="white-space:pre-wrap">{escape(self.message)}</div>'
         if not states:
             return text
@@ -40,7 +42,8 @@ class HuntProgress:
             for (first, reached), (end, _) in pairwise((*self._counts.growth, (runs + 1, states)))
             for run in (first, end - 1)
         )
-        right, bottom = LEFT + WIDTH, TOP + HEIGHT
+        right = LEFT + WIDTH
+        bottom = TOP + HEIGHT
         effort = f"{counted(runs, 'run')} in {self._watch.seconds:.0f} s"
         title = f"abstract states reached: {states:,} in {counted(runs, 'run')}"
         return (
@@ -68,7 +71,8 @@ def hunt_progress(
         with progress_callback(on_progress) as show_line:
             yield show_line
         return
-    progress, watch = HuntProgress(counts), Stopwatch()
+    progress = HuntProgress(counts)
+    watch = Stopwatch()
     output = names["display"](progress, display_id=True)
 
     def show(message: str) -> None:

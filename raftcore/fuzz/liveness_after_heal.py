@@ -143,7 +143,8 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
         action.server for action in cluster.scenario.actions if isinstance(action, FlipBit)
     }
     limit_ms = convergence_limit_ms(cluster.config) + snapshot_ms(cluster.view, cluster.config)
-    end_ms, leaderships = cluster.now_ms + limit_ms, 0
+    end_ms = cluster.now_ms + limit_ms
+    leaderships = 0
     while cluster.now_ms < end_ms:
         try:
             cluster.run_until(

@@ -22,7 +22,8 @@ def may_lose_after(view: ClusterView, name: ServerId, kept_index: Index) -> bool
     vote for a candidate with another log, or count other voters.
     """
     server = view.servers[name]
-    log, (last_term, last_index) = server.log, server.log.end
+    log = server.log
+    last_term, last_index = server.log.end
     if kept_index >= last_index:
         return True
     others = [view.servers[other] for other in server.configuration.all_voters if other != name]
@@ -79,7 +80,8 @@ class LostWrites:
         )
 
     def _read(self) -> None:
-        start, self._position = self._position, len(self._trace)
+        start = self._position
+        self._position = len(self._trace)
         for position, event in enumerate(self._trace[start:], start):
             if type(event) is DiskChanged:
                 self._disk_changed(event)

@@ -55,7 +55,8 @@ def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
     if random.random() < 0.8:
         names.sort(key=lambda name: name == view.leader)
     for hub in names:
-        server, quorum = view.servers[hub], [hub]
+        server = view.servers[hub]
+        quorum = [hub]
         for name in names:
             if (
                 not has_quorum_from(server, quorum)
@@ -72,7 +73,8 @@ def _kept_links(
     quorum: list[ServerId], view: ClusterView, random: Random
 ) -> Iterator[tuple[ServerId, ServerId]]:
     """Links to keep: `quorum[0]` with its quorum, usually from the leader, and random ones."""
-    hub, share = quorum[0], random.choice([0.0, 0.0, 0.2, 0.5])
+    hub = quorum[0]
+    share = random.choice([0.0, 0.0, 0.2, 0.5])
     for name in quorum[1:]:
         yield from ((hub, name), (name, hub))
     if view.leader and random.random() < 0.8:

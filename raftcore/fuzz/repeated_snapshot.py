@@ -38,7 +38,8 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
     for position, event in enumerate(cluster.trace):
         if type(event) is ev.ProgressChanged:
             pair = event.server, event.follower
-            was, states[pair] = states.get(pair), event.state
+            was = states.get(pair)
+            states[pair] = event.state
             if was is event.state is SNAPSHOT:  # a late reply to entries; the transfer goes on
                 continue
             own = transfers.setdefault(event.server, {})

@@ -34,7 +34,8 @@ class RunStatistics:
     """
 
     def __init__(self, has_nodes: bool = False, is_opaque: bool = False) -> None:
-        self.has_nodes, self.is_opaque = has_nodes, is_opaque
+        self.has_nodes = has_nodes
+        self.is_opaque = is_opaque
         self.runs = self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
         self.properties = dict.fromkeys(ALL_PROPERTIES, 0)

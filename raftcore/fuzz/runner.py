@@ -165,7 +165,8 @@ def counted_replay(
 ) -> tuple[Failure | None, int]:
     """Like `replay`, but also return the number of events."""
     until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
-    start, checks = replace(scenario, actions=(), rules=()), checks_needed_for(wanted)
+    start = replace(scenario, actions=(), rules=())
+    checks = checks_needed_for(wanted)
 
     def repeat(stop: Callable[[], object]) -> None:
         for action in scenario.actions:
@@ -176,7 +177,8 @@ def counted_replay(
 
     # The rule may have a mistake that the original run did not reach, and a smaller cluster may
     # lack a server that has rules or a node of its own.
-    failure, events = None, 0
+    failure = None
+    events = 0
     with (
         suppress(RuleError, ServerNotFound),
         Cluster.from_scenario(start, rules, checks=checks) as cluster,
@@ -221,11 +223,13 @@ def run_and_check(
             (violation for violation in counted if not lost_writes.excuses(violation)), None
         )
 
-    scenario, faults_end_ms = cluster.scenario, cluster.now_ms
+    scenario = cluster.scenario
+    faults_end_ms = cluster.now_ms
     final = FinalChecks(cluster, ignored)
     try:
         run(first_violation)
-        scenario, faults_end_ms = cluster.scenario, cluster.now_ms
+        scenario = cluster.scenario
+        faults_end_ms = cluster.now_ms
         found = first_violation()
         if found is None and check_end:
             _check_liveness(cluster, wanted, final)
@@ -238,7 +242,8 @@ def run_and_check(
     if found is None or wanted not in (None, found.property) or lost_writes.excuses(found):
         return _result(cluster, wanted, final, None)
     if found.property not in LIVENESS:
-        scenario, faults_end_ms = cluster.scenario, cluster.now_ms
+        scenario = cluster.scenario
+        faults_end_ms = cluster.now_ms
     if found.property == CONVERGENCE:  # a replay that wants it begins with the heal
         scenario, faults_end_ms = final.before_heal
     if found.property in LIVENESS:

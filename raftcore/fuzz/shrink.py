@@ -83,7 +83,8 @@ def shrink(
     shrinking.make_delays_constant()
     shrinking.remove_kinds()
     _shorten(shrinking, usual or DEFAULTS)
-    first, shrinking.must_hold_in_raft = shrinking.failure, not _fails_in_raft(failure, rules)
+    first = shrinking.failure
+    shrinking.must_hold_in_raft = not _fails_in_raft(failure, rules)
     blames_raft = shrinking.must_hold_in_raft and _fails_in_raft(first, rules)
     if blames_raft or _length(first) > min(MAX_ACTIONS_OF_ONE_ATTEMPT, _length(failure)):
         shrinking.failure = failure
@@ -151,10 +152,12 @@ class Shrinker:
         max_replays: float = inf,
         min_size: int = 1,
     ) -> None:
-        self.failure, self._min_size = failure, min_size
+        self.failure = failure
+        self._min_size = min_size
         self.must_hold_in_raft = False
         self.is_liveness = failure.violation.property in LIVENESS
-        self._replays_left, self._events_left = max_replays, MAX_EVENTS
+        self._replays_left = max_replays
+        self._events_left = MAX_EVENTS
         self._timeout_ms = failure.scenario.config.election_timeout_ms[1]
         self._rules = rules
         self._on_progress = on_progress
@@ -194,7 +197,8 @@ class Shrinker:
         ):
             self._refused.add(encoded)
             return False
-        before, self.failure = len(self.scenario.actions), shorter
+        before = len(self.scenario.actions)
+        self.failure = shorter
         if len(self.scenario.actions) < before:
             self._on_progress(f"shrinking: {counted(len(self.scenario.actions), 'action')}")
         return True
@@ -286,7 +290,8 @@ class Shrinker:
 
         Whole heartbeat intervals are cut out, so that later actions meet the heartbeats as before.
         """
-        actions, heartbeat_ms = self.scenario.actions, self.scenario.config.heartbeat_ms
+        actions = self.scenario.actions
+        heartbeat_ms = self.scenario.config.heartbeat_ms
         # the time between the last action and a violation of safety is needed
         if end >= len(actions) + self.is_liveness:
             return False

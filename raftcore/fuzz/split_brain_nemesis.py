@@ -48,7 +48,8 @@ class SplitBrainNemesis(FaultInjector):
         """Partition the cluster and return one candidate for each side; [] if no partition has a
         possible winner on both sides.
         """
-        view, names = self.cluster.view, list(self.cluster.server_ids)
+        view = self.cluster.view
+        names = list(self.cluster.server_ids)
         for _ in range(PARTITION_ATTEMPTS if len(names) > 1 else 0):
             self.random.shuffle(names)
             cut = self.random.randrange(1, len(names))
@@ -168,7 +169,8 @@ class SplitBrainNemesis(FaultInjector):
         """Crash a leader just after a write; read from its successor at once, with links cut."""
         if not self.cluster.view.leaders:
             return
-        key, leader = self.random.choice("xyz"), self.oldest_leader()
+        key = self.random.choice("xyz")
+        leader = self.oldest_leader()
         self.write(leader, key)
         self.cluster.run_for(self.random.choice([2, 4, 8]) * self.round_ms * self.random.random())
         self.cluster.crash(leader)
@@ -248,7 +250,8 @@ def _can_win(view: ClusterView, name: ServerId, side: list[ServerId]) -> bool:
     """Whether this server could win an election among the servers on its side; in a joint
     configuration, by one majority of the two.
     """
-    server, alive = view.servers[name], {other for other in side if view.servers[other].alive}
+    server = view.servers[name]
+    alive = {other for other in side if view.servers[other].alive}
     can_campaign = server.alive and not server.paused and server.role is not LEADER
     return can_campaign and any(
         has_majority(voters, alive) for voters in server.configuration.voter_groups

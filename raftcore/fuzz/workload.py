@@ -61,7 +61,8 @@ class RandomRun(FaultInjector):
         min_size: int = 1,
     ) -> None:
         random = Random(f"random run {seed}")
-        book, excluded = Rulebook.of(rules), set[str]()
+        book = Rulebook.of(rules)
+        excluded = set[str]()
         if isinstance(config, Config) and not config.has_extensions:
             excluded.update(USE_EXTENSIONS)
         if book.nodes:
@@ -85,7 +86,8 @@ class RandomRun(FaultInjector):
         seed: int, random: Random, _rules: Rulebook, excluded: Collection[str], /
     ) -> tuple[int, Config, FaultMix]:
         """The size, the configuration, and a mix without the excluded kinds."""
-        size, config = random.choice([1, 2, 3, 3, 4, 5, 5, 5, 7]), random_config(random)
+        size = random.choice([1, 2, 3, 3, 4, 5, 5, 5, 7])
+        config = random_config(random)
         mix = FaultMix.sampled(random, Random(f"random run {seed} rare kinds"))
         return size, config, replace(mix, **dict.fromkeys(excluded, 0))
 
@@ -115,7 +117,8 @@ class RandomRun(FaultInjector):
             self._apply_last_faults()
 
     def _apply_last_faults(self) -> None:
-        mix, scenario = self._mix, self.cluster.scenario
+        mix = self._mix
+        scenario = self.cluster.scenario
         last = RecoveryFaults(self.cluster, Random(f"random run {scenario.seed} last faults"))
         if last.end_run(mix):
             return
@@ -131,17 +134,14 @@ class RandomRun(FaultInjector):
 
     def _weighted_actions(self, faults: FaultMix) -> list[RandomAction]:
         """All possible actions, each repeated according to its weight."""
-        cluster, nemesis, on_one = (
-            self.cluster,
-            SplitBrainNemesis(self.cluster, self.random),
-            self._on_random_server,
-        )
-        crash, kill = on_one(cluster.crash), on_one(partial(cluster.crash, power_loss=False))
-        restart, pause, resume = (
-            on_one(cluster.restart),
-            on_one(cluster.pause),
-            on_one(cluster.resume),
-        )
+        cluster = self.cluster
+        nemesis = SplitBrainNemesis(self.cluster, self.random)
+        on_one = self._on_random_server
+        crash = on_one(cluster.crash)
+        kill = on_one(partial(cluster.crash, power_loss=False))
+        restart = on_one(cluster.restart)
+        pause = on_one(cluster.pause)
+        resume = on_one(cluster.resume)
         kinds: dict[str, list[RandomAction]] = {
             "commands": [self._submit_command] * 8,
             "links": [self._degrade_link] * 3,
@@ -257,7 +257,8 @@ class RandomRun(FaultInjector):
 
     def _change_timing(self) -> None:
         """Change all timeouts in proportion, and the delay or loss of all links."""
-        config, random = self.cluster.scenario.config, self.random
+        config = self.cluster.scenario.config
+        random = self.random
         # Config accepts no interval below 1 ms
         factor = random.choice([0.5 if config.heartbeat_ms >= 2 else 1, 1, 1, 4])
         shortest_ms, longest_ms = config.election_timeout_ms
@@ -289,7 +290,8 @@ class RandomRun(FaultInjector):
 
     def _degrade_link(self) -> None:
         random = self.random
-        source, target = random.choice([*self.cluster.server_ids, "C1"]), self._server()
+        source = random.choice([*self.cluster.server_ids, "C1"])
+        target = self._server()
         if source == target:
             return
         shortest = random.choice([0, 1, 10, 100])
@@ -316,7 +318,8 @@ class RandomRun(FaultInjector):
 
     def _crash_or_disconnect_leader(self) -> None:
         """Crash or disconnect a leader, often right after it has received a command."""
-        leader, random = self.any_leader(), self.random
+        leader = self.any_leader()
+        random = self.random
         if random.random() < 0.5:
             self.cluster.submit(random.choice(WRITERS), random_command(random), leader)
             self.cluster.run_for(self._moment_ms())
@@ -332,7 +335,8 @@ class RandomRun(FaultInjector):
 
     def _hit_new_leader(self) -> None:
         """Wait for a new leader, and let a fault hit it right after its election."""
-        cluster, leaderships = self.cluster, _leader_terms(self.cluster.view)
+        cluster = self.cluster
+        leaderships = _leader_terms(self.cluster.view)
         with suppress(ConditionNotReached):
             cluster.run_until(
                 lambda view: not _leader_terms(view) <= leaderships,
@@ -346,7 +350,8 @@ class RandomRun(FaultInjector):
         """Transfer leadership over a slow link and stop the leader, so that TimeoutNow arrives
         after the transfer was abandoned.
         """
-        leader, target = self.any_leader(), self.random_server()
+        leader = self.any_leader()
+        target = self.random_server()
         if leader != target:
             self.delay_link(leader, target)
             self.cluster.transfer_leadership(target)
@@ -400,7 +405,9 @@ def random_config(random: Random) -> Config:
 
 def random_command(random: Random) -> Command:
     """A random command on one of three keys, so that clients compete."""
-    key, value, expected = random.choice("xyz"), str(random.randrange(3)), str(random.randrange(3))
+    key = random.choice("xyz")
+    value = str(random.randrange(3))
+    expected = str(random.randrange(3))
     mode = random.choice([None, *ReadMode])
     commands: list[Command] = [
         Set(key, value),

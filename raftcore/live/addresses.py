@@ -76,7 +76,8 @@ class TlsAddress(Struct, frozen=True):
 
     async def connect(self, protocol: Protocol) -> None:
         """Open a connection. Raises OSError, including when a certificate is not accepted."""
-        context, name = self._context(ssl.Purpose.SERVER_AUTH), self.server.lower()
+        context = self._context(ssl.Purpose.SERVER_AUTH)
+        name = self.server.lower()
         async with asyncio.timeout(SILENCE_LIMIT_S):
             transport, _ = await asyncio.get_running_loop().create_connection(
                 protocol, self.host, self.port, ssl=context, server_hostname=name

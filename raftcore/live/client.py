@@ -462,7 +462,8 @@ class Client:
         must answer this client; the leader gives them no vote before they have caught up.
         """
         first = await self._leader()
-        members, old_round = first.configuration.members, first.answered[first.server]
+        members = first.configuration.members
+        old_round = first.answered[first.server]
         others = [server for server in wanted.voters if server not in members]
         reached = {first.server}
         limit_s = self._loop.time() + self._heartbeat_limit_s

@@ -129,7 +129,8 @@ class Incoming(asyncio.Protocol):
             self._transport.close()
 
     def _flush(self) -> None:
-        unsent, self._unsent = self._unsent, bytearray()
+        unsent = self._unsent
+        self._unsent = bytearray()
         if unsent and self._transport and not self._transport.is_closing():
             self._transport.write(unsent)
             self._host.unchecked_bytes += len(unsent)

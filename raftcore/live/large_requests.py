@@ -57,7 +57,8 @@ class LargeRequests:
     def add(self, parcel: Parcel[ClientRequest]) -> None:
         """Queue the request, unless it is already queued or the queue is full."""
         request = parcel.message
-        key, size = (request.client_id, request.sequence_num), value_bytes(request.command)
+        key = (request.client_id, request.sequence_num)
+        size = value_bytes(request.command)
         if key not in self._waiting and self._waiting_bytes + size <= MAX_WAITING_BYTES:
             self._waiting[key] = parcel
             self._waiting_bytes += size

@@ -78,10 +78,8 @@ class LinkFaults:
         elif link.delay_ms == HEALTHY.delay_ms and not self._waiting[target]:
             self._carry(target, parcel)
         else:
-            waiting, arrival_s = (
-                self._waiting[target],
-                monotonic() + self._random.uniform(*link.delay_ms) / 1_000,
-            )
+            waiting = self._waiting[target]
+            arrival_s = monotonic() + self._random.uniform(*link.delay_ms) / 1_000
             arrival_s = max(arrival_s, waiting[-1][0]) if waiting else arrival_s
             waiting.append((arrival_s, parcel))
             self._deliver_at(target, arrival_s)

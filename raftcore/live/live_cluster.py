@@ -441,7 +441,8 @@ class LiveCluster(LiveRun):
             if end == source
         ]
         hello = Hello(VERSION, self._data.cluster.cluster_id, "", source)
-        reader, answers = FrameReader(), 0
+        reader = FrameReader()
+        answers = 0
         try:
             with self._data.address(source).open(ANSWER_LIMIT_S) as connection:
                 connection.sendall(b"".join(map(encode_frame, (hello, *requests))))
@@ -486,7 +487,8 @@ class LiveCluster(LiveRun):
     def close(self) -> None:
         """Stop all servers, and remove a temporary data directory."""
         self._closed = True
-        clients, self._clients = self._clients, None
+        clients = self._clients
+        self._clients = None
         if clients:
             clients.close()
         try:

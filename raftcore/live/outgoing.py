@@ -86,7 +86,8 @@ class Outgoing(asyncio.Protocol):
 
     def retry_now(self) -> None:
         """Skip the back-off, since the server is known to be running."""
-        self._pause_s, self._retry_at_s = FIRST_PAUSE_S, 0.0
+        self._pause_s = FIRST_PAUSE_S
+        self._retry_at_s = 0.0
 
     def close(self) -> None:
         """Close the connection.
@@ -117,7 +118,8 @@ class Outgoing(asyncio.Protocol):
             if isinstance(error, SSLError):
                 self.log_unreachable(str(error))
             self._pause()
-            waiting, self._waiting = self._waiting, []
+            waiting = self._waiting
+            self._waiting = []
             for message in waiting:
                 self._lose(message)
         finally:
@@ -135,7 +137,8 @@ class Outgoing(asyncio.Protocol):
         self._transport = transport
         self._reader = FrameReader()
         self._accepted_at_s = self._loop.time() + LONGEST_PAUSE_S
-        waiting, self._waiting = self._waiting, []
+        waiting = self._waiting
+        self._waiting = []
         transport.write(b"".join(map(self._frame, (self._hello, *waiting))))
 
     def data_received(self, data: bytes) -> None:
@@ -152,6 +155,7 @@ class Outgoing(asyncio.Protocol):
         """Back off, and reconnect for the next message."""
         self._transport = None
         if self._loop.time() >= self._accepted_at_s:
-            self._pause_s, self._complaint = FIRST_PAUSE_S, ""
+            self._pause_s = FIRST_PAUSE_S
+            self._complaint = ""
         self._pause()
         self._end()

@@ -90,10 +90,8 @@ class ServerProcess:
         self._loop = asyncio.get_running_loop()
         self._address = data.address(server_id, server_id)
         self._address_text = data.cluster.servers[server_id]
-        self._cluster_id, self._lease_settings = (
-            data.cluster.cluster_id,
-            data.cluster.lease_settings,
-        )
+        self._cluster_id = data.cluster.cluster_id
+        self._lease_settings = data.cluster.lease_settings
         self._ended: asyncio.Future[int] = self._loop.create_future()
         self.id = server_id
         self.clients: dict[ClientId, Incoming] = {}
@@ -285,7 +283,8 @@ class ServerProcess:
     def _restarted(self) -> Restarted:
         """The state with which this server starts, as an event."""
         state = self._server.node.state
-        log, base = state.log, state.log.base_index
+        log = state.log
+        base = state.log.base_index
         entries = log.after(base, log.last_index)
         return Restarted(
             self._clock.now_ms,
@@ -353,7 +352,8 @@ class ServerProcess:
 
     def _process(self) -> None:
         """Process what has arrived, and as many large requests as one step may have."""
-        server, large = self._server, self._large_requests
+        server = self._server
+        large = self._large_requests
         if large and server.alive:
             for parcel in large.take(room_bytes(server.node.state)):
                 server.receive(self._post.unpack(parcel.message.client_id, parcel))
@@ -413,10 +413,8 @@ class ServerProcess:
 
     def status(self, objection: str = "") -> Status:
         state = self._server.node.state
-        configuration, is_committed = (
-            state.configuration,
-            state.log.configuration_index <= state.commit_index,
-        )
+        configuration = state.configuration
+        is_committed = state.log.configuration_index <= state.commit_index
         return Status(
             self.id,
             state.role,

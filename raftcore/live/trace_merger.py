@@ -93,7 +93,8 @@ class TraceMerger:
                 and file.events[0].at_ms <= until_ms
                 and (awaits_sending or not self._awaits_sending(file.events[0]))
             ):
-                earliest, until_ms = file, file.events[0].at_ms
+                earliest = file
+                until_ms = file.events[0].at_ms
         return earliest
 
     def _awaits_sending(self, event: Event) -> bool:

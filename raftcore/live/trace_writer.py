@@ -124,7 +124,8 @@ class TraceWriter:
         Raises DiskFullError and OSError.
         """
         if self._waiting:
-            data, self._waiting = b"".join((b"\n", *self._waiting)), []
+            data = b"".join((b"\n", *self._waiting))
+            self._waiting = []
             if not self._is_closed:
                 write_all(self._file, data, self._path)
 

@@ -198,7 +198,9 @@ class FrameReader:
             return []
         self._complete_bytes = 0
         buffer = bytes(self._buffer)
-        bodies, begin, size = [], 0, len(buffer)
+        bodies = []
+        begin = 0
+        size = len(buffer)
         while size >= begin + _LENGTH.size:
             [length] = _LENGTH.unpack_from(buffer, begin)
             if length > MAX_FRAME_BYTES:

@@ -193,7 +193,8 @@ class BreadthFirstSearch:
         self._parents = array("q")
         self._choices = array("q")
         self._frontier: list[tuple[int, State]] = []
-        self._states_generated, self._depth = 1, 0
+        self._states_generated = 1
+        self._depth = 0
         self._violation = model_path.violation
         self._path = model_path.path if model_path.violation else ()
         if not model_path.violation:

@@ -86,7 +86,9 @@ class Model:
 
         While a disk syncs, packets to its server cannot be delivered, as if they were delayed.
         """
-        budget, servers, terms = state.budget, self.transitions.states, self.bounds.terms
+        budget = state.budget
+        servers = self.transitions.states
+        terms = self.bounds.terms
         choices: list[Choice] = []
         unable = []
         for place, number in enumerate(state.servers):
@@ -107,7 +109,8 @@ class Model:
                 choices.append((TIME_OUT, place))
             if budget.crashes:
                 choices.append((CRASH, place))
-        messages, packets = state.messages, self.transitions.packets
+        messages = state.messages
+        packets = self.transitions.packets
         for place, packet in enumerate(messages):
             if packet in messages[:place]:  # an identical packet is in flight too
                 continue
@@ -173,11 +176,9 @@ class Model:
         return self._act(state, kind, place)
 
     def _act(self, state: State, kind: str, server: int) -> Successor:
-        budget, server_state, transition = (
-            state.budget,
-            state.servers[server],
-            self.transitions.transition,
-        )
+        budget = state.budget
+        server_state = state.servers[server]
+        transition = self.transitions.transition
         if kind == REQUEST:
             request = self.next_request(state)
             return self._successor(
@@ -226,7 +227,8 @@ class Model:
         required = self._checks_by_transition.get(transition.id) or self._required_checks(
             transition
         )
-        ghost_state, broken = state.ghost_state, required.broken
+        ghost_state = state.ghost_state
+        broken = required.broken
         if broken is None and required.ghost_state:
             ghost_state, broken = self._update_ghost_state(ghost_state, transition)
         if broken is None and required.log_matching:
@@ -244,7 +246,8 @@ class Model:
         return ghost_state, broken
 
     def _required_checks(self, transition: Transition) -> RequiredChecks:
-        before, after = transition.before, transition.after
+        before = transition.before
+        after = transition.after
         commits = after.is_leader and after.commit_index > before.commit_index
         counts_rounds = after.notes is not None and len(after.notes.answered) > 1
         broken = model_invariants.check_transition(
@@ -292,7 +295,9 @@ class Model:
 
     def _check_match_indexes(self, server: int, servers: tuple[int, ...]) -> BrokenInvariant | None:
         """The leaders' match indexes, wherever this server is the leader or the follower."""
-        states, checked, me = self.transitions.states, self._match_indexes, servers[server]
+        states = self.transitions.states
+        checked = self._match_indexes
+        me = servers[server]
         for leader in servers:
             if states[leader].is_leader:
                 for follower in servers if leader == me else (me,):

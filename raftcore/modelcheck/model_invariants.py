@@ -77,7 +77,8 @@ def check_transition(transition: Transition) -> BrokenInvariant | None:
 
 
 def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
-    before, after = transition.before, transition.after
+    before = transition.before
+    after = transition.after
     me = (after.server,)
     if after.replay_key is None:  # a crash may undo what was not synced
         return
@@ -92,7 +93,8 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
         )
     if before.replay_key is None:
         return
-    log, end = before.entries, len(after.entries)
+    log = before.entries
+    end = len(after.entries)
     if (
         before.is_leader
         and after.is_leader
@@ -160,9 +162,11 @@ def update_ghost_state(
     ghost_state: GhostState, transition: Transition
 ) -> tuple[GhostState, BrokenInvariant | None]:
     """The ghost state after a transition, and the first history invariant that it violates."""
-    after, term = transition.after, transition.before.current_term
+    after = transition.after
+    term = transition.before.current_term
     for event in transition.outputs:
-        broken, vote = None, vote_given_by(event)
+        broken = None
+        vote = vote_given_by(event)
         if vote:
             ghost_state, broken = _record_vote(ghost_state, vote)
         elif isinstance(event, RoleChanged):
@@ -202,7 +206,8 @@ def _record_vote(ghost_state: GhostState, vote: Vote) -> tuple[GhostState, Broke
 def _record_leader(
     ghost_state: GhostState, event: RoleChanged, log: tuple[Entry, ...]
 ) -> tuple[GhostState, BrokenInvariant | None]:
-    me, now = event.server, event.term
+    me = event.server
+    now = event.term
     for term, leader in ghost_state.leaders:
         if term == now and leader != me:
             return ghost_state, BrokenInvariant(
@@ -223,10 +228,12 @@ def _record_leader(
 def _record_commit(
     ghost_state: GhostState, event: Committed, me: ServerState, term: Term
 ) -> tuple[GhostState, BrokenInvariant | None]:
-    log, known = me.entries[: event.index], ghost_state.committed
+    log = me.entries[: event.index]
+    known = ghost_state.committed
     for index, (entry, (first, _)) in enumerate(zip(log, known, strict=False), 1):
         if not is_same_entry(entry, first):
-            mine, earlier = f"an entry of term {entry.term}", f"one of term {first.term}"
+            mine = f"an entry of term {entry.term}"
+            earlier = f"one of term {first.term}"
             if entry.term == first.term:
                 mine, earlier = contrast_entries(entry, first)
             why = (
@@ -254,7 +261,8 @@ def check_log_matching(me: ServerState, other: ServerState) -> BrokenInvariant |
     """Log Matching (§5.3): if two logs have an entry with the same index and term, they are
     identical up to there.
     """
-    mine, others = me.entries, other.entries
+    mine = me.entries
+    others = other.entries
     last = next(
         (
             at

@@ -185,7 +185,8 @@ class ModelPath:
 
     def as_code(self) -> str:
         """Python code that creates the same path."""
-        scenario, names = self.scenario, RuleNames(trusted=True)
+        scenario = self.scenario
+        names = RuleNames(trusted=True)
         bounds = [f"{name}={getattr(self.bounds, name)}" for name in BOUND_NAMES] + [
             "slow_disks=True"
         ] * self.bounds.slow_disks

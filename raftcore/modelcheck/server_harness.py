@@ -83,7 +83,8 @@ class ServerHarness:
         self.disk = HarnessDisk(kept, bounds.slow_disks)
         self.outputs: list[Output] = []
         self._names = bounds.server_ids
-        book, voters = bounds.rulebook, Configuration(voters=bounds.server_ids)
+        book = bounds.rulebook
+        voters = Configuration(voters=bounds.server_ids)
         around = self.disk, self, self._send, self._emit, self._halted
         self.server = book.server(name, voters, bounds.config, _draw, book.of_server(name), *around)
 

@@ -16,7 +16,8 @@ from raftcore.vocabulary.messages import AppendEntries
 
 
 def check_own_state(transition: Transition) -> BrokenInvariant | None:
-    before, after = transition.before, transition.after
+    before = transition.before
+    after = transition.after
     if after.notes is None:
         return None
     if after.flaw:

@@ -42,15 +42,15 @@ class State(NamedTuple):
 
 
 FIRST_START = "starts for the first time"
-TIME_OUT, SEND_HEARTBEATS, CRASH, RESTART, REQUEST, SYNC = (
-    "times out",
-    "sends heartbeats",
-    "crashes",
-    "restarts",
-    "is asked",
-    "disk syncs",
-)
-DELIVER, DROP, DUPLICATE = "deliver", "lose", "duplicate"
+TIME_OUT = "times out"
+SEND_HEARTBEATS = "sends heartbeats"
+CRASH = "crashes"
+RESTART = "restarts"
+REQUEST = "is asked"
+SYNC = "disk syncs"
+DELIVER = "deliver"
+DROP = "lose"
+DUPLICATE = "duplicate"
 
 Choice: TypeAlias = tuple[str, int]
 """A possible step: its kind, and the position of the server, or for deliver, lose and duplicate the

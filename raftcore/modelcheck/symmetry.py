@@ -188,7 +188,8 @@ class SymmetricTransitions(TransitionTable):
         other: Transition,
         to_other: int | str | Stimulus,
     ) -> str:
-        first, second = self._describe_stimulus(to_one), self._describe_stimulus(to_other)
+        first = self._describe_stimulus(to_one)
+        second = self._describe_stimulus(to_other)
         return (
             f"{one.before.server} does not respond to {first} as {other.before.server} "
             f"responds to {second}"

@@ -234,12 +234,15 @@ class TransitionTable:
         )
 
     def _add_state(self, harness: ServerHarness, replay_key: ReplayKey) -> int:
-        server, disk, state = harness.server, harness.disk, harness.server.node.state
+        server = harness.server
+        disk = harness.disk
+        state = harness.server.node.state
         if not server.alive:  # it has halted
             return self._add_stopped(server.id, disk.synced)
         number = self._interner.id_of(canonicalize(server))
         if number not in self.states:
-            entries, found = tuple(state.log.entries), recovered(disk.synced)
+            entries = tuple(state.log.entries)
+            found = recovered(disk.synced)
             self.states[number] = ServerState(
                 server=server.id,
                 replay_key=replay_key,
@@ -262,11 +265,9 @@ class TransitionTable:
         number = self._interner.id_of((server, canonicalize_files(files)))
         if number not in self.states:
             found = recovered(files)
-            entries, term, vote = (
-                tuple(found.entries),
-                found.hard_state.current_term,
-                found.hard_state.voted_for,
-            )
+            entries = tuple(found.entries)
+            term = found.hard_state.current_term
+            vote = found.hard_state.voted_for
             log = self._interner.id_of(canonicalize(entries))
             self.states[number] = ServerState(
                 server,

@@ -105,14 +105,16 @@ class NodeAdapter:
         self.state.begin(attachment.title, saved, self.is_opaque)
         self._check = StepCheck(self.state)
         self._budget = StepBudget(attachment.title, attachment.max_steps)
-        self._attachment, self._emit = attachment, emit
+        self._attachment = attachment
+        self._emit = emit
         self._node: RunningNode | None = None
         self._error: RuleError | None = None
         self._reported_commit = self._given_to_store = self.state.commit_index
 
     def start(self, now_ms: float) -> Ready:
         """Launch the node, and give it what the disk holds."""
-        me, config = self.state, self.state.config
+        me = self.state
+        config = self.state.config
         me.now_ms = now_ms
         me.emit(ev.NodeStarted(now_ms, me.id, me.title, self.is_opaque))
         me.emit_configuration()
@@ -124,7 +126,8 @@ class NodeAdapter:
         timing = protocol.NodeConfig(
             config.election_timeout_ms, config.heartbeat_ms, config.pre_vote, config.check_quorum
         )
-        seed, saved = int(me.draw() * 2**31), self._saved()
+        seed = int(me.draw() * 2**31)
+        saved = self._saved()
         self._call(protocol.OnStart(me.own_ms(now_ms), me.id, list(me.peers), seed, timing, saved))
         return self._ready()
 
@@ -175,7 +178,8 @@ class NodeAdapter:
     # ---- inputs
 
     def _saved(self) -> protocol.Saved:
-        me, log = self.state, self.state.log
+        me = self.state
+        log = self.state.log
         on_disk = (
             Snapshot(log.base_index, log.base_term, data=me.snapshot.data) if me.snapshot else None
         )
@@ -232,7 +236,9 @@ class NodeAdapter:
 
     def _call(self, given: Input, request: lab.Rpc | None = None) -> None:
         """Step the node, and process its output. request: the message in the input."""
-        me, node, steps = self.state, self._node, self._attachment.steps
+        me = self.state
+        node = self._node
+        steps = self._attachment.steps
         assert node
         try:
             if self._attachment.max_steps:
@@ -272,7 +278,8 @@ class NodeAdapter:
 
     def _take_over(self, given: Input, output: Output, request: lab.Rpc | None) -> None:
         """Emit the changes of one step in the order in which Raft makes them."""
-        me, state = self.state, output.state
+        me = self.state
+        state = output.state
         steps_down = me.role is LEADER and state.role is not LEADER
         if steps_down and me.current_term == state.current_term:
             me.note_commit(state.commit_index)  # it has committed before it stepped down
@@ -306,7 +313,8 @@ class NodeAdapter:
         me = self.state
         if not isinstance(given, ext.PreVote) and given.term < me.current_term:
             request = None  # a late reply must not tell a deposed leader that it still leads
-        sender, message = sender_of(given), message_of_node(given, request, me.configuration)
+        sender = sender_of(given)
+        message = message_of_node(given, request, me.configuration)
         if sender != me.id or target == me.id or target not in me.configuration.voters:
             raise node_error(
                 f"{me.title} sent {type(given).__name__} to {target!r} on behalf of {sender!r}; "
@@ -319,7 +327,9 @@ class NodeAdapter:
 
     def _note_sent(self, target: ServerId, message: lab.Rpc, request: lab.Rpc | None) -> None:
         """Emit what only a message shows: a refusal, or the start of a pre-vote."""
-        me, now_ms, unknown = self.state, self.state.now_ms, Reason.UNKNOWN
+        me = self.state
+        now_ms = self.state.now_ms
+        unknown = Reason.UNKNOWN
         match message, request:
             case lab.AppendEntriesReply(success=False), lab.AppendEntries(term, _, index):
                 me.emit(ev.AppendRefused(now_ms, me.id, target, term, index, unknown))
@@ -328,7 +338,9 @@ class NodeAdapter:
             case ext.PreVoteReply(vote_granted=False), ext.PreVote(term):
                 me.emit(ev.VoteDenied(now_ms, me.id, target, term, unknown, pre_vote=True))
             case ext.PreVote(term), _ if me.asked_ms != now_ms or not me.pre_votes:
-                me.asked_ms, me.pre_votes, me.leader_id = now_ms, set(), None
+                me.asked_ms = now_ms
+                me.pre_votes = set()
+                me.leader_id = None
                 me.emit(ev.PreVoteStarted(now_ms, me.id, term))
                 self._note_pre_vote(me.id, term)
 
@@ -361,6 +373,9 @@ class NodeAdapter:
             me.events,
             me.deadline_ms,
         )
-        me.records, me.outbox, me.reads, me.events = [], [], [], []
+        me.records = []
+        me.outbox = []
+        me.reads = []
+        me.events = []
         me.installed_snapshot = None
         return ready

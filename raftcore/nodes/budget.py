@@ -17,14 +17,16 @@ class StepBudget:
     """Counts the steps of one server in each simulated second, and allows `most` of them."""
 
     def __init__(self, title: str, most: int) -> None:
-        self._title, self._most = title, most
+        self._title = title
+        self._most = most
         self._second = 0.0
         self._inputs: list[Input] = []
 
     def spend(self, given: Input, now_ms: float) -> None:
         """Count one step. Raises RuleError if it is one too many."""
         if now_ms // 1_000 != self._second:
-            self._second, self._inputs = now_ms // 1_000, []
+            self._second = now_ms // 1_000
+            self._inputs = []
         self._inputs.append(given)
         if len(self._inputs) > self._most:
             raise node_error(

@@ -70,8 +70,11 @@ class GoProgram(Program):
 
     def __init__(self, title: str, main: str) -> None:
         # Program's constructor needs the command, and an import must not read files to find it
-        self.title, self.main, self.has_pre_vote = title, main, False
-        self.folder, self.timeout_s = SOURCE, 10.0
+        self.title = title
+        self.main = main
+        self.has_pre_vote = False
+        self.folder = SOURCE
+        self.timeout_s = 10.0
 
     def sources(self) -> dict[str, bytes]:
         """The source files by path. A go.mod in the top folder of `main` makes them a module."""
@@ -159,7 +162,9 @@ class GoLibrary(GoProgram):
 
     def __init__(self, title: str, import_path: str, package: str, *, has_pre_vote: bool) -> None:
         super().__init__(title, title.lower())
-        self.import_path, self.package, self.has_pre_vote = import_path, package, has_pre_vote
+        self.import_path = import_path
+        self.package = package
+        self.has_pre_vote = has_pre_vote
 
     def __repr__(self) -> str:
         return self.title

@@ -59,7 +59,9 @@ class Mirror(NodeState):
 
     def begin(self, title: str, saved: HardState, is_opaque: bool) -> None:
         """Set the fields that only a mirror has. title: what errors call the node."""
-        self.title, self.hard_state, self.is_opaque = title, saved, is_opaque
+        self.title = title
+        self.hard_state = saved
+        self.is_opaque = is_opaque
         self.records: list[Record] = []
         self.timers: dict[str, float] = {}
         self.deadline_ms = self._shown_ms = inf
@@ -69,7 +71,9 @@ class Mirror(NodeState):
     # ---- role, term and vote
 
     def note_role(self, state: State) -> None:
-        role, term, vote = state.role, state.current_term, state.voted_for or None
+        role = state.role
+        term = state.current_term
+        vote = state.voted_for or None
         if role is not self.role or term != self.current_term:
             if role is LEADER and term > self.current_term and not (self.peers or self.is_opaque):
                 self._enter(CANDIDATE, term)  # a sole server wins within one step
@@ -88,7 +92,8 @@ class Mirror(NodeState):
     def _enter(self, role: Role, term: Term) -> None:
         if term != self.current_term:
             self.voted_for = None
-        self.current_term, self._known = term, {}
+        self.current_term = term
+        self._known = {}
         self._set_role(role)
 
     def _note_vote(self, vote: ServerId | None) -> None:
@@ -108,7 +113,8 @@ class Mirror(NodeState):
 
     def note_progress(self, state: State) -> None:
         """Record a leader's nextIndex and matchIndex, if it reports both."""
-        next_index, match_index = state.next_index or {}, state.match_index or {}
+        next_index = state.next_index or {}
+        match_index = state.match_index or {}
         for peer in self.configuration.voters:
             if peer == self.id or peer not in next_index or peer not in match_index:
                 continue
@@ -137,12 +143,14 @@ class Mirror(NodeState):
                 f"begins after index {log.base_index} and ends at index {log.last_index}",
                 WRONG_SAVE,
             )
-        entries, same = tuple(map(entry_of_node, saved)), 0
+        entries = tuple(map(entry_of_node, saved))
+        same = 0
         for old, new in zip(log.after(first_index - 1, len(entries)), entries, strict=False):
             if old != new:
                 break
             same += 1
-        first_index, entries = first_index + same, entries[same:]
+        first_index = first_index + same
+        entries = entries[same:]
         if first_index <= log.last_index:
             self.synced_index = min(self.synced_index, first_index - 1)
             self.emit(ev.LogTruncated(self.now_ms, self.id, first_index - 1))
@@ -155,8 +163,11 @@ class Mirror(NodeState):
 
     def save_snapshot(self, record: protocol.SaveSnapshot, is_offered: bool) -> None:
         """Compact the log. A snapshot that the store has not just offered replaces the store."""
-        given, log = record.snapshot, self.log
-        index, term, data = given.last_included_index, given.last_included_term, given.data
+        given = record.snapshot
+        log = self.log
+        index = given.last_included_index
+        term = given.last_included_term
+        data = given.data
         if index < max(self.snapshot_index, 1):
             raise node_error(
                 f"{self.title} saved a snapshot up to index {index}, but already has one up to "
@@ -179,7 +190,8 @@ class Mirror(NodeState):
         if is_offered:
             self.emit(ev.SnapshotTaken(self.now_ms, self.id, index, term, len(data)))
         else:
-            self.installed_snapshot, self.commit_index = self.snapshot, index
+            self.installed_snapshot = self.snapshot
+            self.commit_index = index
             self.last_applied = max(self.last_applied, index) if kept else index
             self.emit(ev.SnapshotInstalled(self.now_ms, self.id, index, term, kept, data))
         self.save_entries(index + 1, record.entries)
@@ -253,7 +265,8 @@ class Mirror(NodeState):
             self.emit(ev.TimerSet(self.now_ms, self.id, shown_ms))
 
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
-        self.now_ms, self.timers[ELECTION] = now_ms, now_ms + remaining_ms
+        self.now_ms = now_ms
+        self.timers[ELECTION] = now_ms + remaining_ms
         self.note_timers([])
 
     def set_clock_rate(self, rate: float, now_ms: float) -> None:

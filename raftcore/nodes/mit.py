@@ -152,7 +152,8 @@ class _MitProcess(ProgramProcess):
         )
 
     def _exit_error(self) -> RuleError:
-        printed, place = self._last_printed(), ""
+        printed = self._last_printed()
+        place = ""
         if panic := re.search(r"(?:panic|fatal error): (.*)", printed):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"

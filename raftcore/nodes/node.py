@@ -240,7 +240,9 @@ def step_node(node: Node, given: Input) -> AnyOutput:
         case OnSnapshot():
             node.on_snapshot(given.snapshot)
         case OnStart():
-            node.id, node.peers, node.config = given.id, given.peers, given.config
+            node.id = given.id
+            node.peers = given.peers
+            node.config = given.config
             node.random = Random(given.seed)
             node.on_start(given.saved)
         case _:

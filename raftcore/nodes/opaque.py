@@ -65,7 +65,8 @@ class OpaqueAdapter(NodeAdapter):
 
     def _process(self, given: Input, output: protocol.AnyOutput, request: Rpc | None) -> None:
         assert isinstance(output, OpaqueOutput)
-        me, state = self.state, output.state
+        me = self.state
+        state = output.state
         if self._observer:
             self._observer.observe(given, output)
         me.note_role(
@@ -99,16 +100,19 @@ class OpaqueAdapter(NodeAdapter):
         for record in records:
             snapshot = snapshot if record.snapshot is None else record.snapshot
         me.hard_state = self._disk = OpaqueDisk(me.current_term, None, records[-1].state, snapshot)
-        me.records, self._is_synced = [Checkpoint(self._disk, None, ())], False
+        me.records = [Checkpoint(self._disk, None, ())]
+        self._is_synced = False
         if type(given) is protocol.OnSnapshot and snapshot != before:
             me.snapshot = taken = given.snapshot
-            index, term = taken.last_included_index, taken.last_included_term
+            index = taken.last_included_index
+            term = taken.last_included_term
             me.log.compact(index)
             me.emit(ev.SnapshotTaken(me.now_ms, me.id, index, term, len(taken.data)))
 
     def _check_order(self, applied: OpaqueApply) -> None:
         """Raise RuleError if a command or snapshot is applied out of order."""
-        index, snapshot = applied.index, applied.snapshot
+        index = applied.index
+        snapshot = applied.snapshot
         if snapshot is None and index != self._next_index:
             problem = f"applied index {index}; expected index {self._next_index} next"
         elif snapshot and (index or applied.command):
@@ -131,14 +135,17 @@ class OpaqueAdapter(NodeAdapter):
         return super()._ready()
 
     def _load(self, snapshot: Snapshot) -> None:
-        me, index, term = self.state, snapshot.last_included_index, snapshot.last_included_term
+        me = self.state
+        index = snapshot.last_included_index
+        term = snapshot.last_included_term
         me.log.reset(index, term, me.configuration)
         me.snapshot = me.installed_snapshot = snapshot
         self._reported_commit = me.commit_index = me.last_applied = index
         me.emit(ev.SnapshotInstalled(me.now_ms, me.id, index, term, False, snapshot.data))
 
     def _append(self, command: protocol.CommandWithTerm | None) -> None:
-        me, packed = self.state, cast(Any, command)
+        me = self.state
+        packed = cast(Any, command)
         entry = entry_of_node(Entry(command.term if command else 0, packed))
         self._reported_commit = me.last_applied = index = me.log.append(entry)
         me.emit(ev.EntriesAppended(me.now_ms, me.id, index, (entry,)))

@@ -90,7 +90,8 @@ class Program:
             raise ConfigError(f"timeout_s={short_repr(timeout_s)} must be a number of seconds")
         self.command = [str(word) for word in words]
         self.timeout_s = timeout_s
-        self.has_pre_vote, self.is_opaque = has_pre_vote, is_opaque
+        self.has_pre_vote = has_pre_vote
+        self.is_opaque = is_opaque
         self.folder = Path.cwd()
         self.title = shlex.join(self.command)
 
@@ -115,12 +116,15 @@ class ProgramProcess:
         timeout_s: float,
         is_opaque: bool = False,
     ) -> None:
-        self.title, self._timeout_s, self._is_opaque = title, timeout_s, is_opaque
+        self.title = title
+        self._timeout_s = timeout_s
+        self._is_opaque = is_opaque
         if not hasattr(select, "poll") or not hasattr(os, "killpg"):
             raise RuleError(f"{title} can't be started: programs need Linux or macOS, or WSL")
         if len(self._running) % COLLECT_EVERY == COLLECT_EVERY - 1:
             gc.collect()  # a cluster refers to itself
-        pipe, (watched, held) = subprocess.PIPE, os.pipe()
+        pipe = subprocess.PIPE
+        watched, held = os.pipe()
         try:
             # in a session of its own, so that an interrupt of the kernel does not end it
             process = subprocess.Popen(  # noqa: S603  the user has asked for it
@@ -181,7 +185,9 @@ class ProgramProcess:
 
         Nothing blocks: the program may stop reading, or fill the pipe of its standard error.
         """
-        unsent, answer, watch = memoryview(line), bytearray(), Stopwatch()
+        unsent = memoryview(line)
+        answer = bytearray()
+        watch = Stopwatch()
         while (left_s := self._timeout_s - watch.seconds) > 0:
             if unsent:
                 with suppress(BlockingIOError, BrokenPipeError):
@@ -215,7 +221,8 @@ class ProgramProcess:
             with suppress(KeyError):
                 self._poll.unregister(self._errors)
         # the beginning becomes events, and the end says why it has died
-        printed, first = self._printed + chunk, 4 * MAX_PRINTED
+        printed = self._printed + chunk
+        first = 4 * MAX_PRINTED
         self._printed = printed[:first] + printed[first:][-_LAST_BYTES:]
 
     def _wait_for_exit(self) -> None:
@@ -243,7 +250,8 @@ class ProgramProcess:
     def take_printed(self) -> str:
         """The process's standard error since the last call."""
         self._read_printed()
-        printed, self._printed = self._printed, b""
+        printed = self._printed
+        self._printed = b""
         return printed.decode(errors="replace")
 
     def describe(self, value: Input | AnyOutput) -> str:
@@ -264,7 +272,8 @@ class ProgramProcess:
 
 def _why_not_started(name: str, folder: Path, error: OSError | ValueError) -> str:
     """Explain a failed start: "No such file" may mean the folder, program or interpreter."""
-    file, number = folder / name, getattr(error, "errno", None)
+    file = folder / name
+    number = getattr(error, "errno", None)
     if number == errno.ENOEXEC:
         return (
             "it is not a program for this system; build it here, or start a script with its "

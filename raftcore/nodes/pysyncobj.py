@@ -104,7 +104,8 @@ class PySyncObj(Node):
             journal.add(*_record(index, entry))
         journal.setCurrentTerm(saved.current_term, saved.voted_for)
         library.createJournal = lambda _file: journal
-        self._saved_log, self._saved_vote = journal[:], (saved.current_term, saved.voted_for)
+        self._saved_log = journal[:]
+        self._saved_vote = (saved.current_term, saved.voted_for)
         self._applied = 0
         self._is_overdue = False  # its election timeout has passed while it led
         self._outbox: list[tuple[ServerId, Message]] = []
@@ -156,7 +157,8 @@ class PySyncObj(Node):
 
     def report(self) -> State:
         """The library's variables."""
-        private, leads = self._private, self._role == LEADER
+        private = self._private
+        leads = self._role == LEADER
         leader = private["_SyncObj__raftLeader"]
         next_index, match_index = (
             {peer: max(private[name][node] - 1, 0) for peer, node in self._nodes.items()}
@@ -181,8 +183,10 @@ class PySyncObj(Node):
 
     def _lend_clock(self) -> Any:
         """Give the library this server's clock and randomness. Only one node steps at a time."""
-        library, now_ms = _library(), self.now_ms
-        library.monotonicTime, library.random = lambda: now_ms, self.random
+        library = _library()
+        now_ms = self.now_ms
+        library.monotonicTime = lambda: now_ms
+        library.random = self.random
         return library
 
     def _tick(self) -> None:
@@ -205,7 +209,8 @@ class PySyncObj(Node):
                 self._private[field] = inf
 
     def _save(self) -> None:
-        journal, log = self._journal, self._saved_log
+        journal = self._journal
+        log = self._saved_log
         vote = journal.getCurrentTerm(), journal.getVotedForNodeId()
         if vote != self._saved_vote:
             self._saved_vote = vote

@@ -86,7 +86,8 @@ class StepCheck:
     """
 
     def __init__(self, me: Mirror) -> None:
-        self.me, self.peers = me, me.peers
+        self.me = me
+        self.peers = me.peers
         self._reported_ms: dict[tuple[SafetyRule | ProgressRule, ServerId | None], float] = {}
         self._found: list[ev.Event] = []
         self._vote_term = me.current_term  # in which it gave the vote that it reports
@@ -114,7 +115,9 @@ class StepCheck:
 
     def begin(self, given: Input, message: Rpc | None) -> None:
         """Note the state before the step. message: the one in the input, in the lab's form."""
-        me, log, matches = self.me, self.me.log, False
+        me = self.me
+        log = self.me.log
+        matches = False
         if type(message) is AppendEntries and message.term >= me.current_term:
             matches = log.has(message.prev_log_index, message.prev_log_term)
             self._note_conflict(message, matches)
@@ -125,7 +128,8 @@ class StepCheck:
         kept = log.last_index
         if self._conflict:
             kept = max(min(self._conflict - 1, kept), log.base_index)
-        self.given, self.message = given, message
+        self.given = given
+        self.message = message
         self.source = given.source if type(given) is protocol.OnMessage else ""
         self.before = Before(
             me.role,
@@ -142,7 +146,8 @@ class StepCheck:
         )
 
     def _note_conflict(self, request: AppendEntries, matches: bool) -> None:
-        log, index = self.me.log, request.prev_log_index
+        log = self.me.log
+        index = request.prev_log_index
         if matches:
             known = request.entries[: log.last_index - index]
             if not known or log.has(index + len(known), known[-1].term):
@@ -154,7 +159,9 @@ class StepCheck:
 
     def finish(self, output: Output) -> None:
         """Check the step. Its findings go before its other events, which are their effects."""
-        me, before, message = self.me, self.before, self.message
+        me = self.me
+        before = self.before
+        message = self.message
         self.output, self.sent = output, me.outbox[before.sent :]
         if me.current_term != before.term:
             self._enter_term()
@@ -214,7 +221,8 @@ class StepCheck:
         self, request: AppendEntries | InstallSnapshot | RequestVote, reply: Message | None
     ) -> None:
         """Check that the node does not accept a request from another term (§5.1)."""
-        me, before = self.me, self.before
+        me = self.me
+        before = self.before
         if me.current_term != before.term and request.term >= before.term:
             return  # it may have answered, and then started an election
         if isinstance(request, _REQUESTS) and request.term > me.current_term:
@@ -245,7 +253,8 @@ class StepCheck:
             )
 
     def _check_vote_is_reset(self) -> None:
-        me, before = self.me, self.before
+        me = self.me
+        before = self.before
         is_own = me.voted_for == me.id and getattr(self.message, "term", 0) < me.current_term
         granted = [to for to, sent in self.sent if getattr(sent, "vote_granted", False)]
         is_new = is_own or me.voted_for in (None, self.source, *granted)
@@ -285,7 +294,8 @@ class StepCheck:
 
     def _check_sent(self, target: ServerId, sent: Message) -> None:
         """Check that a message describes its sender's state correctly."""
-        me, problem = self.me, ""
+        me = self.me
+        problem = ""
         if isinstance(sent, _REQUESTS):
             if sent.term > self._led_term:
                 problem = f"it is a {me.role.value} in term {me.current_term}"
@@ -305,13 +315,16 @@ class StepCheck:
             self._violate(SafetyRule.TRUE_REQUEST, f"sent {target} {quoted(sent)}, but {problem}")
 
     def _misstatement(self, sent: AppendEntries | InstallSnapshot) -> str:
-        me, log = self.me, self.me.log
+        me = self.me
+        log = self.me.log
         entries: tuple[Entry, ...] = ()
         if isinstance(sent, InstallSnapshot):
             index, term = _end_of(sent)
             committed = index
         else:
-            index, term, committed = sent.prev_log_index, sent.prev_log_term, sent.leader_commit
+            index = sent.prev_log_index
+            term = sent.prev_log_term
+            committed = sent.leader_commit
             entries = sent.entries[max(log.base_index - index, 0) :]
         if not log.has(index, term):
             return self._log_at(index)
@@ -324,7 +337,8 @@ class StepCheck:
     # ---- elections (§5.2, §5.4.1)
 
     def _check_timeout(self, name: str) -> None:
-        me, before = self.me, self.before
+        me = self.me
+        before = self.before
         if not self.peers:
             return
         if name == HEARTBEAT and me.role is LEADER and not self.sent:
@@ -350,7 +364,8 @@ class StepCheck:
         self._timeout_ms = drawn[-1] if drawn else None
 
     def _check_request_vote(self, request: RequestVote, reply: Message | None) -> None:
-        me, before = self.me, self.before
+        me = self.me
+        before = self.before
         is_behind = me.log.is_ahead_of(request.last_log_index, request.last_log_term)
         is_free = before.term < request.term or self._vote_term < request.term
         had_voted = before.voted_for == self.source and not is_free
@@ -379,7 +394,8 @@ class StepCheck:
             )
 
     def _check_candidate(self) -> None:
-        me, reply = self.me, self.message
+        me = self.me
+        reply = self.message
         if me.current_term != self.before.term:
             return
         votes = self._votes
@@ -415,7 +431,9 @@ class StepCheck:
         self, request: AppendEntries | InstallSnapshot, reply: Message | None
     ) -> None:
         """Check how the node handled a request from the leader of its term."""
-        me, log, end = self.me, self.me.log, _end_of(request)
+        me = self.me
+        log = self.me.log
+        end = _end_of(request)
         if isinstance(request, AppendEntries):
             self._leader_commit = max(self._leader_commit, request.leader_commit)
             self._check_append_entries(request, reply)
@@ -440,7 +458,9 @@ class StepCheck:
             )
 
     def _check_append_entries(self, request: AppendEntries, reply: Message | None) -> None:
-        me, log, (end, _) = self.me, self.me.log, _end_of(request)
+        me = self.me
+        log = self.me.log
+        end, _ = _end_of(request)
         index = request.prev_log_index
         acknowledged = reply.match_index if type(reply) is AppendEntriesReply else 0
         success = getattr(reply, "success", False)
@@ -482,7 +502,9 @@ class StepCheck:
             )
 
     def _check_install_snapshot(self, request: InstallSnapshot) -> None:
-        log, before, index = self.me.log, self.before, request.last_included_index
+        log = self.me.log
+        before = self.before
+        index = request.last_included_index
         has_old_end = before.last_index > index and log.has(before.last_index, before.last_term)
         if not before.matches and log.base_index == index and has_old_end:  # 7
             self._violate(
@@ -498,7 +520,8 @@ class StepCheck:
 
     def _check_deletion(self) -> None:
         """Check that entries are deleted only from the first conflict with a leader's log on."""
-        log, before = self.me.log, self.before
+        log = self.me.log
+        before = self.before
         if log.base_index <= before.last_index and log.has(before.last_index, before.last_term):
             return
         self._conflict = None
@@ -572,7 +595,8 @@ class StepCheck:
     # ---- leaders (§5.3, §5.4)
 
     def _check_leader(self, state: protocol.State) -> None:
-        me, reply = self.me, self.message
+        me = self.me
+        reply = self.message
         if isinstance(reply, _REPLIES) and reply.term == me.current_term:
             self._check_reply(reply, state)
         if state.match_index and state.match_index != self._match_index:
@@ -610,7 +634,8 @@ class StepCheck:
         self, reply: AppendEntriesReply | InstallSnapshotReply, state: protocol.State
     ) -> None:
         """Check how a leader handled a reply from its own term."""
-        peer, log = self.source, self.me.log
+        peer = self.source
+        log = self.me.log
         next_index = (state.next_index or {}).get(peer)
         match_index = (state.match_index or {}).get(peer)
         if isinstance(reply, AppendEntriesReply) and not reply.success:
@@ -631,7 +656,8 @@ class StepCheck:
                 )
             return
         if isinstance(reply, AppendEntriesReply):
-            index, self._answered_up_to[peer] = reply.match_index, self._sent_up_to[peer]
+            index = reply.match_index
+            self._answered_up_to[peer] = self._sent_up_to[peer]
         else:
             index = reply.last_included_index
         self._acknowledged[peer] = max(self._acknowledged[peer], index)
@@ -737,7 +763,8 @@ class StepCheck:
             self._found.append(ev.UnsafeStep(me.now_ms, me.id, rule, f"{me.id} {text}"))
 
     def _depart(self, rule: ProgressRule, text: str, about_source: bool = True) -> None:
-        me, peer = self.me, self.source if about_source and self.source else None
+        me = self.me
+        peer = self.source if about_source and self.source else None
         if self._is_due(rule, peer):
             sentence = f"{me.id} {text}"
             self._found.append(ev.Departed(me.now_ms, me.id, rule, sentence, me.current_term, peer))

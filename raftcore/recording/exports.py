@@ -73,12 +73,11 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
         held = (
             observed_value(event) if type(event) is ev.Completed and event.ok is not None else UNSET
         )
-        value, result = (
-            _command_value(event.command),
-            "" if held is UNSET else f" :result {edn_text(held)},",
-        )
+        value = _command_value(event.command)
+        result = "" if held is UNSET else f" :result {edn_text(held)},"
         if isinstance(event.command, Get):
-            value, result = edn_text(None if held is UNSET else held), ""
+            value = edn_text(None if held is UNSET else held)
+            result = ""
         yield (
             f"{{:process {process}, :type :{outcome}, :f :{_VERBS[type(event.command)]}, "
             f":key {edn_text(event.command.key)}, "

@@ -108,10 +108,12 @@ class _Finder:
         self.leaders: set[ServerId] = set()
         self.faults: list[_Fault] = []
         self.active: dict[Part, list[_Fault]] = {}
-        self.position, self.at_ms = 0, 0.0
+        self.position = 0
+        self.at_ms = 0.0
 
     def absorb(self, position: int, event: Any) -> None:
-        self.position, self.at_ms = position, event.at_ms
+        self.position = position
+        self.at_ms = event.at_ms
         match event:
             case ev.Acted(action=act.Partition(groups=groups)):
                 self._partition([set(group) for group in groups])
@@ -162,7 +164,8 @@ class _Finder:
         elif ("up", *ends) not in self.active:
             self._set(("up", *ends), "cut", None)
         for field, kind in _LINK_FAULTS.items():
-            value, healthy = getattr(event.link, field), getattr(self.config.healthy_link, field)
+            value = getattr(event.link, field)
+            healthy = getattr(self.config.healthy_link, field)
             self._set((field, *ends), kind, f"{field}={value}", value != healthy)
 
     def _partition(self, groups: list[set[Address]]) -> None:
@@ -217,4 +220,5 @@ class _Finder:
             for fault in self.active.pop(part, ()):
                 fault.parts.remove(part)
                 if not fault.parts:
-                    fault.to_ms, fault.ended = self.at_ms, self.position
+                    fault.to_ms = self.at_ms
+                    fault.ended = self.position

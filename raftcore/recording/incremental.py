@@ -71,7 +71,9 @@ class IncrementalColumns:
             self._parts.append(self._converter.table(events))
             self._count += len(events)
         except BaseException:  # the encoder's state is incomplete, so start again
-            self._converter, self._parts, self._count = EventEncoder(), [], 0
+            self._converter = EventEncoder()
+            self._parts = []
+            self._count = 0
             raise
 
 

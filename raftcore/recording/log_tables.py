@@ -69,7 +69,8 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
     for position, code, server, at_ms, index in zip(
         at.tolist(), *(column.tolist() for column in columns), strict=True
     ):
-        log, kind = logs[server], kind_of[code]
+        log = logs[server]
+        kind = kind_of[code]
         if kind is ev.Committed:
             log.commit(at_ms, index)
         elif kind is ev.Applied:
@@ -279,7 +280,8 @@ class _Log:
 
         A restored entry keeps its row if it has the same term.
         """
-        self.term, self.leader = event.current_term, None
+        self.term = event.current_term
+        self.leader = None
         kept = max(event.kept_index, event.snapshot_index)
         before = self.rows[kept:]
         self._end_at(kept)
@@ -296,7 +298,8 @@ class _Log:
 
     def empty(self, at_ms: float) -> None:
         """Record that a new server has this name now."""
-        self.term, self.leader = 0, None
+        self.term = 0
+        self.leader = None
         self._remove(at_ms, "new disk", self.rows)
         self.rows = []
         self.commit_index = self.base = 0
@@ -329,7 +332,8 @@ class _Log:
 
     def _add_removal(self, at_ms: float, removed_by: str, gone: Sequence[int]) -> None:
         if gone:
-            first, last = self.table.index[gone[0]], self.table.index[gone[-1]]
+            first = self.table.index[gone[0]]
+            last = self.table.index[gone[-1]]
             self.table.removals.append(
                 {
                     "at_ms": at_ms,

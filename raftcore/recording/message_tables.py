@@ -41,7 +41,8 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     ended = ends_of(rows, sent)
     ends = np.maximum(ended, 0)
     happened = ended >= 0
-    at_ms, what = rows.numbers("at_ms"), rows.codes("what")
+    at_ms = rows.numbers("at_ms")
+    what = rows.codes("what")
     dropped = happened & (what[ends] >= 0) if len(sent) else happened  # only a drop has a reason
     copy_of = rows.numbers("copy_of")[sent]
     data: dict[str, Any] = {
@@ -75,7 +76,8 @@ def _opaque_columns(rows: EventRows, sent: Array) -> dict[str, CategoryValues]:
     }
     columns = {}
     for name, values in texts.items():
-        codes, found = np.full(len(sent), -1, dtype=np.int32), encode_categories(values)
+        codes = np.full(len(sent), -1, dtype=np.int32)
+        found = encode_categories(values)
         codes[is_opaque] = found.codes
         columns[name] = CategoryValues(codes, found.words)
     return columns

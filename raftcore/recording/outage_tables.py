@@ -176,7 +176,9 @@ class _Cluster:
         server = self._server(event.server)
         match event:
             case ev.RoleChanged():
-                server.role, server.term, server.sends_snapshot_to = event.role, event.term, set()
+                server.role = event.role
+                server.term = event.term
+                server.sends_snapshot_to = set()
             case ev.ProgressChanged() if event.state is SNAPSHOT:
                 server.sends_snapshot_to.add(event.follower)
             case ev.ProgressChanged():
@@ -184,11 +186,14 @@ class _Cluster:
             case ev.ConfigurationChanged():
                 server.configuration = event.configuration
             case ev.Crashed() | ev.Halted():
-                server.alive, server.paused, server.role = False, False, Role.FOLLOWER
+                server.alive = False
+                server.paused = False
+                server.role = Role.FOLLOWER
             case ev.Created():
                 self.servers[event.server] = _Server()
             case ev.Restarted():
-                server.alive, server.term = True, event.current_term
+                server.alive = True
+                server.term = event.current_term
             case ev.Paused() | ev.Resumed():
                 server.paused = type(event) is ev.Paused
             case ev.DiskChanged():
@@ -218,7 +223,8 @@ class _Cluster:
     def _reach(self, leader: ServerId, name: ServerId) -> bool:
         if name == leader:
             return True
-        server, leading = self._server(name), self.servers[leader]
+        server = self._server(name)
+        leading = self.servers[leader]
         can_append = server.term <= leading.term and name not in leading.sends_snapshot_to
         return can_append and self._connected(leader, name) and self._answers(server)
 
@@ -268,7 +274,8 @@ class _Cluster:
 
     def _delay_ms(self, link: Link, is_reply: bool) -> float:
         """How long a request or a reply typically takes on this link."""
-        config, (shortest_ms, longest_ms) = self.config, link.delay_ms
+        config = self.config
+        shortest_ms, longest_ms = link.delay_ms
         delay_ms = shortest_ms + (longest_ms - shortest_ms) * self._median_share
         if is_reply and config.reply_delays_ms and link.delay_ms == config.delay_ms:
             delay_ms = self._median_reply_ms

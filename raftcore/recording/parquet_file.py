@@ -39,7 +39,8 @@ Version 6 only adds the events LogSaved and RecognitionEnded.
 """
 
 PARQUET = b"PAR1"
-_HEADER, _CHECKSUM = b"raftlab", b"raftlab_checksum"
+_HEADER = b"raftlab"
+_CHECKSUM = b"raftlab_checksum"
 _UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while that is computed
 
 ROW_GROUP_EVENTS = 1 << 16
@@ -115,13 +116,15 @@ def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header]) -> 
 
 def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:
     """These tables, combined so that each has at least ROW_GROUP_EVENTS rows, except the last."""
-    found, rows = [], 0
+    found = []
+    rows = 0
     for part in parts:
         found.append(part)
         rows += len(part)
         if rows >= ROW_GROUP_EVENTS:
             yield pa.concat_tables(found).unify_dictionaries()
-            found, rows = [], 0
+            found = []
+            rows = 0
     if found:
         yield pa.concat_tables(found).unify_dictionaries()
 
@@ -206,13 +209,15 @@ def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
 def _read_column(file: pq.ParquetFile, name: str) -> pa.ChunkedArray:
     """A column in one piece."""
     if file.metadata.num_rows <= READ_AT_ONCE_EVENTS:
-        table, pool = file.read([name], use_threads=False), pa.default_memory_pool()
+        table = file.read([name], use_threads=False)
+        pool = pa.default_memory_pool()
     else:
         groups = [
             file.read_row_group(number, [name], use_threads=False)
             for number in range(file.num_row_groups)
         ]
-        table, pool = pa.concat_tables(groups), pa.system_memory_pool()
+        table = pa.concat_tables(groups)
+        pool = pa.system_memory_pool()
     table.validate(full=True)  # the reader checks neither UTF-8 nor the indexes into dictionaries
     return table.combine_chunks(pool).column(0)
 

@@ -49,7 +49,8 @@ _Getter = TypeVar("_Getter", bound=Callable[["Recording"], pd.DataFrame])
 
 def _document_columns(getter: _Getter) -> _Getter:
     """Add the columns of a table to the docstring of its property."""
-    name, summary = getter.__name__, " ".join(str(getter.__doc__).split())
+    name = getter.__name__
+    summary = " ".join(str(getter.__doc__).split())
     getter.__doc__ = f"{summary} {describe_key(name)}\n\n{describe_columns(TABLES[name])}\n"
     return getter
 
@@ -335,14 +336,16 @@ class Recording:
                 return self._rows
             now_ms, table = self.now_ms, self._columns.table()
             if len(table) != len(self._rows) or now_ms > self._rows.now_ms:
-                self._rows, self._frames = EventRows(table, now_ms), {}
+                self._rows = EventRows(table, now_ms)
+                self._frames = {}
             return self._rows
 
     @contextmanager
     def _one_moment(self) -> Iterator[EventRows]:
         """A context in which all tables end at the same moment, although the run may continue."""
         with self._lock:
-            rows, was_fixed = self._all_rows(), self._is_fixed
+            rows = self._all_rows()
+            was_fixed = self._is_fixed
             try:
                 self._is_fixed = True
                 yield rows
@@ -374,7 +377,8 @@ class Recording:
 
     def _to_bytes(self) -> bytes:
         actions: list[Action] = []
-        now_ms, events = self.now_ms, 0
+        now_ms = self.now_ms
+        events = 0
 
         def parts() -> Iterator[pa.Table]:
             nonlocal now_ms, events
@@ -387,7 +391,8 @@ class Recording:
 
         def header() -> Header:
             # The run may have gone on, and the events also have what a workload or nemesis did.
-            scenario, saved = self.scenario, iter(actions)
+            scenario = self.scenario
+            saved = iter(actions)
             given = tuple(action for action in scenario.actions if action in saved)
             scenario = replace(scenario, actions=given)
             return Header(

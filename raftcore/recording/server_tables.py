@@ -118,7 +118,8 @@ class _Changes:
         first[1:] = servers[1:] != servers[:-1]
         changed = first.copy()
         for name in STATE:
-            values, known = self.state[name][order], self.known[name][order]
+            values = self.state[name][order]
+            known = self.known[name][order]
             values[first & ~known] = INITIAL_STATE.get(name, 0)
             values = values[np.maximum.accumulate(np.where(known | first, np.arange(count), 0))]
             changed[1:] |= values[1:] != values[:-1]
@@ -129,7 +130,9 @@ class _Changes:
 
 def servers_frame(rows: EventRows) -> pd.DataFrame:
     changes = _Changes(rows)
-    index, entries, term = rows.numbers("index"), rows.numbers("entries"), rows.numbers("term")
+    index = rows.numbers("index")
+    entries = rows.numbers("entries")
+    term = rows.numbers("term")
     roles = np.array(
         [ROLES.index(word) if word in ROLES else -1 for word in rows.words("what")], dtype=np.int64
     )
@@ -184,7 +187,8 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     from_ms = pd.Series(rows.numbers("at_ms")[at])
     to_ms = from_ms.groupby(changes.servers[changed]).shift(-1).to_numpy()
     lasts = from_ms.to_numpy() != to_ms
-    at, shown = at[lasts], changed[lasts]
+    at = at[lasts]
+    shown = changed[lasts]
     data: dict[str, Any] = {name: values[shown] for name, values in changes.state.items()}
     data |= {name: data[name].astype(bool) for name in ("alive", "paused", "member")}
     data["role"] = CategoryValues(np.where(data["alive"], data["role"], ROLES.index("down")), ROLES)

@@ -20,7 +20,11 @@ from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.messages import Message
 from raftcore.vocabulary.reasons import Reason
 
-CATEGORY, TEXT, COUNT, TIME, BOOLEAN = "category", "str", "Int64", "float64", "bool"
+CATEGORY = "category"
+TEXT = "str"
+COUNT = "Int64"
+TIME = "float64"
+BOOLEAN = "bool"
 
 
 class Column(NamedTuple):
@@ -501,7 +505,8 @@ def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.Dat
 
 def interval_columns(from_ms: Any, to_ms: Any, now_ms: float) -> dict[str, Array]:
     """The columns of INTERVAL for these starts and ends. An open interval has no end."""
-    starts, ends = np.asarray(from_ms, dtype=np.float64), np.asarray(to_ms, dtype=np.float64)
+    starts = np.asarray(from_ms, dtype=np.float64)
+    ends = np.asarray(to_ms, dtype=np.float64)
     is_open = np.isnan(ends)
     return {"duration_ms": np.where(is_open, now_ms, ends) - starts, "open": is_open}
 

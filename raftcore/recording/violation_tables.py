@@ -14,7 +14,8 @@ def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
 
 
 def _violation(violation: Violation) -> dict[str, Any]:
-    servers, evidence = " ".join(violation.servers), " ".join(map(str, violation.evidence))
+    servers = " ".join(violation.servers)
+    evidence = " ".join(map(str, violation.evidence))
     return {
         "property": violation.property,
         "at_ms": violation.at_ms,

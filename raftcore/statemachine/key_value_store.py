@@ -27,7 +27,8 @@ def _nothing(_store: _Store, _command: Configuration | None) -> Result:
 
 
 def _set(store: _Store, command: Set) -> Result:
-    key, value = command.key, command.value
+    key = command.key
+    value = command.value
     store[key] = value
     return Result(True, None, key, value)
 
@@ -56,7 +57,8 @@ def _append(store: _Store, command: Append) -> Result:
 
 
 def _cas(store: _Store, command: Cas) -> Result:
-    key, value = command.key, command.value
+    key = command.key
+    value = command.value
     held = store.get(key)
     if held != command.expected:
         return Result(False, held, reason=FAILURES[Cas])

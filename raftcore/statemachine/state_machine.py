@@ -46,7 +46,8 @@ class StateMachine:
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
         """Apply entries in order, starting at `first_index`, and return their results."""
-        store, results = self.kv_store, []
+        store = self.kv_store
+        results = []
         for index, entry in enumerate(entries, first_index):
             expired = (
                 self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
@@ -79,7 +80,9 @@ class StateMachine:
 
         Sequence numbers increase within a session.
         """
-        number, sessions, answer_repeated = entry.session_id, self.sessions, self.answer_repeated
+        number = entry.session_id
+        sessions = self.sessions
+        answer_repeated = self.answer_repeated
         session = sessions.get(number)
         result = answer_repeated(session, entry)
         if session is None:
@@ -109,7 +112,8 @@ class StateMachine:
             del self.sessions[number]
             expired.append((session.client_id, number))
         # as on a server that restores this state
-        self._none_expires_before_ms, self._latest_ms = inf, -inf
+        self._none_expires_before_ms = inf
+        self._latest_ms = -inf
         return tuple(expired)
 
     # ---- snapshots

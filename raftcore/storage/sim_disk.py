@@ -280,6 +280,7 @@ class SimDisk:
         if not kept:
             raise ControlError("the disk keeps nothing yet: there is no bit to flip")
         name, place = random.choices(kept, [len(place) for _, place in kept])[0]
-        offset, bit = random.choice(place), random.randrange(8)
+        offset = random.choice(place)
+        bit = random.randrange(8)
         self.files[name].content[offset] ^= 1 << bit
         return f"bit {bit} of byte {offset} of {name}"

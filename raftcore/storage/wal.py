@@ -80,7 +80,8 @@ class WriteAheadLog:
 
         `done(False)` means that some may be lost: the server must stop and recover.
         """
-        generation, end = self._generation, self._end
+        generation = self._generation
+        end = self._end
 
         def finish(kept: bool) -> None:
             if kept:
@@ -111,7 +112,8 @@ class WriteAheadLog:
         if not present:
             return Recovered(HardState(), None, [])
         generation, reading = newest_complete_file(present, self._content, self.disk.owner)
-        damage, recovered = reading.damage, reading.recovered
+        damage = reading.damage
+        recovered = reading.recovered
         if damage and not damage.torn:
             raise CorruptLogError(describe_damage(file_name(generation), damage))
         self._oldest, self._generation, self._name = present[0], generation, file_name(generation)

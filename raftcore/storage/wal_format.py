@@ -89,7 +89,9 @@ _FRAGMENT_BYTES = _FRAGMENT.size
 _PLACE = struct.Struct("<QQHH")
 _NAME = b"raft-wal"
 _TAG_BYTES = TAG.to_bytes(4, "little")
-_FIRST, _LAST, _WHOLE = 1, 2, 3
+_FIRST = 1
+_LAST = 2
+_WHOLE = 3
 
 _ENCODER = msgspec.msgpack.Encoder()
 _DECODER: msgspec.msgpack.Decoder[Record] = msgspec.msgpack.Decoder(Record)
@@ -182,7 +184,8 @@ def encode_record(
 
     synced_bytes: how much of the file is synced. owner: the owner of the Disk.
     """
-    payload, seed = _ENCODER.encode(record), _seed(generation)
+    payload = _ENCODER.encode(record)
+    seed = _seed(generation)
     # as most records: one fragment, no padding
     if offset and len(payload) < SECTOR_BYTES - offset % SECTOR_BYTES - 2 * _FRAGMENT_BYTES:
         place_crc = crc32(_PLACE.pack(offset, synced_bytes, len(payload), _WHOLE), seed)
@@ -195,7 +198,8 @@ def encode_record(
     parts = [] if offset else [_file_header(owner.encode())]
     offset = offset or len(parts[0])
     assert _room(offset) > 0, "an owner leaves room for a fragment in the first sector"
-    begin, end = 0, len(payload)
+    begin = 0
+    end = len(payload)
     while begin < end:
         room = SECTOR_BYTES - offset % SECTOR_BYTES - _FRAGMENT_BYTES
         body = payload[begin : begin + room] if begin or room < end else payload
@@ -256,7 +260,9 @@ def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
                 0, 1, torn=True, reason="it should begin with a checkpoint, and is empty"
             )
         return reading
-    seed, number, flaw = _seed(generation), 1, _header_flaw(data, owner)
+    seed = _seed(generation)
+    number = 1
+    flaw = _header_flaw(data, owner)
     offset = len(_file_header(owner.encode()))
     while not flaw and offset < len(data):
         found = _record(data, offset, seed)
@@ -268,7 +274,8 @@ def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
         if reason:
             flaw = _Flaw(offset, True, reason)
             break
-        offset, number = end, number + 1
+        offset = end
+        number = number + 1
     if not flaw or flaw.offset:  # the header is intact
         reading.unproven = data[reading.synced_bytes : offset]
     if flaw:
@@ -399,7 +406,8 @@ def _apply_record(recovered: Recovered, payload: bytes, number: int, generation:
         )
 
     if isinstance(record, Checkpoint):
-        recovered.hard_state, recovered.snapshot = record.hard_state, record.snapshot
+        recovered.hard_state = record.hard_state
+        recovered.snapshot = record.snapshot
         recovered.entries = list(record.entries)
         return ""
     if isinstance(record, HardState):

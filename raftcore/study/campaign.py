@@ -74,7 +74,8 @@ def campaign(
         OSError: `path` can't be read or written.
         RuntimeError: All of the first runs end with an exception.
     """
-    cells, numbers = check_points(parameters), check_numbers(seeds)
+    cells = check_points(parameters)
+    numbers = check_numbers(seeds)
     packed = pack_trial(run, measure, parameters, limit_s)
     table = open_table(cells, path, {} if path is None else hash_sources(run, measure, parameters))
     jobs, count = table.missing_jobs(numbers)

@@ -31,7 +31,8 @@ from raftcore.vocabulary.messages import ClientReply, ClientRequest, RequestVote
 __all__ = ["LEASE_GUARD", "LEASE_MS", "METHODS", "answered", "lose_leader"]
 
 LEASE_MS = 1_000.0
-KEYS, CLIENTS = 1_000, 300
+KEYS = 1_000
+CLIENTS = 300
 
 
 def hears_leader(_me: NodeState, _request: RequestVote | PreVote) -> bool:
@@ -131,7 +132,8 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
     cluster = Cluster(5, seed, config, rules, checks=False)
     leader = run_until_won(cluster)
     cluster.run_for(LEASE_MS)
-    random, begin_ms = Random(seed), cluster.now_ms
+    random = Random(seed)
+    begin_ms = cluster.now_ms
     for number in range(int(1.5 * LEASE_MS)):
         key = f"k{random.randint(1, KEYS)}"
         command = Get(key) if number % 2 else Set(key, str(number))

@@ -49,7 +49,8 @@ def availability(run: Run) -> Measures:
         `availability`, that share from 0 to 1; the number of `outages`; and `longest_outage_ms`,
         which is 0 if there was none.
     """
-    outages, now_ms = recording_of(run).outages, run.now_ms
+    outages = recording_of(run).outages
+    now_ms = run.now_ms
     at_start = outages["cause"] == "start"
     began_ms = float(outages.loc[at_start, "duration_ms"].sum())
     lengths_ms = outages["duration_ms"][~at_start]
@@ -148,7 +149,8 @@ def throughput(cluster: Cluster) -> Measures:
         and `terms`, the latest term.
     """
     require_cluster(cluster)
-    totals, seconds = cluster.totals, cluster.now_ms / 1_000
+    totals = cluster.totals
+    seconds = cluster.now_ms / 1_000
     return {
         "committed_per_s": totals.commit_index / seconds if seconds else None,
         "messages_per_s": totals.messages / seconds if seconds else None,
@@ -166,7 +168,8 @@ def traffic(run: Run) -> Measures:
         The number of `messages`, their size in `bytes` as MessagePack, and `messages_per_commit`.
     """
     recording = recording_of(run)
-    messages, servers = recording.messages, recording.server_ids
+    messages = recording.messages
+    servers = recording.server_ids
     sent = messages[messages["source"].isin(servers) & messages["target"].isin(servers)]
     committed = (recording.entries["status"] == "committed").sum()
     return {

@@ -149,7 +149,8 @@ def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
         delays = [quantile((step + 0.5) / STEPS) for step in range(STEPS)]
     except OverflowError:
         delays = [inf]
-    shortest, longest = delays[0], delays[-1]
+    shortest = delays[0]
+    longest = delays[-1]
     if longest > LONGEST_MS:
         raise ConfigError(
             f"one delay in {STEPS} would be longer than {LONGEST_MS:g} ms, where every run ends; "
@@ -206,7 +207,8 @@ def spread_over_regions(
         ConfigError: There are fewer regions than servers, or a pair is missing.
     """
     require_cluster(cluster)
-    known, longer = _both_ways(round_trips_ms), as_float(jitter)
+    known = _both_ways(round_trips_ms)
+    longer = as_float(jitter)
     if longer is None or not 0 <= longer < inf:
         raise ConfigError(
             f"jitter={short_repr(jitter)} must be a number, 0 or more; 0.1 is a tenth"

@@ -80,7 +80,8 @@ def draws(
         >>> draws(9, size=[3])
         [{'size': 3}]
     """
-    start, number = as_int(seed), check_count("count", count)
+    start = as_int(seed)
+    number = check_count("count", count)
     if start is None:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
     random = Random(start)

@@ -84,8 +84,10 @@ def compare(
                 f"there is no published line {short_repr(name)}; "
                 f"there are {', '.join(map(str, published))}"
             )
-        line, times = published[name], runs[measure]
-        median, theirs = times.median(), line.within_ms[50]
+        line = published[name]
+        times = runs[measure]
+        median = times.median()
+        theirs = line.within_ms[50]
         rows.append((name, len(times), median, theirs, median / theirs, line.distance(times)))
     columns = ["line", "runs", "median_ms", "published_ms", "ratio", "distance"]
     return pd.DataFrame(rows, columns=columns).set_index("line")

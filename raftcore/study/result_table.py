@@ -176,10 +176,8 @@ class ResultTable:
         if row.measures is not None:
             self._measures = list(row.measures) if self._measures is None else self._measures
             if row.measures.keys() != set(self._measures):
-                theirs, others = (
-                    ", ".join(row.measures) or "none",
-                    ", ".join(self._measures) or "none",
-                )
+                theirs = ", ".join(row.measures) or "none"
+                others = ", ".join(self._measures) or "none"
                 raise ConfigError(
                     f"measure must return the same names for each run; seed {row.job.seed} has "
                     f"{theirs}, but other seeds have {others}"

@@ -88,10 +88,8 @@ def _source_text(code: CodeType) -> str:
     ]
     if code.co_name != "<lambda>" or not places:
         return text
-    (first, begin), (last, end) = (
-        min(place[:2] for place in places),
-        max(place[2:] for place in places),
-    )
+    first, begin = min(place[:2] for place in places)
+    last, end = max(place[2:] for place in places)
     lines = [getline(code.co_filename, line).encode() for line in range(first, last + 1)]
     lines[-1] = lines[-1][:end]  # first, since it may be the same line
     return b"".join([lines[0][begin:], *lines[1:]]).decode()

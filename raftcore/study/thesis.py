@@ -49,11 +49,9 @@ def split_vote_rate(size: int, alive: int, latency: float) -> float:
         >>> [round(split_vote_rate(5, 4, latency), 3) for latency in (0.01, 0.1, 0.2)]
         [0.001, 0.052, 0.181]
     """
-    servers, running, one_way = (
-        check_count("size", size),
-        check_count("alive", alive),
-        as_float(latency),
-    )
+    servers = check_count("size", size)
+    running = check_count("alive", alive)
+    one_way = as_float(latency)
     if one_way is None or not 0 <= one_way <= 1:
         raise ConfigError(
             f"latency={short_repr(latency)} must be a fraction of the range of timeouts, from 0 "
@@ -89,7 +87,8 @@ def expected_downtime(size: int, alive: int, latency: float, write: float = 0.0)
         >>> round(expected_downtime(5, 4, 0.02), 3)
         0.993
     """
-    split_votes, write_time = split_vote_rate(size, alive, latency), as_float(write)
+    split_votes = split_vote_rate(size, alive, latency)
+    write_time = as_float(write)
     if write_time is None or not 0 <= write_time < inf:
         raise ConfigError(f"write={short_repr(write)} must be a finite number, 0 or more")
     one_election = 1 + earliest_timeout(alive) + latency

@@ -22,7 +22,9 @@ from raftcore.workers import unpack
 Run: TypeAlias = Callable[..., Cluster]
 Measure: TypeAlias = Callable[[Cluster], Mapping[str, Value]]
 
-SEED, FAILURE, SCENARIO = "seed", "failure", "scenario"
+SEED = "seed"
+FAILURE = "failure"
+SCENARIO = "scenario"
 OWN_COLUMNS = SEED, FAILURE, SCENARIO
 
 
@@ -155,5 +157,6 @@ def run_batch(packed: bytes, jobs: tuple[Job, ...], _unique: str) -> BatchResult
     _unique: differs in each call. Dask answers a call that equals an earlier one with that one's
     result, even if it was lost or cancelled.
     """
-    trial, watch = unpack(packed), Stopwatch()
+    trial = unpack(packed)
+    watch = Stopwatch()
     return BatchResult([trial(job) for job in jobs], watch.seconds)

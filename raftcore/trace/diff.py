@@ -46,9 +46,11 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
         raise ConfigError(
             f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more"
         )
-    a, b = run_a.trace, run_b.trace
+    a = run_a.trace
+    b = run_b.trace
     for start in range(first, max(len(a), len(b)), PORTION):
-        ours, theirs = a[start : start + PORTION], b[start : start + PORTION]
+        ours = a[start : start + PORTION]
+        theirs = b[start : start + PORTION]
         if ours != theirs:
             return _difference(start, ours, theirs)
     return None

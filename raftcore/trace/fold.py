@@ -166,7 +166,8 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
 
     While reads wait at a leader, also record which round the follower answered (thesis 6.4).
     """
-    view, message = _message_gone(view, event), event.message
+    view = _message_gone(view, event)
+    message = event.message
     if (type(message) is AppendEntries and message.entries) or type(message) is InstallSnapshot:
         return _with_offer(view, event.target, message)
     if type(message) is not AppendEntriesReply and type(message) is not InstallSnapshotReply:

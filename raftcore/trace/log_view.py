@@ -103,7 +103,8 @@ class LogView(Struct, frozen=True):
 
     def window(self, first: Index, last: Index) -> tuple[Entry, ...]:
         """The entries from `first` to `last`, as far as the log holds them."""
-        begin, end = max(first - 1, self.base_index), min(last, self.last_index)
+        begin = max(first - 1, self.base_index)
+        end = min(last, self.last_index)
         found: list[Entry] = []
         while begin < end:
             chunk, offset = divmod(begin, CHUNK)
@@ -130,7 +131,9 @@ class LogView(Struct, frozen=True):
 
     def append(self, entries: tuple[Entry, ...]) -> "LogView":
         """The log with these entries appended."""
-        chunks, last_index, done = self.chunks, self.last_index, 0
+        chunks = self.chunks
+        last_index = self.last_index
+        done = 0
         while done < len(entries):
             chunk, filled = divmod(last_index, CHUNK)
             storage = chunks.get(chunk)

@@ -125,7 +125,8 @@ def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionVi
     # a faulty node may delete an entry that waits for the disk to be applied
     if event.index > server.log.last_index:
         return server.sessions
-    entry, sessions = server.log[event.index], server.sessions
+    entry = server.log[event.index]
+    sessions = server.sessions
     if type(entry.command) is OpenSession:
         return sessions.set(event.index, SessionView(entry.client_id, 0, entry.at_ms))
     if not entry.session_id or entry.session_id not in sessions:
@@ -142,7 +143,8 @@ def _session_expired(server: ServerView, event: ev.SessionExpired) -> ServerView
 
 
 def _snapshot_taken(server: ServerView, event: ev.SnapshotTaken) -> ServerView:
-    index, term = event.last_included_index, event.last_included_term
+    index = event.last_included_index
+    term = event.last_included_term
     snapshot = SnapshotView(index, term, event.size_bytes, server.kv_store, server.sessions)
     # The snapshot starts a new file, and the damaged one is removed.
     return replace(
@@ -171,11 +173,9 @@ def _snapshot_view(saved: ev.SnapshotInstalled | Snapshot) -> SnapshotView:
 
 
 def _snapshot_installed(server: ServerView, event: ev.SnapshotInstalled) -> ServerView:
-    index, term, snapshot = (
-        event.last_included_index,
-        event.last_included_term,
-        _snapshot_view(event),
-    )
+    index = event.last_included_index
+    term = event.last_included_term
+    snapshot = _snapshot_view(event)
     log = (
         server.log.compact(index, term)
         if event.kept
@@ -241,7 +241,8 @@ def _node_started(server: ServerView, event: ev.NodeStarted) -> ServerView:
 
 
 def _log_saved(server: ServerView, event: ev.LogSaved) -> ServerView:
-    log, base = server.saved_log, event.base_index
+    log = server.saved_log
+    base = event.base_index
     if log is None or event.first_index == base + 1:
         log = LogView(base, base_index=base, base_term=event.base_term)
     return replace(server, saved_log=log.truncate(event.first_index - 1).append(event.entries))

@@ -131,7 +131,8 @@ class Trace:
         return bisect_left(self._events, at_ms, key=_time)
 
     def _fold_up_to(self, position: int) -> None:
-        (folded, view), every = self._latest, self._keyframe_every
+        folded, view = self._latest
+        every = self._keyframe_every
         for event in self._events[folded:position]:
             view = FOLDS[type(event)](view, event)  # apply_event, without a call for each event
             folded += 1

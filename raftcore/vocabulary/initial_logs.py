@@ -71,7 +71,8 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
             f"for example {EXAMPLE}"
         )
     terms = {str(name): _terms_of(name, log, size) for name, log in logs.items()}
-    reached, latest = as_int(term), max((log[-1] for log in terms.values() if log), default=0)
+    reached = as_int(term)
+    latest = max((log[-1] for log in terms.values() if log), default=0)
     if reached is None or not 0 <= reached <= LATEST_TERM:
         raise ConfigError(
             f"term={short_repr(term)} must be the latest term of all servers: a whole number, "

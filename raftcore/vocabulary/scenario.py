@@ -74,7 +74,8 @@ class Scenario(
         return not self.rules and not self.live
 
     def __post_init__(self) -> None:
-        size, seed = as_int(self.size), as_int(self.seed)
+        size = as_int(self.size)
+        seed = as_int(self.seed)
         if size is None or not 1 <= size <= MAX_SERVERS:
             raise ConfigError(
                 f"a cluster can't have {short_repr(self.size)} servers; choose 1 to "
@@ -225,7 +226,9 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
 
     Actions must be in chronological order and name only servers that exist by then.
     """
-    servers, at_ms, sound = {f"S{number}" for number in range(1, scenario.size + 1)}, 0.0, []
+    servers = {f"S{number}" for number in range(1, scenario.size + 1)}
+    at_ms = 0.0
+    sound = []
     # otherwise each SetConfig checks them again
     config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())
     for number, asked in enumerate(scenario.actions, 1):

@@ -39,9 +39,11 @@ def _quotas() -> Iterator[float]:
     for line in _read(OWN_CGROUPS).splitlines():
         _, controllers, name = line.split(":", 2)
         if not controllers:  # cgroup v2
-            top, files = CGROUPS, ["cpu.max"]
+            top = CGROUPS
+            files = ["cpu.max"]
         elif "cpu" in controllers.split(","):  # cgroup v1
-            top, files = CGROUPS / "cpu", ["cpu.cfs_quota_us", "cpu.cfs_period_us"]
+            top = CGROUPS / "cpu"
+            files = ["cpu.cfs_quota_us", "cpu.cfs_period_us"]
         else:
             continue
         # A container may see its own group at the top, and nothing at the group's name.

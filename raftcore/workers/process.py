@@ -68,7 +68,8 @@ class Worker:
             try:
                 if self._connection.poll(HEARTBEAT_S):
                     outcome: Outcome | None = self._connection.recv()
-                    silent_s, self._began = 0, True
+                    silent_s = 0
+                    self._began = True
                     if outcome is not None:
                         return outcome
                 elif had_ended:  # on Windows, the pipe stays open if it ends while it starts
@@ -120,7 +121,8 @@ def _serve(connection: Connection, cells: dict[str, str]) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     _let_system_exit_with_parent()
     PARENT_CELLS.update(cells)
-    sending, working = Lock(), Event()
+    sending = Lock()
+    working = Event()
     Thread(target=_exit_with_parent, args=(connection, sending, working), daemon=True).start()
     with suppress(EOFError, OSError):  # the parent has ended
         connection.send(None)

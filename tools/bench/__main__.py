@@ -44,7 +44,9 @@ def measure(name: str) -> Result:
 
     Each run gets its own process, so that none is affected by the memory of another.
     """
-    runs, commit, began_s = [], current_commit(), time.monotonic()
+    runs = []
+    commit = current_commit()
+    began_s = time.monotonic()
     with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as fresh:
         while len(runs) < RUNS and time.monotonic() - began_s < LONG_S:
             runs.append(fresh.submit(measurements_of, name).result())

@@ -65,5 +65,6 @@ def failover_ticks(seed: int) -> int:
 
 def measurements() -> list[Measurement]:
     median = sorted(map(failover_ticks, range(TRIALS)))[TRIALS // 2]
-    name, theirs = "failover in ticks, median", f"etcd-io/raft {MEDIAN}"
+    name = "failover in ticks, median"
+    theirs = f"etcd-io/raft {MEDIAN}"
     return [Measurement(name, f"{median}", theirs, median / MEDIAN, is_cost=True)]

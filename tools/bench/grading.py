@@ -23,7 +23,9 @@ sys.path.append(str(Path(__file__).parents[2] / "tests"))
 from helpers.paths import PLAIN_RAFT, ROOT
 from solutions.exercises import IMPORTS, solutions, sources
 
-NOTEBOOK_LIMIT_S, SUBMISSION_LIMIT_S, PROJECT_LIMIT_S = 5.0, 15.0, 120.0
+NOTEBOOK_LIMIT_S = 5.0
+SUBMISSION_LIMIT_S = 15.0
+PROJECT_LIMIT_S = 120.0
 
 MISTAKES = {
     "stub": ("        self.reset_election_timer()\n", "        pass\n"),
@@ -55,7 +57,8 @@ def submission_s(number: str) -> float:
 
 
 def project_s(file: Path) -> float:
-    sandbox, before_s = Sandbox.find(), sum(os.times()[:4])
+    sandbox = Sandbox.find()
+    before_s = sum(os.times()[:4])
     for part in PARTS:
         points = grade_project_part((file,), part, 1, sandbox, replay=True).grade
         assert points.points == points.max_points, points
@@ -80,7 +83,8 @@ def wrong_to_right(part: str) -> float:
 
 
 def measurements() -> list[Measurement]:
-    notebook, submission = max(map(notebook_s, EXERCISES)), max(map(submission_s, EXERCISES))
+    notebook = max(map(notebook_s, EXERCISES))
+    submission = max(map(submission_s, EXERCISES))
     projects = {"a whole project in isolation": PLAIN_RAFT}
     if shutil.which("go"):
         projects["  the same in Go"] = ROOT / "tests/solutions/go_raft/raft.go"

@@ -9,8 +9,10 @@ from tools.bench.measurement import Measurement, best_of, processor_s
 from widgets import Lab
 from widgets.play.player import Player
 
-ROUNDS, CALLS = 5, 20
-FRAMES, FRAME_GROWTH = 10, 1.2
+ROUNDS = 5
+CALLS = 20
+FRAMES = 10
+FRAME_GROWTH = 1.2
 
 
 def idle_second(events: int) -> Callable[[], object]:
@@ -41,8 +43,10 @@ def cost_us(act: Callable[[], object]) -> float:
 
 def growth(name: str, prepare: Callable[[int], Callable[[], object]], size: int) -> Measurement:
     """The cost at this size, compared with that at a hundredth of it."""
-    small, large = cost_us(prepare(size // 100)), cost_us(prepare(size))
-    ours, theirs = f"{large:,.0f} µs at {size:,}", f"{small:,.0f} µs at {size // 100:,}"
+    small = cost_us(prepare(size // 100))
+    large = cost_us(prepare(size))
+    ours = f"{large:,.0f} µs at {size:,}"
+    theirs = f"{small:,.0f} µs at {size // 100:,}"
     return Measurement(name, ours, theirs, large / small, is_cost=True)
 
 

@@ -35,6 +35,7 @@ def measurements() -> list[Measurement]:
     rows = [*csv.DictReader((FOLDER / "verdicts.csv").read_text(encoding="utf-8").splitlines())]
     own_s = sum(check_s(FOLDER / row["file"]) for row in rows)
     theirs_s = sum(float(row["porcupine_seconds"]) for row in rows)
-    name, theirs = f"linearizability: all {len(rows)} histories", f"porcupine {theirs_s:.2f} s"
+    name = f"linearizability: all {len(rows)} histories"
+    theirs = f"porcupine {theirs_s:.2f} s"
     target = f"< {TOTAL_S:g} s"
     return [Measurement(name, f"{own_s:.2f} s", theirs, own_s / theirs_s, target, own_s < TOTAL_S)]

@@ -32,7 +32,8 @@ from browser.jupyter_server import FLAGS, WINDOW, find_browser, run_jupyter
 from browser.notebook_page import LIMIT_MS, open_notebook, put, run_all, write_notebook
 from playwright.sync_api import CDPSession, Page, ViewportSize, sync_playwright
 
-SETTLE_S, SPAN_S = 5.0, 15.0
+SETTLE_S = 5.0
+SPAN_S = 15.0
 BUSY_SPAN_S = 8.0
 CLICKS = 40
 PEAK_MEMORY_KB = "__import__('resource').getrusage(0).ru_maxrss"
@@ -160,7 +161,8 @@ def notebook(window: ViewportSize = WINDOW) -> Iterator[Page]:
 
 def kernel_share(page: Page) -> float:
     """The share of a core that the kernel uses."""
-    before, start = processor_time_s(page), time.monotonic()
+    before = processor_time_s(page)
+    start = time.monotonic()
     time.sleep(SPAN_S)
     return (processor_time_s(page) - before) / (time.monotonic() - start)
 
@@ -249,7 +251,8 @@ def quiet_measurements(page: Page, empty: float) -> list[Measurement]:
     picture, leader = page.evaluate(FIRST_PICTURE)
     page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
     time.sleep(SETTLE_S)
-    frames, playing = page.evaluate(FRAMES, 5_000), kernel_share(page)
+    frames = page.evaluate(FRAMES, 5_000)
+    playing = kernel_share(page)
     page.evaluate(EVALUATE, "(globals().update(loading=False), lab.pause())")
     time.sleep(1)  # the last command ends, and the last picture is drawn
     paused = kernel_share(page)
@@ -270,7 +273,8 @@ def plot_measurements(page: Page, empty: float) -> list[Measurement]:
     )
     page.evaluate(EVALUATE, f"exec({LOAD!r}, globals())")
     time.sleep(SETTLE_S)
-    frames, playing = page.evaluate(FRAMES, 5_000), kernel_share(page)
+    frames = page.evaluate(FRAMES, 5_000)
+    playing = kernel_share(page)
     page.evaluate(EVALUATE, "globals().update(loading=False)")
     return [
         frame_rate("5 servers and a LivePlot", frames, empty, 45),
@@ -331,12 +335,14 @@ def measurements() -> list[Measurement]:
     with notebook() as page:
         empty = page.evaluate(FRAMES, 3_000)
         figures = [*quiet_measurements(page, empty), *chaos_measurements(page, empty)]
-        slider, growth = reruns_growth(page, SLIDER), reruns_growth(page, LAB)
+        slider = reruns_growth(page, SLIDER)
+        growth = reruns_growth(page, LAB)
         # last, since plotly.js stays in the browser's heap
         figures += plot_measurements(page, empty) + dashboard_measurements(page, empty)
     with notebook(LAPTOP) as page:
         figures += laptop_measurements(page)
-    name, theirs = f"browser's heap, {RERUNS} re-runs", f"{slider:+.0%} with one slider"
+    name = f"browser's heap, {RERUNS} re-runs"
+    theirs = f"{slider:+.0%} with one slider"
     return [
         *figures,
         Measurement(name, f"{growth:+.0%}", theirs, (1 + growth) / (1 + slider), is_cost=True),

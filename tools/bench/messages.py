@@ -15,7 +15,8 @@ SPAN_MS = 20_000
 def ping_pong(messages: int = 3_000) -> float:
     """Two simpy processes that send one message back and forth through two Stores."""
     env = simpy.Environment()
-    there, back = simpy.Store(env), simpy.Store(env)
+    there = simpy.Store(env)
+    back = simpy.Store(env)
     exchanged = 0
 
     def player(inbox: simpy.Store, outbox: simpy.Store):

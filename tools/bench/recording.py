@@ -14,7 +14,8 @@ from tools.bench.measurement import Measurement, processor_s, timed
 
 EVENTS = 1_000_000
 SPAN_MS = 5_000
-CLIENTS, COMMANDS = 3, 30
+CLIENTS = 3
+COMMANDS = 30
 ROUNDS = 3
 
 
@@ -60,7 +61,8 @@ def unused_recording(cluster: Cluster) -> Recording:
 
 
 def row(done: str, own_s: float, limit_s: float, other: str, other_s: float) -> Measurement:
-    name, theirs = f"{EVENTS:,} events {done}", f"{other} {other_s:.2f} s"
+    name = f"{EVENTS:,} events {done}"
+    theirs = f"{other} {other_s:.2f} s"
     target = f"< {limit_s:g} s"
     return Measurement(name, f"{own_s:.2f} s", theirs, own_s / other_s, target, own_s < limit_s)
 

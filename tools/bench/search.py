@@ -22,8 +22,11 @@ from tools.bench.measurement import Measurement, timed
 FIRST_SEEDS = range(1_000_000, 6_000_000, 1_000_000)
 """None of them was used for tuning."""
 
-SOON_S, LIMIT_S = 5.0, 60.0
-MEDIAN_SHRUNK_S, LIMIT_SHRUNK_S, FEW_ACTIONS = 3.0, 90.0, 15
+SOON_S = 5.0
+LIMIT_S = 60.0
+MEDIAN_SHRUNK_S = 3.0
+LIMIT_SHRUNK_S = 90.0
+FEW_ACTIONS = 15
 
 
 class Trial(NamedTuple):
@@ -43,7 +46,8 @@ class Watch:
     """Notes when a search notices a bug, and ends it if that takes too long."""
 
     def __init__(self, limit_s: float) -> None:
-        self._began_s, self._limit_s = time.process_time(), limit_s
+        self._began_s = time.process_time()
+        self._limit_s = limit_s
         self.noticed_s = inf
 
     @property
@@ -58,13 +62,17 @@ class Watch:
 
 
 def trial(bug: PlantedBug, first: int) -> Trial:
-    guided, shrunk_s, actions = Watch(LIMIT_S), inf, inf
+    guided = Watch(LIMIT_S)
+    shrunk_s = inf
+    actions = inf
     with suppress(SearchEndedError):
         found = hunt(bug.rules, seeds=count(first), cores=1, on_progress=guided.on_progress)
         assert found
-        shrunk_s, actions = guided.seconds, len(found.scenario.actions)
+        shrunk_s = guided.seconds
+        actions = len(found.scenario.actions)
     plain = Watch(SOON_S)
-    seeds, rules = count(first), with_long_timeout(bug.rules)
+    seeds = count(first)
+    rules = with_long_timeout(bug.rules)
     with suppress(RuleError):  # a hunt counts it as a failure too
         while plain.seconds <= SOON_S and not run_seed(next(seeds), rules).failure:
             pass

@@ -85,7 +85,8 @@ def front_measurements() -> list[Measurement]:
 
 def page_measurements() -> list[Measurement]:
     with visitor() as (page, fetched):
-        empty, before_s = page.evaluate(FRAMES, 2_000), browser_time_s(page)
+        empty = page.evaluate(FRAMES, 2_000)
+        before_s = browser_time_s(page)
         page.goto("lab/", wait_until="commit")
         moving_s = page.evaluate(NEXT_MOMENT)
         page.locator("body[data-phase=live]").wait_for()

@@ -166,11 +166,10 @@ def _interval(hits: int, tries: int) -> tuple[float, float]:
     """Wilson's 95 % confidence interval of a proportion."""
     if not tries:
         return 0.0, 1.0
-    z, share = 1.96, hits / tries
-    middle, half = (
-        share + z * z / (2 * tries),
-        z * sqrt(share * (1 - share) / tries + z * z / (4 * tries * tries)),
-    )
+    z = 1.96
+    share = hits / tries
+    middle = share + z * z / (2 * tries)
+    half = z * sqrt(share * (1 - share) / tries + z * z / (4 * tries * tries))
     scale = 1 + z * z / tries
     return max(0.0, (middle - half) / scale), min(1.0, (middle + half) / scale)
 

@@ -49,7 +49,8 @@ def _register(
     mutants: dict[str, Any], is_classmethod: bool = False
 ) -> Callable[[FunctionType], FunctionType]:
     def register(function: FunctionType) -> FunctionType:
-        mangled, owner = function.__name__, function.__qualname__.rpartition(".")[0]
+        mangled = function.__name__
+        owner = function.__qualname__.rpartition(".")[0]
         name = f"{function.__module__}.{f'xǁ{owner}ǁ{mangled}' if owner else f'x_{mangled}'}"
         _MUTANTS[name] = function, mutants
         _NAMES[function.__code__] = name
@@ -71,8 +72,6 @@ def activate(name: str) -> None:
     function, mutants = _MUTANTS[mangled_name_from_mutant_name(name)]
     mutant = mutants[name.rpartition(".")[2]]
     mutant = getattr(mutant, "__func__", mutant)
-    function.__code__, function.__defaults__, function.__kwdefaults__ = (
-        mutant.__code__,
-        mutant.__defaults__,
-        mutant.__kwdefaults__,
-    )
+    function.__code__ = mutant.__code__
+    function.__defaults__ = mutant.__defaults__
+    function.__kwdefaults__ = mutant.__kwdefaults__

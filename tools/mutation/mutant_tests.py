@@ -57,7 +57,9 @@ class _MutantTests:
     def __init__(
         self, mutants: Iterable[str], most_cpu_s: float, report: Callable[[str, int], None]
     ) -> None:
-        self.mutants, self.most_cpu_s, self.report = mutants, most_cpu_s, report
+        self.mutants = mutants
+        self.most_cpu_s = most_cpu_s
+        self.report = report
         self.tests: dict[str, list[pytest.Item]] = {}
         """By function; those to run first are at the end."""
         self.cpu_s: dict[pytest.Item, float] = {}
@@ -95,7 +97,8 @@ class _MutantTests:
 
     def _most_specific(self, tests: list[pytest.Item]) -> list[pytest.Item]:
         """The first tests that take at most `most_cpu_s` together, without slow ones."""
-        chosen, left_s = [], self.most_cpu_s
+        chosen = []
+        left_s = self.most_cpu_s
         for test in tests:
             if self.cpu_s[test] <= left_s:
                 chosen.append(test)

@@ -41,7 +41,8 @@ def fault_bars(faults: tuple[Fault, ...], window: Span, names: Span, foot: float
     ]
 
     def bars(name: str, top: float, bottom: float) -> go.Bar:
-        y, width = [(top + bottom) / 2] * len(faults), abs(top - bottom)
+        y = [(top + bottom) / 2] * len(faults)
+        width = abs(top - bottom)
         return go.Bar(
             name=name, orientation="h", base=begins, x=lengths, y=y, width=width, showlegend=False
         )

@@ -106,7 +106,8 @@ def _spread(values: "pd.Series[float]") -> tuple[float, float, float]:
 
 def _share(values: "pd.Series[bool]") -> tuple[float, float, float]:
     """The share of True, and the limits of Wilson's interval."""
-    count, share = len(values), float(values.mean())
+    count = len(values)
+    share = float(values.mean())
     centre = (share + ERROR**2 / (2 * count)) / (1 + ERROR**2 / count)
     half = (
         ERROR

@@ -27,7 +27,8 @@ from widgets.models.series import FULL_BANDS, Retention, TimelineSeries
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
 
-LANE_PX, PADDING_PX = 16, 8
+LANE_PX = 16
+PADDING_PX = 8
 MOST_BANDS = 30
 """The maximum number of leaders, and of faults. More would be unreadable and slow to draw."""
 
@@ -74,7 +75,8 @@ class CommitIndexes(Lines):
         self._folded: tuple[Events, int, TimelineSeries] | None = None
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
-        sampled, now_ms = self._sample(frame, zoom), frame.view.at_ms
+        sampled = self._sample(frame, zoom)
+        now_ms = frame.view.at_ms
         lines = {name: _corners(line) for name, line in sampled.items()}
         from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
         values = [
@@ -88,7 +90,8 @@ class CommitIndexes(Lines):
         lines_px = room.scaled(self._lines_px)
         lane_px = room.scaled(LANE_PX)
         pixel = (high - low) / (lines_px - 2 * PADDING_PX)
-        bottom, top = low - PADDING_PX * pixel, high + PADDING_PX * pixel
+        bottom = low - PADDING_PX * pixel
+        top = high + PADDING_PX * pixel
         lanes = self._lanes(frame, from_ms, to_ms)
         bands = [
             (top + (len(lanes) - place - 0.5) * lane_px * pixel, band)
@@ -161,17 +164,22 @@ def _band_traces(
 
     times: those that are shown. area: from the bottom of the lines to their top. lane: its height.
     """
-    shown, symbols, labels, tints = list[Box](), list[Box](), list[Box](), list[Box]()
+    shown = list[Box]()
+    symbols = list[Box]()
+    labels = list[Box]()
+    tints = list[Box]()
     for y, band in bands:
         # plotly hides the text of a box that ends beyond the axis, even by a rounding error
-        left, right = max(band.begin_ms, times[0]), min(band.end_ms, times[1] - 1e-6)
+        left = max(band.begin_ms, times[0])
+        right = min(band.end_ms, times[1] - 1e-6)
         parts = [plain(part) for part in band.parts]
         if band.term is not None:
             fill, ink = term_colours(band.term)
             parts[0] = f"<b>{parts[0]}</b>"
             tints.append(Box(sum(area) / 2, left, right, fill=pale(fill, 0.1)))
         else:
-            fill, ink = SHADE if band.parts == LEFT_OUT else pale(RED, 0.22), GREY
+            fill = SHADE if band.parts == LEFT_OUT else pale(RED, 0.22)
+            ink = GREY
         until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
         hover = f"{''.join(parts)}<br>from {band.begin_ms:,.0f} {until}"
         shown.append(Box(y, left, right, "", hover, fill))

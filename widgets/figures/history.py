@@ -49,7 +49,8 @@ T = TypeVar("T")
 SLATE, PAPER, INK = "#5b6770", "#ffffff", "#1f2a33"
 SEAM = "#dfe3e8"
 PALE = 0.35
-ROW, BOTTOM = 38, 40
+ROW = 38
+BOTTOM = 40
 FAULT_NAMES, BAR, OPEN_BAR, DISC = 0.7, 0.62, 0.12, 0.37
 """Shares of a row's height.
 
@@ -89,9 +90,11 @@ def history_figure(source: Run | Iterable[Operation], budget: int = BUDGET) -> F
         ConfigError: An argument is invalid, or an operation ends before it begins.
     """
     if isinstance(source, Iterable):
-        operations, background = _operations(source), Background()
+        operations = _operations(source)
+        background = Background()
     else:
-        operations, background = history(source), background_of(source)
+        operations = history(source)
+        background = background_of(source)
     return _HistoryPlot(operations, check(operations, budget), background).figure()
 
 
@@ -130,7 +133,8 @@ class _HistoryPlot:
         result: LinearizabilityResult,
         background: Background,
     ) -> None:
-        self._result, self._background = result, background
+        self._result = result
+        self._background = background
         self._operations = shown = _part(operations, result)
         last = max(
             (
@@ -155,7 +159,8 @@ class _HistoryPlot:
         self._values = sorted({it.value for it in shown if isinstance(it.value, str)})
 
     def figure(self) -> Figure:
-        window, names = (self._begin, self._end), (self._top, 0)
+        window = (self._begin, self._end)
+        names = (self._top, 0)
         traces = [
             *fault_bars(self._background.faults, window, names, self._rows),
             *self._leader_bars(),
@@ -196,7 +201,8 @@ class _HistoryPlot:
         operation = self._result.cannot_follow
         if operation is None:
             return []
-        begin, end = self._at(operation.began), self._at(operation.ended)
+        begin = self._at(operation.began)
+        end = self._at(operation.ended)
         is_late = begin + end > self._begin + self._end
         place = {"x": begin, "xanchor": "right"} if is_late else {"x": end, "xanchor": "left"}
         return [

@@ -22,7 +22,9 @@ Line: TypeAlias = list[tuple[float, float]]
 MAX_LINES = 2 * len(SERVERS)
 """Each colour is used for a solid line and a dotted one."""
 
-HEIGHT_PX, LABEL_PX, CHARACTER_PX = 150, 13, 7
+HEIGHT_PX = 150
+LABEL_PX = 13
+CHARACTER_PX = 7
 NAME_CHARACTERS = 20
 CLOCK_PX = 190  # a live plot shows its time beside the title
 SERVERS_IN_ROW, SERVERS_PX = 3, 66  # of a label that servers share
@@ -52,17 +54,20 @@ class Lines(Panel):
         self.samples: list[Sample] = []
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
-        lines, servers = self._sample(frame, zoom), frame.view.servers
+        lines = self._sample(frame, zoom)
+        servers = frame.view.servers
         values = [0.0, *(value for line in lines.values() for _, value in line if not isnan(value))]
         height_px = room.scaled(max(HEIGHT_PX, LABEL_PX * len(lines)))
         distance = (max(values) - min(values) or 2) * room.scaled(LABEL_PX) / height_px
         names = ", ".join(lines)
         if lines.keys() <= servers.keys():
             subject = self._subject or "value"
-            title, right_px = f"{subject} by server", SERVERS_PX
+            title = f"{subject} by server"
+            right_px = SERVERS_PX
         else:
             subject = self._subject if self._subject and len(lines) > 1 else names
-            title, right_px = names, 12 + CHARACTER_PX * min(max(map(len, lines)), NAME_CHARACTERS)
+            title = names
+            right_px = 12 + CHARACTER_PX * min(max(map(len, lines)), NAME_CHARACTERS)
         if lines.keys() & servers.keys():  # they may share a label
             right_px = max(right_px, SERVERS_PX)
         crowded = f"Your function returns more than {MAX_LINES} names; the others are not drawn."

@@ -218,7 +218,8 @@ def _heading(server: ServerView) -> str:
 
 
 def _entry(placed: Placed) -> Box:
-    server, index = placed.server, placed.cell.last
+    server = placed.server
+    index = placed.cell.last
     [(left, right, term)] = placed.cell.stripes
     fill, _ = term_colours(term)
     hover = (
@@ -235,7 +236,8 @@ def _entry(placed: Placed) -> Box:
 
 
 def _fold(placed: Placed) -> Iterator[Box]:
-    log, column = placed.server.log, placed.cell.column
+    log = placed.server.log
+    column = placed.cell.column
     hover = f"{placed.server.id}'s log ends at index {log.last_index:,}"
     if log.base_index:
         hover += f", and its snapshot at {log.base_index:,}"
@@ -276,10 +278,13 @@ def _texts(name: str, shown: list[Box], size: float) -> Trace:
 
 def _borders(name: str, cells: list[Placed], colour: str, width: int, dash: str) -> Trace:
     """The cells' borders as lines, since plotly can't dash a bar's border."""
-    x, y = list[float | None](), list[float | None]()
+    x = list[float | None]()
+    y = list[float | None]()
     for placed in cells:
-        left, right = placed.cell.stripes[0][0], placed.cell.stripes[-1][1]
-        top, bottom = placed.row - HALF_HEIGHT, placed.row + HALF_HEIGHT
+        left = placed.cell.stripes[0][0]
+        right = placed.cell.stripes[-1][1]
+        top = placed.row - HALF_HEIGHT
+        bottom = placed.row + HALF_HEIGHT
         x += [left, right, right, left, left, None]
         y += [top, top, bottom, bottom, top, None]
     line = {"color": colour, "width": width, "dash": dash}

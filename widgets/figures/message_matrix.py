@@ -27,7 +27,8 @@ def message_matrix(run: Run) -> Figure:
     if not len(messages):
         return empty("No message was sent in this run.")
     names = [*run.server_ids, CLIENTS]
-    ended, dropped = messages["outcome"] != "in flight", messages["outcome"] == "dropped"
+    ended = messages["outcome"] != "in flight"
+    dropped = messages["outcome"] == "dropped"
     sent, arrived_or_not, lost = (
         crossed(messages[chosen], names) for chosen in (ended | ~ended, ended, dropped)
     )

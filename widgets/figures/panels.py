@@ -24,8 +24,10 @@ from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span, p
 from widgets.models.samples import Sample
 from widgets.play.frame import Frame
 
-TITLE_PX, AXIS_PX = 22, 22
-LEFT_PX, RIGHT_PX = 56, 8
+TITLE_PX = 22
+AXIS_PX = 22
+LEFT_PX = 56
+RIGHT_PX = 8
 INDENT_PX = 4  # of titles and notes
 HEADING_PX = 48  # for a title that the user gives the whole figure
 DEFAULT_WIDTH_PX = 500
@@ -161,7 +163,8 @@ class PanelFigure:
         self._latest: dict[str, Props] = {}  # what the latest update gave the layout and each trace
         self.figure: Figure = go.Figure(layout=LAYOUT)
         for panel, number in zip(panels, self._numbers, strict=True):
-            x, y = f"x{number}", f"y{number}"
+            x = f"x{number}"
+            y = f"y{number}"
             self.figure.layout[f"xaxis{number}"] = {**panel.xaxis, "anchor": y}
             self.figure.layout[f"yaxis{number}"] = {**panel.yaxis, "anchor": x}
             self.figure.add_annotation(**CAPTION, yref=f"{y} domain", y=1, yanchor="bottom")
@@ -281,7 +284,8 @@ class PanelFigure:
 
     def _changes(self, owner: str, props: Props) -> Props:
         """The properties that changed, since plotly is slow to set even an unchanged one."""
-        before, self._latest[owner] = self._latest.get(owner, {}), props
+        before = self._latest.get(owner, {})
+        self._latest[owner] = props
         return {
             path: value
             for path, value in props.items()

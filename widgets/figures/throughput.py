@@ -57,7 +57,8 @@ def throughput(run: Run) -> Figure:
     mean = (~unknown).sum() / (run.now_ms / 1_000)
     bands = outage_bands(recording.outages, run.now_ms)
     top = max(float((answered + given_up).max()), 1.0)
-    window, names = (0, run.now_ms), (1.26 * top, 1.12 * top)
+    window = (0, run.now_ms)
+    names = (1.26 * top, 1.12 * top)
     return canvas(
         [*fault_bars(background_of(run).faults, window, names, 0), *traces, causes(bands, top)],
         f"Throughput: {mean:,.1f} answers a second on average",

@@ -37,7 +37,8 @@ MARKERS = {
     "given up": {"size": 7, "color": RED, "symbol": "diamond-open"},
     "waiting": {"size": 7, "color": GREY, "symbol": "triangle-up-open"},
 }
-PANEL_PX, GAP_PX = 120, 16
+PANEL_PX = 120
+GAP_PX = 16
 STRETCH = 1.9
 """How much taller the figure is than the lab's timeline: plotly writes no text into a bar of 13
 pixels.

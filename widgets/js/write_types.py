@@ -47,7 +47,8 @@ def type_text(hint: Any) -> str:
         return SIMPLE[hint]
     if is_typeddict(hint):
         return str(hint.__name__)
-    origin, args = get_origin(hint), get_args(hint)
+    origin = get_origin(hint)
+    args = get_args(hint)
     if origin is Literal:
         return " | ".join(f'"{value}"' for value in args)
     parts = [type_text(one) for one in args if one not in (UnsetType, Ellipsis)]

@@ -74,6 +74,7 @@ def close_children(box: ipywidgets.Box) -> None:
 
     In the browser, a closed box would keep its children, and the children before its last change.
     """
-    children, box.children = box.children, ()
+    children = box.children
+    box.children = ()
     box.send_state("children")
     close_widgets(children)

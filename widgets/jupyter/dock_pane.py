@@ -33,7 +33,8 @@ class DockPane:
             if self._sidecar is None:
                 self._open()
             assert self._sidecar is not None
-            self._shown, self._is_open = widget, True
+            self._shown = widget
+            self._is_open = True
             self._sidecar.outputs = (
                 {"output_type": "display_data", "data": widget._repr_mimebundle_(), "metadata": {}},
             )

@@ -200,7 +200,8 @@ class LivePlot(View):
 
     def show(self, frame: Frame) -> None:
         """Keep the frame for the next update."""
-        self._latest_frame, self._is_stale = frame, True
+        self._latest_frame = frame
+        self._is_stale = True
 
     def beat(self, count: int) -> None:
         """Also look for changes that the user has made to the figure."""

@@ -11,7 +11,10 @@ from widgets.views import svg
 WIDTH = 520
 ROW_PX = 18
 CHARACTER_PX = 7
-LEFT, RIGHT, TOP, BOTTOM = 45.0, 510.0, 10.0, 155.0
+LEFT = 45.0
+RIGHT = 510.0
+TOP = 10.0
+BOTTOM = 155.0
 
 
 class PlainLines:
@@ -58,13 +61,15 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
     end_ms = max(end_ms, 1)
     lines = {name: [sample.numbers.get(name, nan) for sample in samples] for name in names}
     values = [0.0, *(value for line in lines.values() for value in line if not isnan(value))]
-    low, high = min(values), max(values) if any(values) else 1.0
+    low = min(values)
+    high = max(values) if any(values) else 1.0
     shapes = [svg.text(RIGHT, BOTTOM + 16, f"{end_ms:,.0f} ms", fill=svg.SOFT, anchor="end")]
     for value, y in ((low, BOTTOM), (high, TOP)):
         shapes.append(svg.stroke((LEFT, y), (RIGHT, y), stroke=svg.LINE))
         shapes.append(svg.text(LEFT - 6, y + 4, f"{value:.4g}", fill=svg.SOFT, anchor="end"))
     for place, line in enumerate(lines.values()):
-        path, is_gap = "", True
+        path = ""
+        is_gap = True
         for sample, value in zip(samples, line, strict=True):
             if not isnan(value):
                 x = LEFT + (RIGHT - LEFT) * sample.at_ms / end_ms

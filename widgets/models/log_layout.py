@@ -15,7 +15,9 @@ from widgets.models.logs import extent, holds, ranked_indexes, term_spans
 from widgets.text.commands import command_lines
 from widgets.text.format import fit, text_width
 
-FOLD, NARROWEST, WIDEST = 10, 6, 25
+FOLD = 10
+NARROWEST = 6
+WIDEST = 25
 
 
 class Column(Struct, frozen=True):
@@ -88,14 +90,16 @@ def _with_lone_entries(view: ClusterView, widths: dict[Index, int]) -> dict[Inde
 
 
 def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[Column]:
-    first, left = 1, 0
+    first = 1
+    left = 0
     for index in [*sorted(widths), stop]:
         if first < index:
             yield Column(first, index - 1, left, FOLD, is_fold=True)
             left += FOLD
         if index < stop:
             yield Column(index, index, left, widths[index], is_fold=False)
-            first, left = index + 1, left + widths[index]
+            first = index + 1
+            left = left + widths[index]
 
 
 def row_cells(server: ServerView, columns: list[Column]) -> Iterator[Cell]:
@@ -103,14 +107,17 @@ def row_cells(server: ServerView, columns: list[Column]) -> Iterator[Cell]:
     log = server.log
     spans = term_spans(log, is_opaque=server.is_opaque)
     for column in columns:
-        first, last = max(column.first, log.base_index + 1), min(column.last, log.last_index)
-        left, width = column.left + 0.2, column.width - 0.4
+        first = max(column.first, log.base_index + 1)
+        last = min(column.last, log.last_index)
+        left = column.left + 0.2
+        width = column.width - 0.4
         if last < column.first:
             return
         if last < first:
             yield Cell(column, last, ("snapshot" if column.width >= FOLD else "…", ""), [])
         elif column.is_fold:
-            step, more = width / (last - first + 1), f"{last - first + 1} more"
+            step = width / (last - first + 1)
+            more = f"{last - first + 1} more"
             stripes = [
                 (
                     left + step * max(low - first, 0),

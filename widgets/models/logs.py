@@ -69,12 +69,15 @@ def ranked_indexes(
         landmarks = [*pinned, *_landmarks(view)]
         context = [newest - 1, newest - 2, *(index - 1 for index in landmarks)]
         earlier = range(newest, newest - MAX_ENTRIES, -1)
-        wanted, most = chain([newest], landmarks, context, earlier), MAX_ENTRIES
+        wanted = chain([newest], landmarks, context, earlier)
+        most = MAX_ENTRIES
     else:
         reaching = [log for log in logs if len(log) and log.last_index >= start]
         start = min((max(start, log.base_index + 1) for log in reaching), default=newest)
-        later, earlier = range(start, start + MAX_ENTRIES), range(start, start - MAX_ENTRIES, -1)
-        wanted, most = chain(later, earlier), 2 * MAX_ENTRIES
+        later = range(start, start + MAX_ENTRIES)
+        earlier = range(start, start - MAX_ENTRIES, -1)
+        wanted = chain(later, earlier)
+        most = 2 * MAX_ENTRIES
     held = (index for index in dict.fromkeys(wanted) if any(holds(log, index) for log in logs))
     return list(islice(held, most))
 

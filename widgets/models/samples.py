@@ -57,11 +57,13 @@ class Sampler:
         for at_ms in earlier:
             if at_ms not in known:
                 known[at_ms] = self._sample(trace.view_at(at_ms))
-        self._trace, self._known = trace, known
+        self._trace = trace
+        self._known = known
         return [*(known[at_ms] for at_ms in earlier), self._sample(view)]
 
     def forget(self) -> None:
-        self._trace, self._known = None, {}
+        self._trace = None
+        self._known = {}
 
     def _sample(self, view: ClusterView) -> Sample:
         if not self._endless:

@@ -55,7 +55,8 @@ Step: TypeAlias = tuple[float, Index | None]
 WINDOW_MS = 60_000.0
 BANDS = 200
 STEP_MS = 10.0
-FULL_BANDS, FULL_STEPS = 1_000, 2_000
+FULL_BANDS = 1_000
+FULL_STEPS = 2_000
 LABEL_PARTS = 3
 
 
@@ -132,7 +133,8 @@ class Steps:
         self.steps: deque[Step] = deque([first])
 
     def add(self, at_ms: float, index: Index | None) -> None:
-        steps, step_ms = self.steps, self._retention.step_ms
+        steps = self.steps
+        step_ms = self._retention.step_ms
         if index == steps[-1][1]:
             return
         if len(steps) > 1 and steps[-1][0] // step_ms == at_ms // step_ms:
@@ -290,7 +292,8 @@ class TimelineSeries:
         self.memberships = Memberships()
         self.markers: deque[TimelineMarker] = deque(maxlen=MAX_KEPT)
         self.begin_ms = self.latest_ms = begin_ms
-        self.changes, self.is_opaque = 0, False
+        self.changes = 0
+        self.is_opaque = False
         self._fold: dict[type[Event], Callable[[Any], None]] = {
             RoleChanged: self._role_changed,
             Committed: self._committed,

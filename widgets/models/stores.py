@@ -24,7 +24,8 @@ from widgets.text.format import fit, text_width
 
 MAX_KEYS = 12
 RECENT_ENTRIES = 100
-NARROWEST, WIDEST = 8, 25
+NARROWEST = 8
+WIDEST = 25
 WRITES = (Set, Append, Cas, Delete)
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]

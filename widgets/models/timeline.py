@@ -20,8 +20,12 @@ from widgets.text.commands import configuration_label
 
 # Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
 # changed, the clients if they sent commands.
-FAULTS, LANE, VOTERS, CLIENTS = 12, 13, 12, 12
-LOWEST_LANE, ROOMY_SERVERS = 11, 5
+FAULTS = 12
+LANE = 13
+VOTERS = 12
+CLIENTS = 12
+LOWEST_LANE = 11
+ROOMY_SERVERS = 5
 CLIENT_ROWS = 3
 
 Attributes: TypeAlias = dict[str, str]
@@ -243,13 +247,16 @@ def role_bar(server: ServerId, band: Band, middle: float, lane: float, is_opaque
     """The bar of a server's role. Colour shows the term; height and outline show the role."""
     role = "non-leader" if is_opaque and band.role is Role.FOLLOWER else band.role.value
     state = "crashed" if band.condition is Condition.CRASHED else f"{role} · term {band.term}"
-    look, height = band.role.value, lane - 1
+    look = band.role.value
+    height = lane - 1
     labels: tuple[str, ...] = (state, str(band.term))
     if band.condition is not Condition.RUNNING:
-        look, labels = band.condition.value, (band.condition.value,)
+        look = band.condition.value
+        labels = (band.condition.value,)
         state += " · paused" * (band.condition is Condition.PAUSED)
     elif band.role is Role.FOLLOWER:
-        height, labels = 4.0, ()
+        height = 4.0
+        labels = ()
     title = f"{server} {state}\n{period(band.begin_ms, band.end_ms)}"
     return Bar(
         look,

@@ -92,7 +92,8 @@ def to_html(run: Run, path: str | Path) -> None:
 
 def page_html(run: Run, story: CaptionState | None = None) -> str:
     """The page's HTML, which opens with `story` if one is given."""
-    is_live, servers = run.scenario.live, counted(run.scenario.size, "server")
+    is_live = run.scenario.live
+    servers = counted(run.scenario.size, "server")
     title = (
         f"A live Raft run: {servers}"
         if is_live

@@ -71,7 +71,9 @@ def build_replay_data(run: Run) -> ReplayData:
 
     Times are whole microseconds, and columns of rising numbers are stored as differences.
     """
-    names, texts, marks = ValueIndex[str](), ValueIndex[str](), ValueIndex[tuple[Any, ...]]()
+    names = ValueIndex[str]()
+    texts = ValueIndex[str]()
+    marks = ValueIndex[tuple[Any, ...]]()
     messages, drops, left_out = messages_of(run, names, texts, marks)
     lines, more_left_out = feed_lines_of(run, names, texts)
     return {
@@ -187,7 +189,8 @@ def changed_view_states(run: Run, entries: ValueIndex[Entry]) -> Iterator[tuple[
         last = position == len(events)
         if news and (last or (events[position].at_ms > event.at_ms >= next_ms)):
             yield event.at_ms, draw(view, news)
-            news, next_ms = [], event.at_ms + gap_ms
+            news = []
+            next_ms = event.at_ms + gap_ms
 
 
 class ViewStateBuilder:
@@ -244,8 +247,10 @@ def messages_of(
         for n, event in enumerate(run.trace)
         if type(event) is MessageDropped and event.id in numbers
     ]
-    moved, kinds = arrivals_of_moved(run), LineKinds()
-    flights, shape = [flight(sent) for _, sent in shown], itemgetter(*SHAPE_FIELDS)
+    moved = arrivals_of_moved(run)
+    kinds = LineKinds()
+    flights = [flight(sent) for _, sent in shown]
+    shape = itemgetter(*SHAPE_FIELDS)
     messages = {
         "n": deltas([n for n, _ in shown]),
         "at": deltas([microseconds(sent.at_ms) for _, sent in shown]),
@@ -297,7 +302,8 @@ def feed_lines_of(
     replay_data.js makes the lines of messages itself.
     """
     view = run.trace.view()
-    hidden, is_opaque = (*hidden_events(view), *TRAFFIC), view.is_opaque
+    hidden = (*hidden_events(view), *TRAFFIC)
+    is_opaque = view.is_opaque
     told = [
         (n, cast("AnyEvent", event))
         for n, event in enumerate(run.trace)

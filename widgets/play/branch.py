@@ -171,7 +171,8 @@ class Divergence:
 
 def event_at(run: Run, position: object) -> AnyEvent:
     """The event at this position of the trace. Raises ConfigError."""
-    place, count = as_int(position), len(run.trace)
+    place = as_int(position)
+    count = len(run.trace)
     if place is None or not 0 <= place < count:
         raise ConfigError(
             f"there is no event {short_repr(position)} in this run; "

@@ -303,7 +303,8 @@ def free_client(view: ClusterView, preferred: ClientId) -> ClientId:
 def changed_membership(now: Configuration, command: SetMembership) -> ChangeMembership:
     """The membership change that gives these servers their new status and keeps the others."""
     servers = set(command.servers)
-    voters, learners = set(now.voters) - servers, set(now.learners) - servers
+    voters = set(now.voters) - servers
+    learners = set(now.learners) - servers
     if command.become == "voter":
         voters |= servers
     elif command.become == "learner":
@@ -317,7 +318,8 @@ def describe_command(command: ClusterCommand) -> str:
         case AddServer():
             return "add a server" if command.voter else "create a server"
         case SetMembership():
-            names, several = " and ".join(command.servers), len(command.servers) > 1
+            names = " and ".join(command.servers)
+            several = len(command.servers) > 1
             if command.become == "outsider":
                 return f"remove {names} from the cluster"
             return f"make {names} {f'{command.become}s' if several else f'a {command.become}'}"

@@ -138,7 +138,8 @@ class Forks:
     def begin_undo(self, shown: RunMoment) -> None:
         """Begin the fork that takes back the latest command. Raises ControlError."""
         self.require_none()
-        self.builder, self.pending = take_back(shown), None
+        self.builder = take_back(shown)
+        self.pending = None
 
     def forget_deleted(self, branches: list[Branch]) -> None:
         """Forget the pending action unless its run is one of these."""

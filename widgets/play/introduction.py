@@ -23,7 +23,8 @@ READING_MS_PER_LETTER = 80
 """In real milliseconds: about half the speed of reading, since the reader also watches the ring."""
 LONGEST_WAIT_MS = 2_000
 """Simulated time, for each step of the rehearsal."""
-KEY, VALUE = "mykey", "myvalue"
+KEY = "mykey"
+VALUE = "myvalue"
 WRITE = f"SET {KEY} {VALUE}"
 WRITE_STEP = 2
 """The step at which there is a leader, and the client submits its write."""
@@ -33,7 +34,9 @@ class Introduction:
     """Shows each caption from its step's moment on, and reaches the next one when it is read."""
 
     def __init__(self, head: Playhead, cluster: Cluster, steps: tuple[Step, ...]) -> None:
-        self._head, self._branch, self._cluster = head, head.main.branch, cluster
+        self._head = head
+        self._branch = head.main.branch
+        self._cluster = cluster
         self._given = len(given_actions(cluster))
         self.telling = Telling("Introduction", steps, "introduction")
 
@@ -44,7 +47,8 @@ class Introduction:
     @property
     def speed(self) -> float:
         """The playback speed for the current step."""
-        step, following = self.telling.step, self._next
+        step = self.telling.step
+        following = self._next
         if following is None:
             return DEFAULT_SPEED
         reading_ms = READING_MS_PER_LETTER * len(step.caption)
@@ -101,7 +105,8 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
     name = wait_for(lambda server: server.role is not Role.FOLLOWER).id
     yield step(f"{name}'s timer ran out first, so it asks the others to vote for it.", name)
     leader = wait_for(lambda server: server.role is Role.LEADER)
-    name, entries = leader.id, leader.log.last_index
+    name = leader.id
+    entries = leader.log.last_index
     no_op = " It begins its log with an empty entry, the no-op." if entries else ""
     yield step(f"A majority voted for {name}, so it leads.{no_op}", name, entry=entries or None)
     execute_command(cluster, _write(name))

@@ -16,5 +16,6 @@ class KnownViolations:
         """Mark the violations up to this moment as seen. Returns the first new one, or ""."""
         violations = moment.branch.checker.violations_at(moment.position)
         new = violations[self._count :] if moment.branch is self.branch else ()
-        self.branch, self._count = moment.branch, len(violations)
+        self.branch = moment.branch
+        self._count = len(violations)
         return violation_text(new[0].violation) if new else ""

@@ -120,7 +120,8 @@ class NotableEvents:
         match event:
             case events.RoleChanged(role=Role.LEADER, server=server):
                 self._leaders.add(server)
-                self._no_op, self._copied = 0, {}
+                self._no_op = 0
+                self._copied = {}
                 return "election"
             case events.RoleChanged(role=Role.CANDIDATE):
                 return "election"
@@ -160,10 +161,8 @@ class NotableEvents:
                 return "copy" if is_new else None
             case events.Committed(server=server, index=index) if server in self._leaders:
                 has_earlier_terms = self._committed + 1 < self._no_op
-                self._commit, self._committer = (
-                    NotableEvent(position, event.at_ms, "commit"),
-                    server,
-                )
+                self._commit = NotableEvent(position, event.at_ms, "commit")
+                self._committer = server
                 self._committed = max(self._committed, index)
                 return "commit" if has_earlier_terms else None
             case events.Committed(index=index) if 0 < self._unapplied <= index:

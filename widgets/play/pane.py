@@ -121,7 +121,8 @@ class Pane:
 
     def end(self, reason: str, guard: Callable[[Callable[[], None]], None]) -> None:
         """Tell all observers why no frame will follow, and forget them. `guard` calls each."""
-        observers, self.observers = self.observers, []
+        observers = self.observers
+        self.observers = []
         for observer in observers:
             guard(partial(observer.end, reason))
 
@@ -140,7 +141,9 @@ class Pane:
 
     def _next_frame(self, moment: RunMoment, lab: LabState, *, reopened: bool) -> Frame:
         """Build the next frame, as a discontinuity if an observer missed some (`reopened`)."""
-        branch, position, before = moment.branch, moment.position, self._frame
+        branch = moment.branch
+        position = moment.position
+        before = self._frame
         jumped = (
             reopened
             or branch is not self._latest_branch

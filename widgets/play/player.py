@@ -81,7 +81,8 @@ def paused_players() -> "list[Player]":
 
 def _warn_if_hidden(shown_by: "ref[Player]", run: ref[Cluster]) -> None:
     """Say once that no lab shows this run any more. Takes no lock: the cluster's may be held."""
-    player, cluster = shown_by(), run()
+    player = shown_by()
+    cluster = run()
     if player is None or player.closed or cluster is None or players_showing([cluster]):
         return
     call_before_change(cluster, lambda: None)
@@ -100,8 +101,10 @@ class Player:
     def __init__(self, run: Run) -> None:
         self._root: Run | None = run
         self._playhead: Playhead | None = Playhead(run)
-        self.playing, self.speed = False, DEFAULT_SPEED
-        self.notice, self.confirmation = adapt_run(run).ending_error, ""
+        self.playing = False
+        self.speed = DEFAULT_SPEED
+        self.notice = adapt_run(run).ending_error
+        self.confirmation = ""
         self.closed = self._resumes_when_shown = False
         self._started = 0  # the later `play` was called, the higher
         self.clipboard = ClipboardText()
@@ -170,7 +173,9 @@ class Player:
             self._known_violations.accept(self.playhead.moments[0])
             self._forks.pending = None
             self.notice = "" if self.notice == PLAYED_ELSEWHERE else self.notice
-            self._started, self.playing, self._resumes_when_shown = next(_starts), True, False
+            self._started = next(_starts)
+            self.playing = True
+            self._resumes_when_shown = False
         self._pacer.wake()
 
     def pause(self) -> None:
@@ -197,10 +202,8 @@ class Player:
             return
         with self._lock:
             should_play = self.playing or self._resumes_when_shown
-            self.playing, self._resumes_when_shown = (
-                should_play and shown,
-                should_play and not shown,
-            )
+            self.playing = should_play and shown
+            self._resumes_when_shown = should_play and not shown
         self._pacer.wake()
 
     def set_speed(self, speed: float) -> None:
@@ -216,7 +219,8 @@ class Player:
         with self._lock:
             self.dismiss()
             self.cancel_fork()
-            self.telling, self.speed = telling, speed
+            self.telling = telling
+            self.speed = speed
             head = self.playhead
             head.show(head.branches[0].run, from_ms if play else telling.step.at_ms)
         if play and from_ms < telling.step.at_ms:
@@ -233,7 +237,8 @@ class Player:
         """Give the user control, at the default speed."""
         if self._introduction:
             with self._lock:
-                self._introduction, self.speed = None, DEFAULT_SPEED
+                self._introduction = None
+                self.speed = DEFAULT_SPEED
 
     def hide_fates(self, until_ms: float) -> None:
         """Up to this moment, show neither the fates of entries nor who can win; -inf: never."""
@@ -291,7 +296,8 @@ class Player:
 
     def dismiss(self) -> None:
         """Remove the notice, and forget the pending action."""
-        self.notice, self._forks.pending = "", None
+        self.notice = ""
+        self._forks.pending = None
 
     # ---- for the commands of the browser (player_commands.py)
 
@@ -444,7 +450,8 @@ class Player:
                 elif not self.playhead.advance(span_ms):
                     self.playing = False
                 if violation := self._known_violations.accept(self.playhead.moments[0]):
-                    self.playing, self.notice = False, violation
+                    self.playing = False
+                    self.notice = violation
             except Exception as error:  # noqa: BLE001  a custom rule may raise anything
                 self.playing = False
                 self._report_error(error)
@@ -507,7 +514,8 @@ class Player:
 
     def lab_state(self, moments: tuple[RunMoment, ...]) -> LabState:
         """What the frames of all runs have in common."""
-        head, builder = self.playhead, self._forks.builder
+        head = self.playhead
+        builder = self._forks.builder
         return LabState(
             playing=self.playing,
             speed=self.speed,

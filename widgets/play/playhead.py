@@ -161,7 +161,8 @@ class Playhead:
         NOTABLE_WITHIN_MS.
         """
         with self.lock:
-            branch, position = self.main.branch, self.moments[0].position
+            branch = self.main.branch
+            position = self.moments[0].position
             found = branch.notable_events.after(position)
             if found is None:
                 if branch.cluster is None:
@@ -239,7 +240,8 @@ class Playhead:
         )
         branch.takes_back = True
         self.branches.append(branch)
-        self.main.branch, self.is_comparing = branch, False
+        self.main.branch = branch
+        self.is_comparing = False
         self.go_to(fork.at_ms)
         if is_replaced and not any(one.parent is origin for one in self.branches):
             self.delete(origin.number)
@@ -257,7 +259,8 @@ class Playhead:
             )
             branch.recipe = name
             self.branches.append(branch)
-            self.main.branch, self.is_comparing = branch, False
+            self.main.branch = branch
+            self.is_comparing = False
             self.go_to_end()
             is_forked = any(one.parent is before for one in self.branches)
             if before.recipe and not before.has_own_actions and not is_forked:
@@ -281,27 +284,29 @@ class Playhead:
                 self.compared.branch not in self.branches
                 or self.compared.branch is self.main.branch
             ):
-                self.compared.branch, self.is_comparing, self._divergence = (
-                    self.main.branch,
-                    False,
-                    None,
-                )
+                self.compared.branch = self.main.branch
+                self.is_comparing = False
+                self._divergence = None
 
     def select(self, number: object) -> None:
         """Select the run with this number, and compare it with the one before: a recipe only with
         its forks. Raises ConfigError.
         """
         with self.lock:
-            branch, before, at_ms = self._numbered(number), self.main.branch, self.shown_ms
+            branch = self._numbered(number)
+            before = self.main.branch
+            at_ms = self.shown_ms
             is_unrelated = branch.ancestry[-1] is not before.ancestry[-1] and (
                 branch.is_recipe or before.is_recipe
             )
             if is_unrelated:
-                self.main.branch, self.is_comparing = branch, False
+                self.main.branch = branch
+                self.is_comparing = False
                 self.go_to_end()
                 return
             if branch is not before:
-                self.main.branch, self.compared.branch = branch, before
+                self.main.branch = branch
+                self.compared.branch = before
                 self.is_comparing = True
             self.go_to(at_ms)
 
@@ -324,7 +329,8 @@ class Playhead:
     def show(self, run: Run, at_ms: float) -> None:
         """Select this run, shown alone at this moment. Raises ConfigError."""
         with self.lock:
-            self.main.branch, self.is_comparing = self._branch_of(run), False
+            self.main.branch = self._branch_of(run)
+            self.is_comparing = False
             self.go_to(at_ms)
 
     def _branch_of(self, run: Run) -> Branch:

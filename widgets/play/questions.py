@@ -74,7 +74,8 @@ class OpenQuestion:
             self._text, self._answer = resolve(question, moment.branch.run, moment.view)
         except RaftLabError as error:  # what it is about has gone since the browser showed it
             refusal = f"{error}."
-            self._text, self._answer = "", lambda _: refusal
+            self._text = ""
+            self._answer = lambda _: refusal
         self._latest = moment, self._find(moment)
 
     def answer(self, moment: RunMoment) -> AnsweredQuestion:

@@ -162,7 +162,8 @@ class RunChecker:
         # the latest found, or none: no later history is linearizable either
         self._not_linearizable: tuple[ViolationReport, ...] = ()
         self._position = 0
-        self._history_checker, self._strict_history_checker = HistoryChecker(), HistoryChecker()
+        self._history_checker = HistoryChecker()
+        self._strict_history_checker = HistoryChecker()
         # the furthest such position, and its result
         self._linearizable_until, self._linearizable = 0, self._history_checker.check(())
 
@@ -266,7 +267,8 @@ class RunChecker:
             result = self._history_checker.check(operations)
             if result.verdict is not Verdict.LINEARIZABLE:
                 return result
-            self._linearizable_until, self._linearizable = position, result
+            self._linearizable_until = position
+            self._linearizable = result
         return self._linearizable
 
     def _unchecked_lease_reads(

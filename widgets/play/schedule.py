@@ -28,7 +28,8 @@ class Schedule:
 
         If the machine is too slow for this speed, the time that it lags behind is dropped.
         """
-        before_s, self._now_s = self._now_s, time.monotonic()
+        before_s = self._now_s
+        self._now_s = time.monotonic()
         shortest_s = FRAME_INTERVAL_S if speed else PAUSED_INTERVAL_S
         self._interval_s = max(shortest_s, min(draw_s / DRAWING_SHARE, MAX_FRAME_INTERVAL_S))
         self._due_ms = min(

@@ -50,7 +50,8 @@ def save_run(run: Run, folder: Path) -> tuple[Path, Path | None]:
     names = (stem if number == 1 else f"{stem}-{number}" for number in count(1))
     # files that exist are kept
     name = next(name for name in names if not any(folder.glob(f"{name}.*")))
-    scenario, recording = folder / f"{name}.json", folder / f"{name}.parquet"
+    scenario = folder / f"{name}.json"
+    recording = folder / f"{name}.parquet"
     if adapter.cluster and not (find_spec("pandas") and find_spec("pyarrow")):
         run.scenario.save(scenario)
         return scenario, None

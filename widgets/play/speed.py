@@ -9,7 +9,8 @@ from raftcore.vocabulary.scalars import as_float
 DEFAULT_SPEED = 1 / 20
 """A message is visible for about 0.3 s, and a crashed leader is replaced in about 4 s."""
 
-SLOWEST, FASTEST = 1 / 1000, 10.0
+SLOWEST = 1 / 1000
+FASTEST = 10.0
 
 
 def clamp_speed(speed: object) -> float:

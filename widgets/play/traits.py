@@ -29,7 +29,8 @@ class PlayerTrait(TraitType[T, T]):
         self, read: Callable[[Player], T], write: Callable[[Player, Any], None] | None = None
     ) -> None:
         super().__init__(read_only=write is None)
-        self.read, self._write = read, write
+        self.read = read
+        self._write = write
 
     def get(self, obj: Any, cls: type[Any] | None = None) -> T:
         """The player's value; for an observer of this trait, the value that it was called with.
@@ -155,7 +156,8 @@ class PlayerTraits(HasTraits):
             self._notifying.release()
 
     def _notify_change_of(self, player: Player, name: str) -> None:
-        old, new = self._observed[name], vars(PlayerTraits)[name].read(player)
+        old = self._observed[name]
+        new = vars(PlayerTraits)[name].read(player)
         if new == old:
             return
         self._observed[name] = new

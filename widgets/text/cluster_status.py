@@ -220,10 +220,8 @@ def _absent_text(view: ClusterView, leader: ServerView, following: Iterable[Serv
 
 def _why_absent(view: ClusterView, leader: ServerView, server: ServerView) -> str:
     """Why a server can't follow this leader, as a predicate; "" if it can."""
-    hears, answers = (
-        (leader.id, server.id) not in view.cut_ms,
-        (server.id, leader.id) not in view.cut_ms,
-    )
+    hears = (leader.id, server.id) not in view.cut_ms
+    answers = (server.id, leader.id) not in view.cut_ms
     if server.halted:
         return "is halted"
     if not server.alive:

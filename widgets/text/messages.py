@@ -28,7 +28,8 @@ from widgets.text.commands import command_text, commands_text
 from widgets.text.format import clip, printable, shorten
 from widgets.text.reasons import reason_suffix, reason_text
 
-LONGEST_VALUE, MOST_FIELDS = 120, 12
+LONGEST_VALUE = 120
+MOST_FIELDS = 12
 
 NAMES: dict[type, str] = {
     RequestVoteReply: "vote",

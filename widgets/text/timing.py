@@ -24,7 +24,8 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
     >>> timing_requirement_text(slow)[0].partition(",")[0]
     'Elections may fail again and again: a round trip takes up to 171 ms'
     """
-    answered_ms, timeout_ms = round_trip_ms(config) + config.sync_ms, config.election_timeout_ms[0]
+    answered_ms = round_trip_ms(config) + config.sync_ms
+    timeout_ms = config.election_timeout_ms[0]
     compared = (
         f"a round trip takes up to {answered_ms:,.0f} ms, and the shortest election timeout is "
         f"{timeout_ms:,.0f} ms"

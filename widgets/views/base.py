@@ -136,7 +136,8 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
 
     def release(self) -> None:
         """Leave the player, which closes if it has no other view. The last frame stays."""
-        player, self._player = self._player, None
+        player = self._player
+        self._player = None
         if player is not None:
             player.detach(self)
             self.release_trace()
@@ -178,7 +179,8 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     def show(self, frame: Frame) -> None:
         """Compute the state for this frame, and send it to the browser if it has changed."""
         with self._lock:
-            before, self._latest_frame = self._latest_frame, frame
+            before = self._latest_frame
+            self._latest_frame = frame
             if before and (before.run, before.lab.submitted) != (frame.run, frame.lab.submitted):
                 self.return_to_newest()
                 self._inputs = None
@@ -323,7 +325,9 @@ class _ViewInCell:
     """
 
     def __init__(self, view: View, cell: str) -> None:
-        self._view, self._cell, self._page = view, cell, cell_outputs.current_page()
+        self._view = view
+        self._cell = cell
+        self._page = cell_outputs.current_page()
 
     def close(self) -> None:
         is_replaced = self._view.cells <= {self._cell} and cell_outputs.current_page() == self._page

@@ -82,7 +82,8 @@ def message_duplicated(run: CoverageState, event: ev.MessageSent) -> bool:
 @situation(ev.MessageDelivered, requires=unreliable_link)
 def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     """A message arrives after a later one on the same link."""
-    link, number = (event.source, event.target), event.id
+    link = (event.source, event.target)
+    number = event.id
     latest = run.latest_delivered.get(link, 0)
     run.latest_delivered[link] = max(latest, number)
     return number < latest

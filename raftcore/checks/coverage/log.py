@@ -86,10 +86,8 @@ def figure_8(run: CoverageState, event: ev.ProgressChanged) -> bool:
 def figure_8_overwritten(run: CoverageState, event: ev.ProgressChanged | ev.LogTruncated) -> bool:
     """An uncommitted entry that was on a majority is deleted (§5.4.2, Figure 8 d)."""
     if isinstance(event, ev.LogTruncated):
-        server, last_index = (
-            run.servers[event.server],
-            max(event.last_index, run.state.committed_index),
-        )
+        server = run.servers[event.server]
+        last_index = max(event.last_index, run.state.committed_index)
         return any(
             index > last_index and server.node_at(index) is entry
             for index, entry in run.on_majority.items()
@@ -104,7 +102,8 @@ def _uncommitted_on_majority(run: CoverageState, event: ev.ProgressChanged) -> E
     """The entry at the new matchIndex, if it is uncommitted, of an earlier term, and
     on a majority.
     """
-    leader, index = run.servers[event.server], event.match_index
+    leader = run.servers[event.server]
+    index = event.match_index
     if index <= run.state.committed_index or leader.role is not LEADER:
         return None
     node = leader.node_at(index)
@@ -149,7 +148,8 @@ def snapshot_sent_in_chunks(run: CoverageState, event: ev.MessageSent) -> bool:
 @situation(InstallSnapshot)
 def snapshot_during_appends(run: CoverageState, event: ev.MessageSent) -> bool:
     """A leader appends entries between two chunks of a snapshot that it sends (§7)."""
-    message, pair = event.message, (event.source, event.target)
+    message = event.message
+    pair = (event.source, event.target)
     last_index = run.servers[event.source].last.index
     if isinstance(message, InstallSnapshot) and message.offset == 0:
         run.snapshot_started[pair] = last_index

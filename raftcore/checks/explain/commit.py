@@ -91,7 +91,8 @@ def _what_it_waits_for(
     """Explain an entry that no running server knows to be committed."""
     if holder.alive and holder in view.leaders:
         return _not_counted_by_leader(view, holder, index)
-    leader, term = view.latest_leader, _term(holder, index)
+    leader = view.latest_leader
+    term = _term(holder, index)
     needs_leader = leader is None or leader.current_term < term
     if needs_leader and fate in (Fate.COMMITTED, Fate.SKIPPED):
         return (
@@ -209,7 +210,8 @@ def _but_unreachable(view: ClusterView, leader: ServerView, holder: ServerView) 
 
 def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) -> str:
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
-    counted, paused = _counted(leader, index), paused_prefix(leader)
+    counted = _counted(leader, index)
+    paused = paused_prefix(leader)
     if leader.node:
         departure = recent_departure(view, ABOUT_COMMITS)
         return f"{paused}{_not_reported_by_node(view, leader, index)}{departure}"

@@ -58,10 +58,8 @@ def paused_prefix(server: ServerView) -> str:
 
 def why_unreachable(view: ClusterView, server: ServerView, peer: ServerId) -> str:
     """Why `peer` can't reply to `server`, as a phrase to follow its name; "" if it can."""
-    request_cut_ms, reply_cut_ms = (
-        view.cut_ms.get((server.id, peer)),
-        view.cut_ms.get((peer, server.id)),
-    )
+    request_cut_ms = view.cut_ms.get((server.id, peer))
+    reply_cut_ms = view.cut_ms.get((peer, server.id))
     if why_stopped(view.servers[peer]):
         return why_stopped(view.servers[peer])
     if request_cut_ms is not None and reply_cut_ms is not None:

@@ -341,7 +341,8 @@ def _leader_without_majority(view: ClusterView) -> str:
 
 def _waiting(view: ClusterView) -> str:
     """Explain that no election can be won before another timer expires."""
-    timeout, leader = _first_timeout(view), view.latest_leader
+    timeout = _first_timeout(view)
+    leader = view.latest_leader
     if not timeout:
         return "No running server can become a candidate. §5.2"
     nobody = (

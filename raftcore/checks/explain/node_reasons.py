@@ -57,10 +57,12 @@ def why_node_refused(trace: Trace, position: int) -> str:
     assert isinstance(event, VoteDenied | AppendRefused)
     server = trace.view_after(position).servers[event.server]
     if isinstance(event, VoteDenied):
-        peer, rule = event.candidate, ProgressRule.GRANT_VOTE
+        peer = event.candidate
+        rule = ProgressRule.GRANT_VOTE
         what = f"{peer} {'a pre-vote' if event.pre_vote else 'its vote'}"
     else:
-        peer, rule = event.leader, ProgressRule.ACCEPT_ENTRIES
+        peer = event.leader
+        rule = ProgressRule.ACCEPT_ENTRIES
         what = f"{peer}'s AppendEntries"
     for step in server.departures:
         if (step.rule, step.peer, step.at_ms) == (rule, peer, event.at_ms):

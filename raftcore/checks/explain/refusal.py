@@ -169,7 +169,8 @@ def _sentence(
 
 
 def _reply_refused(event: MessageSent | MessageDelivered) -> str:
-    reply, reason = event.message, getattr(event.message, "reason", None)
+    reply = event.message
+    reason = getattr(event.message, "reason", None)
     if reason is not None:
         match reply:
             case RequestVoteReply():

@@ -39,7 +39,8 @@ class ClientIntegrity(Invariant):
             if not is_requested(self.state, node.entry):
                 how = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
                 how = "applied" if self.state.is_opaque else how
-                entry, instead = describe_entry(node.entry), ""
+                entry = describe_entry(node.entry)
+                instead = ""
                 if request := self.state.request(node.entry.client_id, node.entry.sequence_num):
                     entry, sent = contrast_entries(node.entry, Entry(node.term, request.command))
                     instead = f"; {node.entry.client_id} sent {sent}"
@@ -52,11 +53,13 @@ class ClientIntegrity(Invariant):
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
-        state, index = self.state, event.index
+        state = self.state
+        index = event.index
         if event.changed_key is None:
             return None
         if index in state.duplicates:
-            first, entry = state.duplicates[index], state.committed_entry(index)
+            first = state.duplicates[index]
+            entry = state.committed_entry(index)
             sentence = (
                 f"{event.server} applied {describe_entry(entry)} of {entry.client_id} twice, "
                 f"at index {first} and at index {index}"
@@ -73,7 +76,8 @@ class ClientIntegrity(Invariant):
                 state.commitments[first].at,
                 state.commitments[index].at,
             )
-        node, reference = self.servers[event.server].node_at(index), state.reference_kv
+        node = self.servers[event.server].node_at(index)
+        reference = state.reference_kv
         if (
             node is None
             or index != len(reference.applied)
@@ -102,7 +106,8 @@ class ClientIntegrity(Invariant):
 
     @on(ev.Completed)
     def completed(self, position: int, event: ev.Completed) -> Violation | None:
-        state, index = self.state, event.index
+        state = self.state
+        index = event.index
         if event.ok is None:
             return None
         request = state.request(event.client, event.sequence_num)
@@ -129,7 +134,8 @@ class ClientIntegrity(Invariant):
     def _check_write(
         self, position: int, event: ev.Completed, request: Request
     ) -> Violation | None:
-        reference, index = self.state.reference_kv, event.index
+        reference = self.state.reference_kv
+        index = event.index
         if request.index and self.has_sessions:  # the session repeats the first answer
             index = request.index
         if index >= len(reference.applied):
@@ -152,7 +158,8 @@ class ClientIntegrity(Invariant):
     def _check_read(
         self, position: int, event: ev.Completed, read: Get, request: Request
     ) -> Violation | None:
-        state, index = self.state, event.index
+        state = self.state
+        index = event.index
         # a session repeats the first answer to a read that is a log entry
         if request.index and state.committed[request.index].entry.session_id:
             index = request.index

@@ -84,7 +84,9 @@ class CommittedIsDurable(Invariant):
         return None
 
     def _durable_on(self, node: EntryNode, names: tuple[ServerId, ...]) -> list[ServerId]:
-        servers, index, contains = self.servers, node.index, self.state.contains
+        servers = self.servers
+        index = node.index
+        contains = self.state.contains
         return [
             name
             for name in names
@@ -147,12 +149,11 @@ class CommittedIsDurable(Invariant):
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
-        state, server = self.state, self.servers[event.server]
-        kept, restored, synced_index = (
-            state.event_parent.index,
-            state.event_nodes,
-            server.synced_index,
-        )
+        state = self.state
+        server = self.servers[event.server]
+        kept = state.event_parent.index
+        restored = state.event_nodes
+        synced_index = server.synced_index
         is_restored = synced_index <= kept or (
             synced_index <= kept + len(restored)
             # not node_at: a snapshot that was never synced may have replaced the entry
@@ -185,7 +186,8 @@ class LeaderCompleteness(Invariant):
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
         if event.role is not LEADER:
             return None
-        state, server = self.state, self.servers[event.server]
+        state = self.state
+        server = self.servers[event.server]
         self.leaders.setdefault((event.term, event.server), (position, server.last))
         last_committed = state.committed_before(event.term)
         if state.contains(server, state.committed[last_committed]):
@@ -229,7 +231,8 @@ class LeaderCompleteness(Invariant):
         committed_in: Term,
         seen_at: int,
     ) -> Violation:
-        lacked, instead = describe_entry(missing.entry), ""
+        lacked = describe_entry(missing.entry)
+        instead = ""
         server = self.servers[leader]
         own = server.node_at(missing.index) if server.term == term else None
         if own and not is_same_entry(own.entry, missing.entry):
@@ -267,7 +270,8 @@ class JointQuorum(Invariant):
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         """Check joint configurations only; Committed Is Durable covers the others."""
-        state, server = self.state, self.servers[event.server]
+        state = self.state
+        server = self.servers[event.server]
         if server.role is not LEADER or not server.configuration.is_joint:
             return None
         node = server.node_at(event.index)

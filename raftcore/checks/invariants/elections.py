@@ -179,7 +179,9 @@ class VoteOnce(Invariant):
 class OpaqueVoteOnce(Invariant):
     """The part of Vote Once that the replies of an opaque node show, if they are recognised."""
 
-    name, section, premise = VoteOnce.name, VoteOnce.section, vote_granted
+    name = VoteOnce.name
+    section = VoteOnce.section
+    premise = vote_granted
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -188,7 +190,9 @@ class OpaqueVoteOnce(Invariant):
     @on(Opaque)
     def replied(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: Opaque = event.message  # type: ignore[assignment]  # by @on
-        voter, candidate, reply = event.source, event.target, read_reply(message, event.source)
+        voter = event.source
+        candidate = event.target
+        reply = read_reply(message, event.source)
         if type(reply) is not RequestVoteReply or not reply.vote_granted:
             return None
         if message.term > reply.term:  # the candidate learns that its term is over
@@ -221,7 +225,8 @@ class MonotonicTerm(Invariant):
 
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
-        server, term = self.servers[event.server], event.current_term
+        server = self.servers[event.server]
+        term = event.current_term
         if term >= server.term or self.state.is_opaque:  # the lab can't read its bytes
             return None
         sentence = (
@@ -232,7 +237,8 @@ class MonotonicTerm(Invariant):
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
-        server, term = self.servers[event.server], event.current_term
+        server = self.servers[event.server]
+        term = event.current_term
         return (
             self._decreased(position, event, server.synced_term, term, server.synced_at)
             if term < server.synced_term
@@ -269,10 +275,8 @@ class LegalTransitions(Invariant):
         wins = event.role is LEADER and server.role is CANDIDATE and event.term == server.term
         if event.role is FOLLOWER or campaigns or wins:
             return None
-        before, now = (
-            f"{server.role.value} in term {server.term}",
-            f"{event.role.value} in term {event.term}",
-        )
+        before = f"{server.role.value} in term {server.term}"
+        now = f"{event.role.value} in term {event.term}"
         return self.violation(
             position,
             event,

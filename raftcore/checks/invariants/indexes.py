@@ -27,7 +27,8 @@ class MonotonicCommit(Invariant):
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
-        server, index = self.servers[event.server], event.index
+        server = self.servers[event.server]
+        index = event.index
         if server.commit_index <= index <= server.last.index:
             return None
         problem = (
@@ -45,7 +46,8 @@ class MonotonicCommit(Invariant):
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
-        server, index = self.servers[event.server], event.index
+        server = self.servers[event.server]
+        index = event.index
         if index == server.last_applied + 1 and index <= server.commit_index:
             return None
         uncommitted = index > server.commit_index
@@ -72,7 +74,8 @@ class MonotonicCommit(Invariant):
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
-        server, index = self.servers[event.server], event.last_included_index
+        server = self.servers[event.server]
+        index = event.last_included_index
         # Figure 13 lets a node save an old snapshot and keep the rest, which is applied again
         is_harmless = index >= server.commit_index or (event.kept and not server.is_built_in)
         return None if is_harmless else self._deleted(position, event, server, index)

@@ -99,10 +99,12 @@ class LogMatching(Invariant):
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
-        server, index = self.servers[event.server], event.last_included_index
+        server = self.servers[event.server]
+        index = event.last_included_index
         if not event.kept or index > self.state.committed_index:
             return None
-        held, committed = server.node_at(index), self.state.committed[index]
+        held = server.node_at(index)
+        committed = self.state.committed[index]
         if held is committed:
             return None
         sentence = (
@@ -148,7 +150,8 @@ def _previous_entries(first: EntryNode, second: EntryNode) -> str:
     """How the entries just before these differ; "" if one is unknown, or if they are the same and
     so were a violation themselves.
     """
-    one, other = first.parent, second.parent
+    one = first.parent
+    other = second.parent
     if not (one and other and one.parent and other.parent) or is_same_entry(one.entry, other.entry):
         return ""
     return f": at index {one.index}, {' and '.join(contrast_entries(one.entry, other.entry))}"
@@ -167,7 +170,8 @@ class TermsOrdered(Invariant):
     def appended(
         self, position: int, event: ev.EntriesAppended | ev.Restarted | ev.Started
     ) -> Violation | None:
-        state, server = self.state, self.servers[event.server]
+        state = self.state
+        server = self.servers[event.server]
         for node in state.new_nodes:
             before = node.parent
             if before and node.term < before.term:
@@ -207,7 +211,8 @@ class TermsOrdered(Invariant):
     @on(PreVote)
     def pre_vote_sent(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: PreVote = event.message  # type: ignore[assignment]  # by @on
-        server, term = self.servers[event.source], message.next_term - 1
+        server = self.servers[event.source]
+        term = message.next_term - 1
         return self._ahead(position, event, server, term) if term > server.term else None
 
     def _ahead(

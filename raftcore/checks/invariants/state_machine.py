@@ -36,10 +36,13 @@ class StateMachineSafety(Invariant):
 
     @on(ev.EntriesAppended)
     def applied_by_opaque_node(self, position: int, event: ev.EntriesAppended) -> Violation | None:
-        state, index = self.state, event.first_index
+        state = self.state
+        index = event.first_index
         if not state.is_opaque or index > state.committed_index:
             return None
-        own, other, first = event.entries[0], state.committed[index].entry, state.commitments[index]
+        own = event.entries[0]
+        other = state.committed[index].entry
+        first = state.commitments[index]
         if own == other:
             return None
         mine, theirs = _contrast_commands(own, other)
@@ -51,12 +54,14 @@ class StateMachineSafety(Invariant):
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
-        state, server = self.state, self.servers[event.server]
+        state = self.state
+        server = self.servers[event.server]
         known = min(event.index, state.committed_index, server.last.index)
         if state.is_opaque or state.contains(server, state.committed[known]):
             return None
         other = state.first_missing(server, known)
-        own, first = server.node_at(other.index), state.commitments[other.index]
+        own = server.node_at(other.index)
+        first = state.commitments[other.index]
         assert own  # a snapshot would contain the committed entry
         mine, theirs = contrast_entries(own.entry, other.entry)
         sentence = f"{event.server} committed {mine} at index {other.index}, " + (
@@ -95,7 +100,8 @@ class StateMachineSafety(Invariant):
         """
         state = self.state
         for node in reversed(state.entry_tree.with_variants):
-            one, other = node.entry_on(first), node.entry_on(second)
+            one = node.entry_on(first)
+            other = node.entry_on(second)
             is_applied = node.index <= min(index, state.committed_index)
             if is_applied and state.committed[node.index] is node and one != other:
                 mine, theirs = _contrast_sessions(one, other)
@@ -104,7 +110,8 @@ class StateMachineSafety(Invariant):
 
     @on(ev.SnapshotTaken)
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> Violation | None:
-        server, index = self.servers[event.server], event.last_included_index
+        server = self.servers[event.server]
+        index = event.last_included_index
         if index <= server.last_applied:
             return None
         sentence = (
@@ -115,13 +122,15 @@ class StateMachineSafety(Invariant):
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
-        state, index = self.state, event.last_included_index
+        state = self.state
+        index = event.last_included_index
         installed = f"{event.server} installed a snapshot up to index {index}"
         if index > state.committed_index:
             return self.violation(
                 position, event, f"{installed}, which no server has committed", (event.server,)
             )
-        node, commitment = state.committed[index], state.commitments[index]
+        node = state.committed[index]
+        commitment = state.commitments[index]
         problem = ""
         if node.term != event.last_included_term and not state.is_opaque:
             problem = (

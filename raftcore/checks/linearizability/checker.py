@@ -139,7 +139,10 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
 
 def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     """Advance the searches in turn until one fails, all succeed, or steps or memory run out."""
-    undecided, left, held_bytes, out_of_memory = deque(searches), budget, 0, False
+    undecided = deque(searches)
+    left = budget
+    held_bytes = 0
+    out_of_memory = False
     while undecided and left:
         search = undecided.popleft()
         before_bytes = search.held_bytes

@@ -121,7 +121,8 @@ class ClientHistory:
         return tuple(self._operations[:count])
 
     def absorb(self, events: Iterable[Event]) -> None:
-        position, relevant = self._position - 1, frozenset(self.EVENT_TYPES)
+        position = self._position - 1
+        relevant = frozenset(self.EVENT_TYPES)
         for position, event in enumerate(events, self._position):
             if type(event) not in relevant:
                 continue

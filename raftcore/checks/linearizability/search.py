@@ -21,7 +21,8 @@ from raftcore.checks.reference_kv import KeyState
 from raftcore.vocabulary.commands import Command, Get
 
 HEAD = 0
-OPEN, IS_ANSWER = 0, -1
+OPEN = 0
+IS_ANSWER = -1
 NO_STATE = -1
 """Used in place of a state's number: the operation is impossible here, or unnecessary."""
 
@@ -58,8 +59,11 @@ class _EntryList:
         # entries begin at 1
         self.operation = [operations[number] for _, _, number in [*moments[:1], *moments]]
         self.open_head = size
-        self.after, self.before = [HEAD] * (size + 1), [HEAD] * (size + 1)
-        self.answer, self.code, self.same_command = [OPEN] * size, [0] * size, [HEAD] * size
+        self.after = [HEAD] * (size + 1)
+        self.before = [HEAD] * (size + 1)
+        self.answer = [OPEN] * size
+        self.code = [0] * size
+        self.same_command = [HEAD] * size
         self.is_lifted = [entry == HEAD for entry in range(size)]
         self.unanswered = len(answers)
         draw_code = Random(0).getrandbits
@@ -67,9 +71,11 @@ class _EntryList:
         previous: dict[Command, int] = {}
         for entry, (_, is_answer, number) in enumerate(moments, 1):
             if is_answer:
-                self.answer[call_of[number]], self.answer[entry] = entry, IS_ANSWER
+                self.answer[call_of[number]] = entry
+                self.answer[entry] = IS_ANSWER
                 continue
-            call_of[number], self.code[entry] = entry, draw_code(CODE_BITS)
+            call_of[number] = entry
+            self.code[entry] = draw_code(CODE_BITS)
             if operations[number].ok is None:
                 self.same_command[entry] = previous.get(operations[number].command, HEAD)
                 previous[operations[number].command] = entry
@@ -82,14 +88,16 @@ class _EntryList:
             self._link(left, right)
 
     def lift(self, call: int) -> None:
-        answer, self.is_lifted[call] = self.answer[call], True
+        answer = self.answer[call]
+        self.is_lifted[call] = True
         self._link(self.before[call], self.after[call])
         if answer != OPEN:
             self._link(self.before[answer], self.after[answer])
             self.unanswered -= 1
 
     def unlift(self, call: int) -> None:
-        answer, self.is_lifted[call] = self.answer[call], False
+        answer = self.answer[call]
+        self.is_lifted[call] = False
         if answer != OPEN:
             self._link(self.before[answer], answer)
             self._link(answer, self.after[answer])
@@ -124,7 +132,8 @@ class Search:
         # Of each linearized operation: its call, the state before it, and the first answer then
         # (`open_head` if not reached yet).
         self._order: list[tuple[int, int, int]] = []
-        self._linearized, self._state = 0, 0
+        self._linearized = 0
+        self._state = 0
         # (linearized, state) that was reached before (Lowe)
         self._seen: set[tuple[int, int]] = set()
         self._entry, self._next_answer = self._list.after[HEAD], self._list.open_head
@@ -134,7 +143,8 @@ class Search:
         self._furthest_order: list[int] = []
         # this many operations at the beginning of that order are still those of `_order`
         self._shared = 0
-        self.found, self.refuted = not self._list.unanswered, False
+        self.found = not self._list.unanswered
+        self.refuted = False
 
     @property
     def held_bytes(self) -> int:
@@ -146,21 +156,20 @@ class Search:
 
         Stops as soon as new states take more than `free_bytes`.
         """
-        entries, next_state, seen = self._list, self._next_state, self._seen
-        after, answer, code, open_head = (
-            entries.after,
-            entries.answer,
-            entries.code,
-            entries.open_head,
-        )
-        same_command, is_lifted = entries.same_command, entries.is_lifted
-        entry, barrier, linearized, state, steps = (
-            self._entry,
-            self._next_answer,
-            self._linearized,
-            self._state,
-            0,
-        )
+        entries = self._list
+        next_state = self._next_state
+        seen = self._seen
+        after = entries.after
+        answer = entries.answer
+        code = entries.code
+        open_head = entries.open_head
+        same_command = entries.same_command
+        is_lifted = entries.is_lifted
+        entry = self._entry
+        barrier = self._next_answer
+        linearized = self._linearized
+        state = self._state
+        steps = 0
         most_bytes = self._states_bytes + free_bytes
         while entries.unanswered and steps < limit and self._states_bytes <= most_bytes:
             if entry > barrier:
@@ -184,13 +193,12 @@ class Search:
             self._order.append((entry, state, barrier))
             entries.lift(entry)
             linearized, state = reached
-            entry, barrier = after[HEAD], open_head
-        self._entry, self._next_answer, self._linearized, self._state = (
-            entry,
-            barrier,
-            linearized,
-            state,
-        )
+            entry = after[HEAD]
+            barrier = open_head
+        self._entry = entry
+        self._next_answer = barrier
+        self._linearized = linearized
+        self._state = state
         self.found = not entries.unanswered
         return steps
 
@@ -199,19 +207,18 @@ class Search:
 
         The search can't continue after that, but its prefix can still be read.
         """
-        self._states, self._number_of, self._next_state, self._seen, self._states_bytes = (
-            [],
-            {},
-            [],
-            set(),
-            0,
-        )
+        self._states = []
+        self._number_of = {}
+        self._next_state = []
+        self._seen = set()
+        self._states_bytes = 0
 
     def _step(self, call: int, state: int) -> int:
         """The number of the state after this operation; NO_STATE if its answer is impossible, or if
         it is open and changes nothing.
         """
-        held, answer = self._states[state], self._list.answer[call]
+        held = self._states[state]
+        answer = self._list.answer[call]
         following = value_after(held, self._list.operation[call])
         if isinstance(following, Impossible) or (answer == OPEN and following == held):
             number = NO_STATE

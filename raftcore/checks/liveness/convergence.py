@@ -16,7 +16,8 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.quorum import is_quorum
 
-CONVERGENCE, ANSWERED = "Convergence", "Answered"
+CONVERGENCE = "Convergence"
+ANSWERED = "Answered"
 
 CONVERGING: frozenset[type[Event]] = LEADERSHIP | {
     ev.Acted,
@@ -169,7 +170,8 @@ def uncommitted_on_majority(view: ClusterView) -> str:
     leader = view.latest_leader
     if not leader:
         return ""
-    term, log = leader.current_term, leader.log
+    term = leader.current_term
+    log = leader.log
     own = (
         earlier_index
         for earlier_index in range(log.base_index, log.last_index + 1)

@@ -90,10 +90,8 @@ def overdue(
         )
         if not eligible:
             return None
-        missing, why = (
-            _no_leader(now, wait_ms, view_at),
-            f"{eligible[0]} could have led a connected quorum",
-        )
+        missing = _no_leader(now, wait_ms, view_at)
+        why = f"{eligible[0]} could have led a connected quorum"
     missing = missing or _not_answered(
         now, since_ms + snapshot_ms(now, config), config, view_at, exactly_at or view_at
     )
@@ -143,7 +141,8 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
     """
     if now.leader is None or now.leader != before.leader:
         return None
-    leader, then = now.servers[now.leader], before.servers[now.leader]
+    leader = now.servers[now.leader]
+    then = before.servers[now.leader]
     last_index = then.log.last_index
     if then.current_term != leader.current_term:
         return None
@@ -247,7 +246,8 @@ def _not_answered(
     due_ms = since_ms + convergence_limit_ms(config)  # from then on there is a leader
     limit_ms = answer_limit_ms(config, len(now.servers))
     for operation in now.waiting:
-        client, counted_from_ms = operation.client, max(operation.invoked_at_ms, due_ms)
+        client = operation.client
+        counted_from_ms = max(operation.invoked_at_ms, due_ms)
         is_overdue = now.at_ms - counted_from_ms > limit_ms and _reaches_all_servers(
             now, config, client
         )

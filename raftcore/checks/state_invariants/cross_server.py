@@ -113,7 +113,8 @@ class LeaseExcludesElection(StateInvariant):
 
         elected: the latest term with a leader, and that leader.
         """
-        leader_state, (term, other) = holder.leader_state, elected
+        leader_state = holder.leader_state
+        term, other = elected
         if (
             leader_state is None
             or leader_state.transferred

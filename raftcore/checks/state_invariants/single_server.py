@@ -84,7 +84,8 @@ class SnapshotMatchesLog(SingleServerInvariant):
 
     @staticmethod
     def find_violation(me: NodeState) -> str:
-        snapshot, log = me.snapshot, me.log
+        snapshot = me.snapshot
+        log = me.log
         if snapshot is None or not log.base_index <= snapshot.last_included_index <= log.last_index:
             return ""  # a case for Indexes In Order
         index = snapshot.last_included_index
@@ -224,7 +225,8 @@ class ProgressInOrder(SingleServerInvariant):
 
 
 def _check_progress(me: NodeState, progress: Progress) -> str:
-    last_index, in_flight = me.log.last_index, progress.in_flight
+    last_index = me.log.last_index
+    in_flight = progress.in_flight
     if progress.next_index <= progress.match_index <= last_index:
         return "nextIndex must be higher"
     if not 0 <= progress.match_index < progress.next_index <= last_index + 1:

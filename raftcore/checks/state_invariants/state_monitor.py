@@ -67,7 +67,9 @@ class DurableState:
 
     def save(self, me: NodeState) -> None:
         """Record that everything is synced."""
-        self.index, self.term, self.vote = me.log.last_index, me.current_term, me.voted_for
+        self.index = me.log.last_index
+        self.term = me.current_term
+        self.vote = me.voted_for
 
 
 class StateMonitor:
@@ -114,7 +116,8 @@ class StateMonitor:
 
         What they have now is synced.
         """
-        self._servers, self._disks = servers, disks
+        self._servers = servers
+        self._disks = disks
         for name, server in servers.items():
             self._durable_state(name).save(server.node.state)
 
@@ -131,7 +134,8 @@ class StateMonitor:
         self._stepped[event.server] = None
 
     def _sent(self, event: ev.MessageSent) -> None:
-        server, message = self._servers.get(event.source), event.message
+        server = self._servers.get(event.source)
+        message = event.message
         if server is None or event.copy_of:  # a client, or a copy, which the server did not send
             return
         self._stepped[event.source] = None
@@ -147,7 +151,8 @@ class StateMonitor:
             self._found.append(StateViolation(TermAndVoteAreDurable, wrong, (event.source,)))
 
     def _delivered(self, event: ev.MessageDelivered) -> None:
-        target, message = event.target, event.message
+        target = event.target
+        message = event.message
         server = self._servers.get(target)
         if server is None:
             return
@@ -157,7 +162,8 @@ class StateMonitor:
             or server.node.state.current_term > message.term
         ):
             return
-        pair, now = (target, message.leader_id), (message.term, message.round)
+        pair = (target, message.leader_id)
+        now = (message.term, message.round)
         self._delivered_rounds[pair] = max(now, self._delivered_rounds.get(pair, now))
 
     def _synced(self, event: ev.Synced) -> None:
@@ -211,12 +217,14 @@ class StateMonitor:
         """The violations since the last check, each only once for the same servers."""
         if not self._stepped:
             return []
-        stepped, self._stepped = list(self._stepped), {}
+        stepped = list(self._stepped)
+        self._stepped = {}
         for name in stepped:
             self._check_server(name, now_ms)
         if not self._found:
             return []
-        found, self._found = self._found, []
+        found = self._found
+        self._found = []
         position = len(self._trace) - 1
         return [
             Violation(
@@ -244,7 +252,8 @@ class StateMonitor:
             self._leaders.pop(name, None)
             return
         me: NodeState = server.node.state
-        before, keeps_all = self._summaries.get(name), self._disks[name].keeps_all
+        before = self._summaries.get(name)
+        keeps_all = self._disks[name].keeps_all
         inputs = inputs_of_any_role(me), server.paused, keeps_all
         unchanged = (
             before is not None and inputs[0] is not None and inputs == self._inputs.get(name)

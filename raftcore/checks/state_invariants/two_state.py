@@ -67,7 +67,8 @@ def summarize_server(me: NodeState) -> ServerSummary:
 
 
 def _matches(me: NodeState) -> dict[ServerId, Match]:
-    log, matches = me.log, {}
+    log = me.log
+    matches = {}
     for follower, progress in me.progress.items():
         index = progress.match_index
         if index:

@@ -53,7 +53,8 @@ def advance_change(me: NodeState) -> None:
 
     A new leader completes a joint configuration that it finds in its log.
     """
-    leader_state, now = me.leader_state, me.configuration
+    leader_state = me.leader_state
+    now = me.configuration
     if leader_state is None or me.log.configuration_index > me.commit_index:
         return
     if now.is_joint:
@@ -114,7 +115,8 @@ def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId
     if not behind:
         if took_ms <= me.max_timeout_ms:
             return True
-        change.target_index, change.began_ms = me.log.last_index, me.now_ms
+        change.target_index = me.log.last_index
+        change.began_ms = me.now_ms
         change.rounds += 1
     if change.rounds > MAX_CATCH_UP_ROUNDS or took_ms > MAX_TIMEOUTS_PER_ROUND * me.max_timeout_ms:
         slow = ", ".join(behind or new_voters)

@@ -68,7 +68,8 @@ def await_round(me: NodeState, leader_state: LeaderState, request: ClientRequest
     if leader_state.round_is_sent:
         start_round(me)
     leader_state.reads.append(PendingRead(request, leader_state.round))
-    client, number = request.client_id, request.sequence_num
+    client = request.client_id
+    number = request.sequence_num
     me.emit(ReadStarted(me.now_ms, me.id, client, number, me.commit_index, leader_state.round))
 
 

@@ -90,7 +90,8 @@ def needed_after(progress: Progress) -> Index | None:
 def switch_to_snapshot(progress: Progress, snapshot: Snapshot, now_ms: float) -> None:
     """Choose the snapshot to send to a follower. Entries wait until it is installed."""
     progress.state = SNAPSHOT
-    progress.snapshot, progress.snapshot_ms = snapshot, now_ms
+    progress.snapshot = snapshot
+    progress.snapshot_ms = now_ms
     progress.offset = 0
     progress.in_flight.clear()
 
@@ -114,7 +115,8 @@ def send_chunk(me: NodeState, follower: ServerId) -> None:
     is_silent = me.now_ms - progress.snapshot_ms >= me.max_timeout_ms
     if progress.offset == 0 and me.snapshot and is_silent:
         switch_to_snapshot(progress, me.snapshot, me.now_ms)
-    snapshot, leader_state = progress.snapshot, me.leader_state
+    snapshot = progress.snapshot
+    leader_state = me.leader_state
     assert snapshot
     assert leader_state
     end = progress.offset + me.config.snapshot_chunk_bytes
@@ -137,7 +139,8 @@ def handle_install_snapshot_reply(me: NodeState, reply: InstallSnapshotReply) ->
 
     A reply from an earlier term is ignored.
     """
-    progress, leader_state = me.progress.get(reply.follower_id), me.leader_state
+    progress = me.progress.get(reply.follower_id)
+    leader_state = me.leader_state
     if progress is None or leader_state is None:
         return
     if reply.term != me.current_term or reply.reason is STALE_TERM:
@@ -174,7 +177,8 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
     if request.offset == len(received):  # 3
         received += request.data
         if request.done:
-            term, data = request.last_included_term, bytes(received)
+            term = request.last_included_term
+            data = bytes(received)
             install_snapshot(me, Snapshot(index, term, request.configuration, data))
             return acknowledge(me, request, installed=True)
     return acknowledge(me, request, installed=False, offset=len(received))  # 4
@@ -190,7 +194,8 @@ def acknowledge(
 
 def install_snapshot(me: NodeState, snapshot: Snapshot) -> None:
     """Replace the state up to the snapshot's last entry (Figure 13, steps 5 to 8)."""
-    index, term = snapshot.last_included_index, snapshot.last_included_term
+    index = snapshot.last_included_index
+    term = snapshot.last_included_term
     kept = index <= me.log.last_index and me.log.has(index, term)
     if kept:  # 6
         me.log.compact(index)

@@ -63,7 +63,8 @@ def advance_transfer(me: NodeState) -> None:
     leader_state = me.leader_state
     if leader_state is None or leader_state.transfer is None:
         return
-    target, deadline_ms = leader_state.transfer.target, leader_state.transfer.deadline_ms
+    target = leader_state.transfer.target
+    deadline_ms = leader_state.transfer.deadline_ms
     if me.now_ms >= deadline_ms or target not in me.configuration.all_voters:
         cancel_transfer(me, leader_state)
     elif target in me.progress and me.progress[target].match_index == me.log.last_index:

@@ -50,9 +50,12 @@ class Attempt:
     """
 
     def __init__(self, start: Start, run: Run) -> None:
-        self._challenge, self._start, self._run = start.challenge, start, run
+        self._challenge = start.challenge
+        self._start = start
+        self._run = run
         self._judge = start.new_judge()
-        self._view, self._position = start.view, start.position
+        self._view = start.view
+        self._position = start.position
         self._latest_action: Action | None = None
         self.error: Exception | None = None
         # each with the position from which it holds
@@ -80,7 +83,8 @@ class Attempt:
         for event in self._run.trace[self._position : until]:
             self._view = apply_event(self._view, event)
             self._position += 1
-            latest, judged = self._judgements[-1][1], self._judge_next(event)
+            latest = self._judgements[-1][1]
+            judged = self._judge_next(event)
             if judged != latest:
                 self._judgements.append((self._position, judged))
             if judged.solved or judged.over:

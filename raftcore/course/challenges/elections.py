@@ -74,7 +74,8 @@ def judge_split_votes(start: ClusterView) -> Judge:
         if not isinstance(event, VoteGranted):
             continue
         if event.term > term:
-            term, votes = event.term, {}
+            term = event.term
+            votes = {}
         votes[event.server] = event.candidate
         running = {server.id for server in view.servers.values() if server.alive}
         shares = [

@@ -17,7 +17,8 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId, Term
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Completed, Invoked, RoleChanged
 
-OLD, NEW = ("S1", "S2", "S3"), ("S4", "S5", "S6")
+OLD = ("S1", "S2", "S3")
+NEW = ("S4", "S5", "S6")
 
 
 def with_new_servers(seed: int) -> Cluster:
@@ -59,7 +60,8 @@ def solve_halfway(cluster: Cluster) -> None:
 
 def judge_all_replaced(start: ClusterView) -> Judge:
     # the clients that have asked since the old servers went down
-    view, waiting = start, set[ClientId]()
+    view = start
+    waiting = set[ClientId]()
     while True:
         event, view = yield f"The voters are {', '.join(view.configuration.voters)}"
         if isinstance(event, Invoked) and not any(view.servers[name].alive for name in OLD):

@@ -49,11 +49,13 @@ def solve_no_majority(cluster: Cluster) -> None:
 
 
 def judge_one_cut_link(start: ClusterView) -> Judge:
-    leader, changes = start.leader, 0
+    leader = start.leader
+    changes = 0
     while changes < 2:
         event, _ = yield f"{changes} of 2 leader changes"
         if isinstance(event, RoleChanged) and event.role is LEADER and event.server != leader:
-            leader, changes = event.server, changes + 1
+            leader = event.server
+            changes = changes + 1
     return "One cut link has changed the leader twice"
 
 
@@ -88,7 +90,8 @@ def solve_deaf_leader(cluster: Cluster) -> None:
 
 def judge_two_links(start: ClusterView) -> Judge:
     pairs = list(combinations(start.servers, 2))
-    cut, invoked = 0, False
+    cut = 0
+    invoked = False
     while True:
         event, view = yield f"{cut} of 8 links cut" + (", now send a command" if cut >= 8 else "")
         if isinstance(event, LinkChanged):

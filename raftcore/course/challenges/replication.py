@@ -27,7 +27,8 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def judge_removed_entries(start: ClusterView) -> Judge:
-    before, most = start, 0
+    before = start
+    most = 0
     while most < 3:
         event, view = yield f"{most} of 3 commands removed at once"
         if isinstance(event, LogTruncated):

@@ -54,7 +54,8 @@ def solve_figure_7(cluster: Cluster) -> None:
 
 
 def judge_figure_8(start: ClusterView) -> Judge:
-    before, majority = start, set[tuple[Index, Term]]()
+    before = start
+    majority = set[tuple[Index, Term]]()
     while True:
         event, view = (
             yield "An entry is on a majority of the servers" if majority else "No such entry yet"

@@ -21,20 +21,25 @@ from raftcore.vocabulary.events import Acted, Completed, Crashed, RoleChanged
 
 
 def judge_fast_failover(start: ClusterView) -> Judge:
-    leader, crashed, status = start.leader, None, f"{start.leader} leads"
+    leader = start.leader
+    crashed = None
+    status = f"{start.leader} leads"
     term = 0  # the latest at the crash
     while True:
         event, view = yield status
         if isinstance(event, Crashed) and event.server == leader:
-            crashed, status = event, f"{leader} has crashed"
+            crashed = event
+            status = f"{leader} has crashed"
             term = max(server.current_term for server in view.servers.values())
         if isinstance(event, RoleChanged) and event.role is LEADER:
-            leader, status = event.server, f"{event.server} leads"
+            leader = event.server
+            status = f"{event.server} leads"
             if crashed:
                 took_ms = event.at_ms - crashed.at_ms
                 if took_ms < 150 and event.term > term:
                     return f"{leader} leads {took_ms:.0f} ms after the crash"
-                crashed, status = None, f"{leader} leads, but only after {took_ms:.0f} ms"
+                crashed = None
+                status = f"{leader} leads, but only after {took_ms:.0f} ms"
 
 
 def solve_fast_failover(cluster: Cluster) -> None:
@@ -51,7 +56,8 @@ def solve_fast_failover(cluster: Cluster) -> None:
 
 
 def judge_endless_elections(start: ClusterView) -> Judge:
-    terms, latest = 0, max(server.current_term for server in start.servers.values())
+    terms = 0
+    latest = max(server.current_term for server in start.servers.values())
     while terms < 10:
         event, view = yield f"{terms} of 10 terms without a leader"
         if view.config.loss:
@@ -72,14 +78,17 @@ def solve_endless_elections(cluster: Cluster) -> None:
 
 
 def judge_availability(start: ClusterView) -> Judge:
-    since_ms, is_served, status = None, False, "Change the timing first"
+    since_ms = None
+    is_served = False
+    status = "Change the timing first"
     while True:
         event, view = yield status
         if view.config.loss < 0.3:
             raise GoalMissed("The loss must stay at 30 %.")
         has_changed = isinstance(event, Acted) and isinstance(event.action, SetConfig)
         if has_changed or (isinstance(event, RoleChanged) and event.role is LEADER):
-            since_ms, is_served = view.at_ms, is_served and not has_changed
+            since_ms = view.at_ms
+            is_served = is_served and not has_changed
         if since_ms is None:
             continue
         is_served |= isinstance(event, Completed) and event.ok is True

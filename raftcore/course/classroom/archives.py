@@ -22,7 +22,9 @@ class Unpacker:
     """Unpacks into new folders in `scratch`. The limits are for all its archives together."""
 
     def __init__(self, scratch: Path, megabytes: int = 200, files: int = 20_000) -> None:
-        self._scratch, self._bytes_left, self._files_left = scratch, megabytes * 10**6, files
+        self._scratch = scratch
+        self._bytes_left = megabytes * 10**6
+        self._files_left = files
         self._too_large = f"it holds more than {megabytes} MB or {files} files"
 
     def unpack(self, archive: Path) -> Path:

@@ -28,14 +28,16 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     made = deepcopy(notebook)
     if found := _find_part(made):
         part, own = found
-        most, imports = project.MAX_POINTS, "grade_project, load_raft"
+        most = project.MAX_POINTS
+        imports = "grade_project, load_raft"
         grading = f'report = grade_project(load_raft("{PROJECT_FILE}"), "{part}")\n'
     else:
         exercise, position = _find_answer(made)
         answer = made["cells"][position]
         answer["source"] = _with_solution_region("".join(answer["source"]), exercise.rule)
         answer["metadata"]["nbgrader"] = _nbgrader_cell("answer", solution=True)
-        most, imports = no_points(exercise, "").max_points, "grade"
+        most = no_points(exercise, "").max_points
+        imports = "grade"
         grading = f"report = grade({exercise.rule}={exercise.rule})\n"
         sources = ["".join(cell["source"]) for cell in made["cells"]]
         own = next((place for place, text in enumerate(sources) if grading in text), len(sources))
@@ -87,13 +89,18 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     made = deepcopy(notebook)
     if found := _find_part(made):
         part, position = found
-        name, criteria = f"project_{part}", project.no_points(part, "").criteria
-        parameter, check, arguments = "", "check_part", f'"{part}"'
+        name = f"project_{part}"
+        criteria = project.no_points(part, "").criteria
+        parameter = ""
+        check = "check_part"
+        arguments = f'"{part}"'
         made["cells"][position] = new_cell("code", f"# The next cell grades {PROJECT_FILE}.")
     else:
         exercise, position = _find_answer(made)
-        name, criteria = f"exercise_{exercise.number}", no_points(exercise, "").criteria
-        parameter, check = exercise.rule, "check_criterion"
+        name = f"exercise_{exercise.number}"
+        criteria = no_points(exercise, "").criteria
+        parameter = exercise.rule
+        check = "check_criterion"
         arguments = f"{parameter}={parameter}"
     config = (
         f"# ASSIGNMENT CONFIG\nname: {name}\ninit_cell: true\nexport_cell: false\n"

@@ -51,7 +51,9 @@ class Grader:
 
     def __init__(self, settings: Settings, cache_folder: Path, cores: int | None) -> None:
         self.reused = 0
-        self._settings, self._cache, self._cores = settings, cache_folder, cores
+        self._settings = settings
+        self._cache = cache_folder
+        self._cores = cores
         self._common = (
             settings.seed,
             settings.replays,
@@ -145,7 +147,8 @@ def _copy(files: Files, folder: Path) -> tuple[Path, ...]:
 
 def check_criteria(task: Task, outcome: Outcome) -> None:
     """Raise GraderError unless the points fit the task's columns in the table."""
-    given, wanted = outcome.grade.criteria, task.no_points("").criteria
+    given = outcome.grade.criteria
+    wanted = task.no_points("").criteria
     is_same = [(criterion.name, criterion.max_points) for criterion in given] == [
         (criterion.name, criterion.max_points) for criterion in wanted
     ]

@@ -31,7 +31,8 @@ def _grade(title: str, result: Result) -> Grade:
 
 def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outcome:
     """The point for this student's answer. If there are several, any wrong one counts."""
-    saved, unread = list[tuple[Path, SavedAnswer]](), list[str]()
+    saved = list[tuple[Path, SavedAnswer]]()
+    unread = list[str]()
     for file in (file for file in files if file.suffix == ".json"):
         try:
             saved += [
@@ -72,7 +73,8 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
     from raftcore.recording import Recording  # noqa: PLC0415
 
     seed = student_seed(student, challenge)
-    attempts, unread = list[Outcome](), list[str]()
+    attempts = list[Outcome]()
+    unread = list[str]()
     for file in (file for file in files if file.suffix == ".parquet"):
         try:
             run = Recording.load(file)

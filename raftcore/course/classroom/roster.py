@@ -221,7 +221,8 @@ def _is_same(one: Submission, other: Submission) -> bool:
 
 def _candidates(sender: Entry, students: Sequence[Student], assignment: Assignment) -> list[str]:
     """The students or groups that a sender may be."""
-    by_id, by_name = set[str](), set[str]()
+    by_id = set[str]()
+    by_name = set[str]()
     for student in students:
         author = assignment.author(student)
         if sender.label in (student.id, author):
@@ -264,7 +265,8 @@ def _folded(text: str) -> str:
 
 def _senders(folders: Sequence[Path]) -> tuple[dict[str, list[Entry]], list[str]]:
     """The entries by their label, the latest upload last, and the names of other files."""
-    senders, others = defaultdict[str, list[Entry]](list), list[str]()
+    senders = defaultdict[str, list[Entry]](list)
+    others = list[str]()
     entries = (entry for folder in folders for entry in _entries(folder))
     for entry in sorted(entries, key=lambda entry: entry.upload):
         path = entry.path
@@ -318,7 +320,8 @@ def entry_of(path: Path) -> Entry:
 
 def read_entries(entries: Sequence[Entry], scratch: Path) -> Submission:
     """The files of one sender, with the archives among them unpacked into scratch."""
-    work, unpacker = Submission(), Unpacker(scratch)
+    work = Submission()
+    unpacker = Unpacker(scratch)
     latest = {entry.file: entry for entry in entries}
     for entry in entries:
         name = _text(entry.path.name)

@@ -50,7 +50,8 @@ def read_roster(path: Path) -> list[tuple[str, Row]]:
         )
     students = []
     for row in rows:
-        name, student = cells(row, NAMES), row[id_column]
+        name = cells(row, NAMES)
+        student = row[id_column]
         if name in NOT_STUDENTS and (name or not student):
             continue
         if not student:

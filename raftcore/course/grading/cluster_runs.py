@@ -48,7 +48,8 @@ class ClusterRuns(Struct, frozen=True):
 
 def run_clusters(exercise: Exercise, solution: Solution, first_seed: int) -> ClusterRuns:
     """Run clusters with seeds from this one on, up to the first failure."""
-    (least, most), count = RANDOM_RUNS, 0
+    least, most = RANDOM_RUNS
+    count = 0
     missing = EXPECTED_SITUATIONS
     while count < (most if missing else least):
         seed = first_seed + count

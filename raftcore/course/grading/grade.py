@@ -39,8 +39,10 @@ from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 
-FIGURES, FIGURE_POINTS = "Play the paper's Figures 7 and 8 on all servers", 1
-CLUSTERS, CLUSTER_POINTS = "Keep all invariants in random runs with faults", 4
+FIGURES = "Play the paper's Figures 7 and 8 on all servers"
+FIGURE_POINTS = 1
+CLUSTERS = "Keep all invariants in random runs with faults"
+CLUSTER_POINTS = 4
 
 
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
@@ -105,7 +107,8 @@ class Comparison:
     """
 
     def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
-        self._exercise, self._solution = exercise, solution
+        self._exercise = exercise
+        self._solution = solution
         self.right: dict[Criterion, int] = dict.fromkeys(exercise.criteria, 0)
         self.wrong: dict[Criterion, tuple[RecordedCall, Effects, str]] = {}
         self._has_wrong_name = False

@@ -60,7 +60,8 @@ def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
 
 
 def _complexity(exercise: Exercise, call: RecordedCall) -> tuple[int, int, int]:
-    me, case = call.me, case_of(exercise, call)
+    me = call.me
+    case = case_of(exercise, call)
     length, term = (me.log.last_index, me.current_term) if isinstance(me, NodeState) else (0, 0)
     # the criteria begin with the special cases
     return length, term, -exercise.criteria.index(case) if case else 0

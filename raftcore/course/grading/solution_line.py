@@ -40,7 +40,9 @@ def deciding_line(call: Callable[[], object], code: CodeType | None, effect: str
     if code is None:
         return ""
     read = _reader(effect)
-    last_line, deciding, value = 0, 0, NOTHING
+    last_line = 0
+    deciding = 0
+    value = NOTHING
 
     def trace(frame: FrameType, _event: str, _argument: object) -> Any:
         nonlocal last_line, deciding, value
@@ -49,7 +51,8 @@ def deciding_line(call: Callable[[], object], code: CodeType | None, effect: str
         now = read(frame)
         if value is not NOTHING and now != value:
             deciding = last_line
-        value, last_line = now, frame.f_lineno
+        value = now
+        last_line = frame.f_lineno
         return trace
 
     _traced(call, trace)

@@ -40,7 +40,8 @@ def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
 
 def from_the_start(me: NodeState, request: AppendEntries) -> tuple[NodeState, AppendEntries]:
     """The leader has gone back to the start of the log, and sends a heartbeat."""
-    index, term = me.log.base_index, me.log.base_term
+    index = me.log.base_index
+    term = me.log.base_term
     return me, replace(request, prev_log_index=index, prev_log_term=term, entries=())
 
 

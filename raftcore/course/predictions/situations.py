@@ -134,7 +134,8 @@ def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
     """
     command = Set("asked", str(len(run.trace)))
     run.submit(free_client(run.view), command)
-    reader, until_ms = run.trace.subscribe(len(run.trace)), run.now_ms + SETTLED_MS
+    reader = run.trace.subscribe(len(run.trace))
+    until_ms = run.now_ms + SETTLED_MS
     while run.now_ms < until_ms and run.step():
         for event in reader.take():
             if isinstance(event, Committed):

@@ -31,7 +31,8 @@ def add_missing_save(saved: Mirror, given: Input, output: Output) -> Output:
         return output
     if state.role is Role.LEADER:
         command: Any = given.command if type(given) is OnCommand else None
-        before, entries = log.last_index, [Entry(state.current_term, command)]
+        before = log.last_index
+        entries = [Entry(state.current_term, command)]
     elif (
         type(given) is OnMessage
         and type(request := given.message) is AppendEntries

@@ -60,7 +60,8 @@ def grade_part(
     Raises:
         ConfigError: An argument is not valid.
     """
-    weights, rules = weights_of(part, points), replace(rules_of(node), node_filter=hide_progress)
+    weights = weights_of(part, points)
+    rules = replace(rules_of(node), node_filter=hide_progress)
     try:
         Cluster(3, rules=rules).close()
         [simplest] = run_scenarios(rules, PARTS[part].scenarios[:1], seed, (), 1)
@@ -98,14 +99,19 @@ def _scenario_rows(
     """One report row per scenario. `broken` has the safety rule that each violated earlier."""
     first_with: dict[str, str] = {}  # by failure
     for result in results:
-        name, most, text, cause = result.name, weights[result.name], result.sentence, _cause(result)
+        name = result.name
+        most = weights[result.name]
+        text = result.sentence
+        cause = _cause(result)
         kind = _property(result) if _property(result) in NAMED else ""
         error = text.partition(": ")[2].partition(". Its input")[0]  # without server and time
         like = first_with.setdefault(kind or error or text, name)
         if result.failed and like != name:
-            text, cause = f"{kind or 'The same error'}, as in {like}.", ""
+            text = f"{kind or 'The same error'}, as in {like}."
+            cause = ""
         if name in broken and broken[name] != _property(result):
-            text, cause = f"Unsafe ({broken[name]}). With safety ignored: {text or 'passed.'}", ""
+            text = f"Unsafe ({broken[name]}). With safety ignored: {text or 'passed.'}"
+            cause = ""
         # some correct designs avoid a situation, but so does a Raft that does nothing
         is_avoided = not (result.failed or (result.is_reached and result.is_applicable))
         earned = most if result.passed or (is_avoided and results[0].passed) else 0

@@ -94,7 +94,8 @@ def _is_source(file: Path) -> bool:
 
 def _python_files(main: Path) -> dict[str, bytes]:
     """The file, and the modules and packages that its `import` lines name, recursively."""
-    needed, beside = [main], sorted(main.parent.iterdir())
+    needed = [main]
+    beside = sorted(main.parent.iterdir())
     for importer in needed:  # it grows
         lines = (line for line in importer.read_bytes().splitlines() if b"import" in line)
         words = set(re.findall(r"\w+", b" ".join(lines).decode(errors="replace"))) - {"raftcore"}

@@ -72,7 +72,8 @@ class _Importer:
     def __init__(self, sources: dict[str, bytes]) -> None:
         lab = ModuleType("raftcore")
         vars(lab).update(PUBLIC_NAMES, nodes=lab)
-        self._sources, self._modules = sources, {"raftcore": lab, "raftcore.nodes": lab}
+        self._sources = sources
+        self._modules = {"raftcore": lab, "raftcore.nodes": lab}
         self._builtins = {
             name: value for name, value in vars(builtins).items() if name not in INTERACTIVE
         } | {"__import__": self._import, "open": _refuse_file}

@@ -115,7 +115,8 @@ def find_definition(cells: list[Cell], exercise: Exercise) -> Definition:
     """
     if not cells:
         raise NotFound("The submission has no notebook and no Python file.")
-    rule, statements = exercise.rule, list(_statements(cells, exercise))
+    rule = exercise.rule
+    statements = list(_statements(cells, exercise))
     written = (
         (name, statements[at])
         for name in _names_for(cells, rule)
@@ -195,7 +196,8 @@ def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
                 ast.dump(node) in given or all(map(_does_nothing, node.body))
             )
             parts = list(_outside_functions(node))
-            binds, changes = frozenset(_bound(parts)), frozenset(_changed(parts))
+            binds = frozenset(_bound(parts))
+            changes = frozenset(_changed(parts))
             needs = changes.union(_globals_used(scope))
             yield Statement(cell, node, code, binds, needs, changes, is_empty)
 

@@ -67,7 +67,8 @@ class State(Struct, frozen=True):
 def _assign(target: Any, source: Any) -> None:
     """Write the fields that differ. The server and the guard compare some by their identity."""
     for name in source.__struct_fields__:
-        old, new = getattr(target, name), getattr(source, name)
+        old = getattr(target, name)
+        new = getattr(source, name)
         if old == new:
             continue
         if name == "leader_state" and old and new:

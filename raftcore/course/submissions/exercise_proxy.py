@@ -27,7 +27,8 @@ from raftcore.custom_rules.errors import ForwardedError
 from raftcore.custom_rules.state_copy import copy_state
 from raftcore.vocabulary.errors import UNREADABLE, RuleError
 
-MAX_ANSWER_BYTES, MAX_SENTENCE = 1 << 20, 1_000
+MAX_ANSWER_BYTES = 1 << 20
+MAX_SENTENCE = 1_000
 
 WORKER = "raftcore.course.submissions.exercise_worker"
 
@@ -39,7 +40,8 @@ class Connection:
     """
 
     def __init__(self, sandbox: Sandbox, attempt: Attempt) -> None:
-        self.broken, self.used_s = "", 0.0
+        self.broken = ""
+        self.used_s = 0.0
         command = sandbox.python(WORKER, ())
         try:
             self._process = SandboxProcess(command, "The submission", attempt)
@@ -134,5 +136,7 @@ def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[
         co_filename=statement.cell.place, co_firstlineno=statement.node.lineno
     )
     vars(proxy)["__wrapped__"] = definition
-    proxy.__module__, proxy.__name__, proxy.__qualname__ = "submission", name, name
+    proxy.__module__ = "submission"
+    proxy.__name__ = name
+    proxy.__qualname__ = name
     return proxy

@@ -51,10 +51,12 @@ class Worker:
         return Answer()
 
     def call(self, *arguments: Any) -> Answer[Any]:
-        me, draws = arguments[0], count()
+        me = arguments[0]
+        draws = count()
         if isinstance(me, NodeState):
             me.draw = lambda: DRAWN + 0 * next(draws)
-        returned, failure = None, None
+        returned = None
+        failure = None
         try:
             returned = self._solution.rule(*arguments)
         except RuleError as error:
@@ -85,13 +87,15 @@ def _valid_state(me: NodeState, draws: int) -> State | None:
 
 def main() -> None:
     """Answer one request per line, on streams that the student's prints can't disturb."""
-    questions, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    questions = os.fdopen(os.dup(0), "rb")
+    answers = os.fdopen(os.dup(1), "wb")
     nothing = os.open(os.devnull, os.O_RDWR)
     for stream in (0, 1, 2):
         os.dup2(nothing, stream)
     sys.stdout = sys.stderr = os.fdopen(nothing, "w", encoding="utf-8", errors="replace")
     timeout.WAITING = inf  # a busy machine is not the function's fault; the grader limits real time
-    worker, used_s = Worker(), 0.0
+    worker = Worker()
+    used_s = 0.0
     answers.write(b"\n")  # the greeting; nothing of the submission is here before it
     answers.flush()
     for line in questions:

@@ -25,7 +25,8 @@ def grade(seed: int = 0, **solution: Callable[..., Any]) -> grading.Report:
     Raises:
         ConfigError: The exercise is unknown, or the function does not accept the rule's arguments.
     """
-    exercise, report = find_exercise(solution), grading.grade(seed, **solution)
+    exercise = find_exercise(solution)
+    report = grading.grade(seed, **solution)
     try:
         if report.points:  # otherwise the report has the more useful advice
             _check_notebook(exercise, solution[exercise.rule])

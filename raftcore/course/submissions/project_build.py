@@ -16,7 +16,8 @@ from raftcore.course.submissions.sandbox import LAB, Sandbox
 from raftcore.course.submissions.sandbox_process import OUT_OF_TIME, WAS_KILLED
 from raftcore.vocabulary.keywords import shortened
 
-BUILD_S, BUILD_DISK_BYTES = 300, 256 << 20
+BUILD_S = 300
+BUILD_DISK_BYTES = 256 << 20
 
 GO_ENVIRONMENT = GO_SETTINGS | {"GOMAXPROCS": "1"}  # each thread counts as a process
 

@@ -43,7 +43,8 @@ def grade_project_part(
     raft = find_raft(files)
     if not raft:
         return Outcome(no_points(part, NO_RAFT, points))
-    sandbox, attempt = sandbox.with_limits(processor_s=SERVER_S), Attempt(SERVER_S)
+    sandbox = sandbox.with_limits(processor_s=SERVER_S)
+    attempt = Attempt(SERVER_S)
     with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
         folder = Path(name).resolve()
         try:
@@ -52,7 +53,8 @@ def grade_project_part(
             with closing(program()) as server:
                 loaded = server.loaded
         except RuleError as error:
-            outcome, report = Outcome(no_points(part, str(error), points), is_refused=True), None
+            outcome = Outcome(no_points(part, str(error), points), is_refused=True)
+            report = None
         else:
             program.has_pre_vote = loaded.has_pre_vote
             # shrinking starts so many sandboxes that it would take longer than the grading

@@ -30,7 +30,8 @@ class SubmittedProgram(Program):
 
     def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
         super().__init__(command)
-        self.title, self.attempt = title, attempt
+        self.title = title
+        self.attempt = attempt
 
     def __repr__(self) -> str:
         return self.title
@@ -47,7 +48,8 @@ class SubmittedProcess(SandboxProcess):
 
     def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
         super().__init__(command, title, attempt)
-        self._answered_bytes, self.loaded = 0, Loaded()
+        self._answered_bytes = 0
+        self.loaded = Loaded()
 
     def load(self) -> None:
         """Tell the sandbox to run the submitted code. Raises RuleError."""

@@ -44,7 +44,10 @@ class Runner:
     """One server. title: what errors call it; the file's name until the class is known."""
 
     def __init__(self, file: Path, inputs: BinaryIO, answers: BinaryIO) -> None:
-        self.file, self.title, self._inputs, self._answers = file, file.name, inputs, answers
+        self.file = file
+        self.title = file.name
+        self._inputs = inputs
+        self._answers = answers
 
     @rule_wrapper
     def run(self, greets: bool) -> None:
@@ -88,7 +91,8 @@ class Runner:
 
 def main() -> NoReturn:
     """Run one server, with the node's prints sent to standard error and its input empty."""
-    inputs, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    inputs = os.fdopen(os.dup(0), "rb")
+    answers = os.fdopen(os.dup(1), "wb")
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
     sys.stdout = sys.stderr

@@ -55,7 +55,8 @@ def passages(sources: Mapping[str, bytes]) -> set[str]:
     found = set[str]()
     for name, source in sources.items():
         if name.endswith(".go"):
-            size, tokens = GO_PASSAGE, _GO_TOKEN.finditer(source.decode(errors="replace"))
+            size = GO_PASSAGE
+            tokens = _GO_TOKEN.finditer(source.decode(errors="replace"))
             shape = [token["kept"] or "x" for token in tokens if not token["ignored"]]
         else:
             try:

@@ -90,9 +90,11 @@ class Sandbox(Struct, frozen=True):
             raise GraderError(ON_WINDOWS)
         sandbox = cls(shutil.which("bwrap"))
         if system == "Darwin":
-            problem, advice = "runs only on Linux", ON_MACOS
+            problem = "runs only on Linux"
+            advice = ON_MACOS
         else:
-            problem, advice = sandbox._problem() if sandbox.bwrap else "is not installed", ON_LINUX
+            problem = sandbox._problem() if sandbox.bwrap else "is not installed"
+            advice = ON_LINUX
         if problem and not allow_unisolated:
             raise GraderError(
                 f"bubblewrap, which isolates submissions, {problem}. {UNPROTECTED} {advice} "
@@ -131,7 +133,8 @@ class Sandbox(Struct, frozen=True):
         if not self.bwrap:
             limit = f'ulimit -t {self.limits.processor_s}; exec "$@"'
             return ["sh", "-c", limit, "sh", "env", *variables, *map(str, words)]
-        limits, hidden = self.limits, _hidden_folders()
+        limits = self.limits
+        hidden = _hidden_folders()
         return [
             *("sh", "-c", 'exec "$@" 3<"$0"', f"/proc/{os.getpid()}/fd/{filter_descriptor()}"),
             *("env", "-i", self.bwrap, *ISOLATION, "--seccomp", "3", "--dev", "/dev"),

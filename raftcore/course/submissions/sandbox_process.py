@@ -44,7 +44,8 @@ class Attempt:
     """
 
     def __init__(self, processor_s: int) -> None:
-        self.processor_s, self.failure = processor_s, ""
+        self.processor_s = processor_s
+        self.failure = ""
         self._watch = Stopwatch()
 
     def check(self) -> None:

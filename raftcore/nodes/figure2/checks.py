@@ -32,7 +32,8 @@ class ObservedStepCheck(StepCheck):
         self._may_commit = may_commit
 
     def _check_leader(self, state: protocol.State) -> None:
-        me, reply = self.me, self.message
+        me = self.me
+        reply = self.message
         if type(reply) is AppendEntriesReply and reply.term == me.current_term:
             self._check_reply(reply, state)
         elif type(reply) is AppendEntriesReply and reply.success:

@@ -27,20 +27,26 @@ class Observer:
     """Adds LogSaved and the findings of steps to a server's events, from its start to its crash."""
 
     def __init__(self, server: Mirror, recognition: Recognition) -> None:
-        self._server, self._recognition = server, recognition
+        self._server = server
+        self._recognition = recognition
         saved = HardState(server.current_term, None)
         self._me = Mirror(server.id, server.configuration, server.config, lambda: 0.0, saved)
         self._me.begin(server.title, saved, is_opaque=True)
         self._first_term = server.current_term  # its vote in this term is unknown
         self._items: list[tuple[Term, CommandWithTerm | None]] = []  # with the placeholder
         self._first_index = 0  # of those items
-        self._reads_log, self._may_check = bool(recognition.placeholders), not recognition.problem
+        self._reads_log = bool(recognition.placeholders)
+        self._may_check = not recognition.problem
         self._check: ObservedStepCheck | None = None  # until the log is known
 
     def observe(self, given: Input, output: OpaqueOutput) -> None:
         """Observe one step, and annotate each reply in the output with its request."""
-        me, report = self._me, output.state.mit or protocol.MitReport()
-        me.now_ms, me.events, me.outbox, me.records = self._server.now_ms, [], [], []
+        me = self._me
+        report = output.state.mit or protocol.MitReport()
+        me.now_ms = self._server.now_ms
+        me.events = []
+        me.outbox = []
+        me.records = []
         received = self._receive(given, output)
         if self._reads_log and (problem := self._why_unreadable(report)):
             self._reads_log = self._may_check = False
@@ -112,14 +118,16 @@ class Observer:
     # ---- role, term and vote
 
     def _changes_role(self, output: OpaqueOutput) -> bool:
-        me, state = self._me, output.state
+        me = self._me
+        state = output.state
         return (state.current_term, state.leads) != (me.current_term, me.role is LEADER)
 
     def _take_over(
         self, output: OpaqueOutput, received: Known | None, sent: list[tuple[ServerId, Known]]
     ) -> protocol.State:
         """Infer the state: a server is a candidate from its RequestVote until it hears a leader."""
-        me, term = self._me, output.state.current_term
+        me = self._me
+        term = output.state.current_term
         vote, leader = (me.voted_for, me.leader_id) if term == me.current_term else (None, None)
         if isinstance(received, AppendEntries | InstallSnapshot) and received.term == term:
             leader = received.leader_id
@@ -169,7 +177,8 @@ class Observer:
     def _save(self, change: LogChange | None) -> Saves:
         if not change:
             return []
-        me, (index, term) = self._me, change.base
+        me = self._me
+        index, term = change.base
         compacts = index != me.log.base_index
         if self._check and not (compacts or change.added or change.kept < len(self._items)):
             return []  # it has saved only its term or its vote

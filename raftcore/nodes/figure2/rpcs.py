@@ -34,7 +34,8 @@ _SUCCESS = "(is)?(success|succeeded|ok|accepted|(vote)?grant(ed)?)"
 
 def read_request(message: Opaque, sender: ServerId) -> Request | None:
     """The request, or None if it is not recognised. Its entries have only their terms."""
-    label, fields = message.label.lower(), _flat(message)
+    label = message.label.lower()
+    fields = _flat(message)
     if "_terms" in message.body and (found := _numbers(fields, _TERM, *_APPEND, ".*commit.*")):
         term, index, log_term, commit = found
         entries = tuple(map(Entry, message.body["_terms"]))

@@ -27,7 +27,8 @@ from raftcore.vocabulary.persistent_state import Snapshot
 
 SERVERS = "S1", "S2", "S3"
 TIMING = protocol.NodeConfig((150, 300), 50, pre_vote=False, check_quorum=False)
-LATENCY_MS, PATIENCE_MS = 1.0, 2_000.0
+LATENCY_MS = 1.0
+PATIENCE_MS = 2_000.0
 
 
 class Recognition(Struct, frozen=True):
@@ -66,8 +67,10 @@ def recognise(launch: Callable[[], RunningNode]) -> Recognition:
 
 class _Server:
     def __init__(self, node: RunningNode) -> None:
-        self.node, self.deadline_ms = node, inf
-        self.state, self.disk = protocol.OpaqueState(0, leads=False), protocol.Bytes(b"", b"")
+        self.node = node
+        self.deadline_ms = inf
+        self.state = protocol.OpaqueState(0, leads=False)
+        self.disk = protocol.Bytes(b"", b"")
         self.saved: list[CommandWithTerm | None] = []
         self.base_index = self.last_applied = 0
 
@@ -88,10 +91,13 @@ class _Server:
 
 class _Trial:
     def __init__(self, launch: Callable[[], RunningNode], processes: ExitStack) -> None:
-        self._launch, self._processes = launch, processes
+        self._launch = launch
+        self._processes = processes
         self._servers: dict[ServerId, _Server] = {}
         self._in_flight: deque[tuple[ServerId, protocol.OnMessage]] = deque()
-        self._now_ms, self._steps_left, self._problem = 0.0, 50_000, ""
+        self._now_ms = 0.0
+        self._steps_left = 50_000
+        self._problem = ""
         self._applied: dict[CommandWithTerm, Index] = {}
         self._requests: dict[str, Request | None] = {}  # the latest with each label
         self._sent: set[tuple[CommandWithTerm, Index]] = set()
@@ -104,7 +110,8 @@ class _Trial:
         self._commit()
         absent = next(name for name in SERVERS if name != self._leader())
         disk = self._servers.pop(absent).disk
-        index, _ = self._commit(), self._commit()
+        index = self._commit()
+        _ = self._commit()
         for name, server in self._servers.items():
             snapshot = Snapshot(index, server.state.current_term, data=b"trial")
             self._step(name, protocol.OnSnapshot(self._now_ms, snapshot))
@@ -132,7 +139,8 @@ class _Trial:
         self._servers[name] = server = _Server(self._launch())
         self._processes.callback(server.node.close)
         server.disk = disk or server.disk
-        peers, seed = [it for it in SERVERS if it != name], 123_456_789 * (SERVERS.index(name) + 1)
+        peers = [it for it in SERVERS if it != name]
+        seed = 123_456_789 * (SERVERS.index(name) + 1)
         saved = protocol.Saved(0, None, None, [], disk)
         self._step(name, protocol.OnStart(self._now_ms, name, peers, seed, TIMING, saved))
 
@@ -147,7 +155,8 @@ class _Trial:
         raise RuleError("no command was applied")
 
     def _submit(self, leader: ServerId) -> Index:
-        term, servers = self._servers[leader].state.current_term, self._servers.values()
+        term = self._servers[leader].state.current_term
+        servers = self._servers.values()
         command = CommandWithTerm("C1", len(self._applied), 0, self._now_ms, None, term)
         self._step(leader, protocol.OnCommand(self._now_ms, command))
         self._run_until(
@@ -172,7 +181,8 @@ class _Trial:
         return bool(is_done())
 
     def _step(self, name: ServerId, given: protocol.Input) -> None:
-        server, self._now_ms = self._servers[name], given.now_ms
+        server = self._servers[name]
+        self._now_ms = given.now_ms
         output = server.step(given)
         for send in output.send or ():
             arrival = protocol.OnMessage(self._now_ms + LATENCY_MS, name, send.message)

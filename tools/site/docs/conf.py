@@ -14,7 +14,8 @@ myst_heading_anchors = 4
 # In plain Markdown, a line that begins with "%" or "+++", or looks like "(a)=", is text.
 myst_disable_syntax = ["myst_line_comment", "myst_block_break", "myst_target"]
 nb_execution_mode = "off"  # notebooks.py has added the outputs
-nb_code_prompt_show, nb_code_prompt_hide = "Predict first, then see the result", "Result"
+nb_code_prompt_show = "Predict first, then see the result"
+nb_code_prompt_hide = "Result"
 highlight_language = "text"  # of indented blocks, which are commands and diagrams
 smartquotes = False  # it would turn --option into a dash
 

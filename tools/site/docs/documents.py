@@ -52,6 +52,7 @@ def _write_page_of(path: Path, sources: Path) -> None:
         for file in files:
             _write_page_of(file, sources)
     else:
-        language, code = LANGUAGES.get(path.suffix, "text"), path.read_text(encoding="utf-8")
+        language = LANGUAGES.get(path.suffix, "text")
+        code = path.read_text(encoding="utf-8")
         body = f"{download_link(path, sources)}\n\n``````{language}\n{code}``````"
     save(page, f"{UNLISTED}# `{name}`\n\n{body}\n")

@@ -34,7 +34,8 @@ def write(folder: Path) -> None:
     [text] = re.findall(r"<article[^>]*>(.*)</article>", rendered, re.DOTALL)
     frame = Template((HERE / "front.html").read_text(encoding="utf-8"))
     for name, (make_story, onward) in STORIES.items():
-        story, file = make_story(), folder / name
+        story = make_story()
+        file = folder / name
         story.to_html(file, links=lab_links(story))
         page = file.read_text(encoding="utf-8")
         page = page.replace(escape(POLICY), escape(f"{POLICY}; img-src 'self'"), 1)  # the icon

@@ -34,7 +34,9 @@ def prepare(notebook: NotebookNode, file: Path, html: Path) -> None:
         if cell.cell_type == "markdown":
             is_predicted = "**Predict" in cell.source.rpartition("</details>")[2]
             continue
-        stills, figures, results = [], [], []
+        stills = []
+        figures = []
+        results = []
         for output in cell.outputs:
             assert output.output_type != "error", f"{file}: {output.evalue}"
             data = output.get("data", {})
@@ -68,9 +70,11 @@ def _still(still: dict[str, str], root: str, html: Path) -> str:
         return root + path
 
     if "fragment" in still:
-        address, way = escape(f"{root}lab/{still['fragment']}"), "Open this run in the lab"
+        address = escape(f"{root}lab/{still['fragment']}")
+        way = "Open this run in the lab"
     else:
-        address, way = address_of(still["replay"], ".html"), "Watch a replay of this run"
+        address = address_of(still["replay"], ".html")
+        way = "Watch a replay of this run"
     picture = f'<img alt="{PICTURE}" src="{address_of(still["picture"], ".svg")}">'
     return (
         f'<figure><div class="wide"><a href="{address}">{picture}</a></div>'

@@ -40,7 +40,8 @@ UNCHECKED = MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
 
 def record() -> dict[str, list[object]]:
     """Model by model, since that compresses three times as well as frame by frame."""
-    page, frames = Page(), []
+    page = Page()
+    frames = []
     for _ in range(FRAMES):
         page.take_over()
         frames.append(kernel.take_changes())
@@ -55,7 +56,8 @@ def compiled(archive: Path, place: str, optimize: int) -> Iterator[tuple[str, by
     imported = {getattr(module, "__file__", None) for module in list(sys.modules.values())}
     with ZipFile(archive) as files:
         for name in files.namelist():
-            content, path = files.read(name), f"{place}/{name}"
+            content = files.read(name)
+            path = f"{place}/{name}"
             if not name.endswith(".py") or path not in imported:
                 yield name, content
                 continue

@@ -13,7 +13,8 @@ from pathlib import Path
 
 from tools.site.licences.packages import Package, in_site
 
-START, END = "<!-- list -->", "<!-- end -->"
+START = "<!-- list -->"
+END = "<!-- end -->"
 NAMES_IN_SUMMARY = 3
 
 
@@ -37,7 +38,8 @@ def _group(packages: list[Package]) -> str:
     """Packages with the same text."""
     first = packages[0]
     names = [escape(f"{package.name} {package.version}".strip()) for package in packages]
-    summary, paragraphs = ", ".join(names[:NAMES_IN_SUMMARY]), ""
+    summary = ", ".join(names[:NAMES_IN_SUMMARY])
+    paragraphs = ""
     if others := names[NAMES_IN_SUMMARY:]:
         summary += f" and {len(others)} more"
         paragraphs += f"<p>Also: {', '.join(others)}.</p>"

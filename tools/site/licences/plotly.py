@@ -38,7 +38,8 @@ def main() -> None:
 
     by_text = defaultdict(list)
     for name, its_version in versions.items():
-        text, licence = "", licences.get(name)
+        text = ""
+        licence = licences.get(name)
         if (folder := MODULES / name).exists():
             files = (it for it in sorted(folder.iterdir()) if re.match("(?i)licen[cs]e", it.name))
             text = "\n".join(file.read_text(encoding="utf-8").strip() for file in files)

@@ -11,7 +11,8 @@ if __name__ == "__main__":
         import_module(name)
     sys.stderr = sys.__stderr__  # the kernel has replaced it, and would hide errors
     for module in list(sys.modules.values()):
-        source, target = str(getattr(module, "__file__", "")), None
+        source = str(getattr(module, "__file__", ""))
+        target = None
         if source.endswith(".py"):
             copy = source.replace(STDLIB, "/mount/stdlib/")
             if source.startswith(STDLIB):  # a zip file has no __pycache__

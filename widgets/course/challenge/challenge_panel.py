@@ -33,7 +33,8 @@ class ChallengePanel(View):
         return self._judgement(frame)
 
     def view_state(self, frame: Frame) -> ChallengeState:
-        start, judged = self._start, self._judgement(frame)
+        start = self._start
+        judged = self._judgement(frame)
         challenge = start.challenge
         shows_allowed = challenge.allowed_text and not judged.solved
         return {

@@ -31,7 +31,8 @@ class PredictionView(View):
     notice = ""
 
     def ask(self, prediction: Prediction, notice: str) -> None:
-        self.prediction, self.notice = prediction, notice
+        self.prediction = prediction
+        self.notice = notice
         self.update_state()
 
     def update_state(self) -> None:
@@ -39,7 +40,8 @@ class PredictionView(View):
 
     def prediction_state(self) -> PredictionState:
         prediction = self.prediction
-        answer, given = prediction.answer, prediction.given
+        answer = prediction.answer
+        given = prediction.given
         return {
             "question": prediction.question.text,
             "seed": prediction.seed,

@@ -68,10 +68,8 @@ class PredictionWidget(Unsendable, VBox):
 
     def _arrange(self, children: list[ipywidgets.DOMWidget]) -> None:
         """Show these widgets, and close those of the previous question."""
-        before, self._others = (
-            self._others,
-            [child for child in children if child is not self._view],
-        )
+        before = self._others
+        self._others = [child for child in children if child is not self._view]
         self.children = children
         _remove(before)
 
@@ -142,7 +140,8 @@ def _remove(widgets: list[ipywidgets.DOMWidget]) -> None:
 
 def situation(prediction: Prediction) -> VBox:
     """The ring and the logs at the moment of the question."""
-    ring, logs = Ring(available_commands=()), LogGrid()
+    ring = Ring(available_commands=())
+    logs = LogGrid()
     for view in (ring, logs):
         view.show(Frame(view=without_fates(prediction.view), end_ms=prediction.at_ms))
     return VBox([Box([ring, logs], "rl-lab-situation")], "rl-lab", "rl-situation")

@@ -75,7 +75,9 @@ def delivered(event: events.MessageDelivered, context: EventContext) -> Narratio
 
 
 def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
-    source, target, message = event.source, event.target, event.message
+    source = event.source
+    target = event.target
+    message = event.message
     match message:
         case AppendEntries(entries=()) if _restarts_timer(context, target):
             return f"{source}'s heartbeat reaches {target}, which restarts its election timer."
@@ -101,7 +103,9 @@ def _restarts_timer(context: EventContext, server: str) -> bool:
 
 
 def _follower_reply(event: events.MessageDelivered, context: EventContext) -> str:
-    follower, leader, reply = event.source, event.target, event.message
+    follower = event.source
+    leader = event.target
+    reply = event.message
     if context.server(leader).node:  # what it concludes is unknown
         refuses = isinstance(reply, AppendEntriesReply) and not reply.success
         return f"{follower}'s {'refusal' if refuses else 'reply'} reaches {leader}."
@@ -136,7 +140,8 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
 
 
 def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted: bool) -> str:
-    source, target = event.source, event.target
+    source = event.source
+    target = event.target
     what = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
     if not granted:
         return (
@@ -159,7 +164,8 @@ def _grants_pre_vote(context: EventContext, voter: str) -> bool:
 
 def _request_arrival(event: events.MessageDelivered, context: EventContext) -> str:
     """A server answers a client at once only to refuse; only a leader carries out commands (§8)."""
-    client, server = event.source, event.target
+    client = event.source
+    server = event.target
     for sent in context.later(events.MessageSent, server):
         reply = sent.message
         if (
@@ -176,7 +182,8 @@ def _request_arrival(event: events.MessageDelivered, context: EventContext) -> s
 
 def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
     """A reply that does not end the client's command."""
-    server, client = event.source, event.target
+    server = event.source
+    client = event.target
     if reply.is_answer:
         return (
             f"{client} has a session now."

@@ -14,7 +14,8 @@ from widgets.text.narration.moment import EventContext, Narration, count_text
 def leader_elected(event: events.RoleChanged, context: EventContext) -> Narration | None:
     if event.role is not Role.LEADER:
         return None
-    winner, vote = context.server(event.server), context.earlier(events.VoteCounted, event.server)
+    winner = context.server(event.server)
+    vote = context.earlier(events.VoteCounted, event.server)
     leads = f"{event.server} leads term {event.term}. §5.2"
     if vote is None or vote.pre_vote or vote.voter == event.server:
         is_alone = winner.configuration.all_voters == (event.server,)
@@ -31,7 +32,9 @@ def leader_elected(event: events.RoleChanged, context: EventContext) -> Narratio
 
 
 def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narration | None:
-    name, leader, cause = event.server, context.server(event.server), context.delivery(event.server)
+    name = event.server
+    leader = context.server(event.server)
+    cause = context.delivery(event.server)
     if leader.role is not Role.LEADER or event.role is Role.LEADER:
         return None
     if event.term > leader.current_term:
@@ -66,11 +69,9 @@ def _later_term(
 def election_started(event: events.RoleChanged, context: EventContext) -> Narration | None:
     if event.role is not Role.CANDIDATE:
         return None
-    name, vote, cause = (
-        event.server,
-        context.earlier(events.VoteCounted, event.server),
-        context.delivery(event.server),
-    )
+    name = event.server
+    vote = context.earlier(events.VoteCounted, event.server)
+    cause = context.delivery(event.server)
     becomes = f"becomes a candidate in term {event.term}. §5.2"
     giver = (
         cause.source
@@ -116,7 +117,8 @@ def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
 
 def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
     """The sender of a TimeoutNow that was queued at this server; "" if its own timer expired."""
-    timer_ms, now_ms = context.server(name).timer_ms, context.after.at_ms
+    timer_ms = context.server(name).timer_ms
+    now_ms = context.after.at_ms
     is_early = timer_ms is not None and timer_ms[1] > now_ms
     return next(
         (
@@ -232,7 +234,8 @@ def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventCon
     cause = context.delivery(event.server)
     if cause is None or not isinstance(cause.message, PreVote | RequestVote):
         return "its own log is more up to date. §5.4.1"
-    asked_term, asked_index = cause.message.last_log_term, cause.message.last_log_index
+    asked_term = cause.message.last_log_term
+    asked_index = cause.message.last_log_index
     own_term, own_index = voter.log.end
     if not asked_index:
         return f"{event.candidate}'s log is empty, and {voter.id}'s is not. §5.4.1"
@@ -285,7 +288,8 @@ def leader_recognized(event: events.LeaderRecognized, context: EventContext) -> 
 
 def term_entered(event: events.RoleChanged, context: EventContext) -> Narration:
     """A server has learned of a later term, or has given up its candidacy."""
-    name, cause = event.server, context.delivery(event.server)
+    name = event.server
+    cause = context.delivery(event.server)
     if event.term > context.server(name).current_term:
         source, text = _later_term(event, cause)
         return Narration(f"{text}. §5.1", (name, *source), cause.id if cause else 0)

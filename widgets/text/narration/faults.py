@@ -36,7 +36,8 @@ def halted(event: events.Halted, context: EventContext) -> Narration:
 
 def restarted(event: events.Restarted, context: EventContext) -> Narration:
     """A server runs again, with what its disk has kept."""
-    last, before = event.kept_index + len(event.entries), context.server(event.server)
+    last = event.kept_index + len(event.entries)
+    before = context.server(event.server)
     log = f"its log up to entry {last}" if last else "an empty log"
     if last < before.log.last_index:
         were = "was" if last + 1 == before.log.last_index else "were"
@@ -131,7 +132,8 @@ def _links_changed(
     changed = {ends, *((other.source, other.target) for other in others)}
     cut = sum(pair in context.after.links and not context.after.links[pair].up for pair in changed)
     if changed == {ends, ends[::-1]} and cut != 1:
-        links, healthy = context.after.links, context.after.config.healthy_link
+        links = context.after.links
+        healthy = context.after.config.healthy_link
         is_faulty = any(
             pair in links and link_fault_texts(links[pair], healthy) for pair in changed
         )

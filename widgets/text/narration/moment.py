@@ -45,7 +45,8 @@ class Moment:
 
     def __init__(self, trace: Trace, end: int) -> None:
         """end: the position after its last event."""
-        self.trace, self.end = trace, end
+        self.trace = trace
+        self.end = end
         begin = max(trace.position_before(trace[end - 1].at_ms), end - MAX_EVENTS)
         acted = {
             place: event.action
@@ -70,7 +71,8 @@ class EventContext:
     """An event that is narrated, with its neighbours in the moment."""
 
     def __init__(self, moment: Moment, place: int) -> None:
-        self.moment, self.place = moment, place
+        self.moment = moment
+        self.place = place
 
     @property
     def position(self) -> int:

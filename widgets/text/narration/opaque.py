@@ -13,7 +13,8 @@ from widgets.text.narration.moment import EventContext, Narration, entries_text
 
 def applied(event: events.Committed, context: EventContext) -> Narration:
     """A server has given entries to its store. Each has an event; this is the last one."""
-    name, trace = event.server, context.moment.trace
+    name = event.server
+    trace = context.moment.trace
     before = trace.view_after(context.moment.first).servers[name].last_applied
     what = entries_text(min(before + 1, event.index), event.index)
     return Narration(f"{name} applies {what}.", (name,), entry=event.index)

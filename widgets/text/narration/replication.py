@@ -23,7 +23,8 @@ from widgets.text.quorums import quorums, tally
 
 def committed(event: events.Committed, context: EventContext) -> Narration:
     """A leader has committed entries by counting replicas, or a follower has learned of it."""
-    name, server = event.server, context.server(event.server)
+    name = event.server
+    server = context.server(event.server)
     if event.index < server.commit_index:
         text = f"{name} lowers its commitIndex from {server.commit_index} to {event.index}."
         return Narration(f"{text} Figure 2", (name,))
@@ -35,7 +36,8 @@ def committed(event: events.Committed, context: EventContext) -> Narration:
         return Narration(
             _counted(event, server, context), (name, *_answered(name, context)), entry=event.index
         )
-    cause, new = context.delivery(name), context.earlier(events.EntriesAppended, name)
+    cause = context.delivery(name)
+    new = context.earlier(events.EntriesAppended, name)
     source = f" from {cause.source}" if cause else ""
     learns = f"appends {_appended_text(new)}{source}, and learns" if new else f"learns{source}"
     verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
@@ -52,7 +54,8 @@ def _counted(event: events.Committed, leader: ServerView, context: EventContext)
     """The leader's count, and what follows from it: "S2 commits entry 4: it knows that 3 of 5 have
     it. It applies it. §5.3".
     """
-    first, last = leader.commit_index + 1, event.index
+    first = leader.commit_index + 1
+    last = event.index
     count = count_text(leader.configuration, _known_holders(leader, last))
     answered = _answered(leader.id, context)
     answers = f" and answers {join_with_and(answered)}" if answered else ""
@@ -86,7 +89,8 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
 
     That is not enough to commit it (Figure 8).
     """
-    leader, index = context.after.servers[event.server], event.match_index
+    leader = context.after.servers[event.server]
+    index = event.match_index
     is_earlier = (
         leader.commit_index < index <= leader.log.last_index
         and leader.log.term_at(index) < leader.current_term
@@ -117,7 +121,8 @@ def _answered(leader: ServerId, context: EventContext) -> tuple[str, ...]:
 
 def truncated(event: events.LogTruncated, context: EventContext) -> Narration:
     """A follower has deleted entries that conflict with the leader's."""
-    name, cause = event.server, context.delivery(event.server)
+    name = event.server
+    cause = context.delivery(event.server)
     what = entries_text(event.last_index + 1, context.server(name).log.last_index)
     if cause is None or context.server(name).node:  # a node may delete them without a conflict
         return Narration(f"{name} deletes {what}. §5.3", (name,), entry=event.last_index + 1)
@@ -126,7 +131,8 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration:
 
 
 def append_refused(event: events.AppendRefused, context: EventContext) -> Narration:
-    name, prev = event.server, event.prev_log_index
+    name = event.server
+    prev = event.prev_log_index
     reasons = {
         Reason.STALE_TERM: (
             f"{event.leader} sent it in term {event.term}, and {name} is in term "
@@ -148,8 +154,11 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
 
 
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
-    name, entries, cause = event.server, event.entries, context.delivery(event.server)
-    last, what = event.first_index + len(entries) - 1, _appended_text(event)
+    name = event.server
+    entries = event.entries
+    cause = context.delivery(event.server)
+    last = event.first_index + len(entries) - 1
+    what = _appended_text(event)
     if context.server(name).role is Role.LEADER:
         copies = (
             ", and starts to copy it to the others"
@@ -187,7 +196,8 @@ def synced(event: events.Synced, context: EventContext) -> Narration:
     """A disk has stored something, which allows the server to send what depends on it (Figure 2:
     persistent state).
     """
-    name, last = event.server, event.last_index
+    name = event.server
+    last = event.last_index
     sent = next(iter(context.later(events.MessageSent, name)), None)
     # a node may send what it has not saved
     match sent.message if sent and not context.server(name).node else None:
@@ -232,7 +242,8 @@ def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narrat
 
 def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -> Narration:
     """A follower has replaced its state with the leader's snapshot."""
-    name, cause = event.server, context.delivery(event.server)
+    name = event.server
+    cause = context.delivery(event.server)
     whose = f"{cause.source}'s snapshot" if cause else "a snapshot"
     text = (
         f"{name} installs {whose}: the store as it was after entry {event.last_included_index}. §7"

@@ -42,7 +42,8 @@ def caption_state(telling: Telling, *, arrived: bool) -> CaptionState:
 
 
 def _step_state(telling: Telling, index: int) -> StepState:
-    step, (from_ms, speed) = telling.steps[index], telling.way_to(index)
+    step = telling.steps[index]
+    from_ms, speed = telling.way_to(index)
     return {
         "at_ms": step.at_ms,
         "from_ms": from_ms,

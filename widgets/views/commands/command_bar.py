@@ -50,7 +50,8 @@ class CommandBar(View):
         layout: LayoutLike = None,
     ) -> None:
         self._available_commands = None if available_commands is None else list(available_commands)
-        self._mistake, self._mistake_count = "", 0
+        self._mistake = ""
+        self._mistake_count = 0
         super().__init__(run, layout=layout)
 
     def view_state(self, frame: Frame) -> CommandBarState:
@@ -165,7 +166,9 @@ def answered_state(done: Completed) -> RequestState:
 
 
 def waiting_state(operation: OperationView, now_ms: float) -> RequestState:
-    client, command, latest = operation.client, operation.command, operation.latest
+    client = operation.client
+    command = operation.command
+    latest = operation.latest
     waited_ms = now_ms - operation.invoked_at_ms
     text = f"{client} {command_text(command)} → waiting for {waited_ms / 1000:.1f} s"
     if latest and isinstance(latest.message, ClientRequest):

@@ -22,9 +22,14 @@ from widgets.views.svg import (
     text,
 )
 
-WIDTH, HEIGHT = 700, 380
-LEFT, RIGHT, TOP, BOTTOM = 48, 560, 28, 350
-LABEL_PX, LETTER_PX = 14, 6.8
+WIDTH = 700
+HEIGHT = 380
+LEFT = 48
+RIGHT = 560
+TOP = 28
+BOTTOM = 350
+LABEL_PX = 14
+LETTER_PX = 6.8
 LANE_PX = 16
 
 
@@ -48,7 +53,8 @@ class StaticPlot:
     """Paints the lines up to one moment."""
 
     def __init__(self, lines: CommitLinesState, view: ClusterView) -> None:
-        self._lines, self._view = lines, view
+        self._lines = lines
+        self._view = view
         self._end_ms = max(view.at_ms, 1.0)
         self._begin_ms = max(0.0, self._end_ms - lines["span_ms"])
         steps = [step for line in lines["lines"] for step in line["commits"]]
@@ -101,13 +107,19 @@ class StaticPlot:
     def _bars(self) -> Iterator[str]:
         """The bars, placed as by placeBars in plot_geometry.js."""
         for row, lane in enumerate(self._lanes):
-            y, lefts = TOP + row * LANE_PX, [self._x(bar["begin_ms"]) for bar in lane]
+            y = TOP + row * LANE_PX
+            lefts = [self._x(bar["begin_ms"]) for bar in lane]
             for bar, left, following in zip(lane, lefts, [*lefts[1:], WIDTH], strict=True):
                 width = max(self._x(bar["end_ms"] or self._end_ms) - left - 1, 2)
                 if bar["term"] is None:
-                    fill, ink, opacity, room = BAD, INK, 0.22, following - left
+                    fill = BAD
+                    ink = INK
+                    opacity = 0.22
+                    room = following - left
                 else:
-                    (fill, ink), opacity, room = term_colours(bar["term"]), 1, width
+                    fill, ink = term_colours(bar["term"])
+                    opacity = 1
+                    room = width
                 yield box(left, y, width, LANE_PX - 1, fill=fill, fill_opacity=opacity)
                 labels = accumulate(bar["parts"], initial="")
                 *_, label = (label for label in labels if LETTER_PX * len(label) <= room)
@@ -117,7 +129,8 @@ class StaticPlot:
         for place, line in enumerate(self._lines["lines"]):
             for at_ms, index in line["restarts"]:
                 if self._begin_ms <= at_ms <= self._view.at_ms:
-                    x, y = self._x(at_ms), self._y(index)
+                    x = self._x(at_ms)
+                    y = self._y(index)
                     yield circle(x, y, 4, fill=PANEL, stroke=server_colour(place), stroke_width=2)
 
     def _axes(self) -> Iterator[str]:
@@ -134,7 +147,8 @@ class StaticPlot:
             yield f'<path d="{self._path(line["commits"])}"{paint}/>'
 
     def _path(self, steps: Sequence[Step]) -> str:
-        path, is_drawing = "", False
+        path = ""
+        is_drawing = False
         for at_ms, index in [
             *(step for step in steps if step[0] <= self._view.at_ms),
             (self._end_ms, None),

@@ -72,7 +72,8 @@ class EventFeed(View):
         latest: dict[str, deque[tuple[int, AnyEvent]]] = {
             kind: deque(maxlen=MAX_LINES_PER_KIND) for kind in KINDS
         }
-        hidden, is_opaque = hidden_events(frame.view), frame.view.is_opaque
+        hidden = hidden_events(frame.view)
+        is_opaque = frame.view.is_opaque
         for number, event in enumerate(frame.events, start=frame.position - len(frame.events)):
             if type(event) not in hidden:
                 latest[self._kinds.of(event)].append((number, event))
@@ -117,7 +118,8 @@ def hidden_events(view: ClusterView) -> tuple[type, ...]:
 
 
 def event_line(number: int, event: AnyEvent, kind: str, is_opaque: bool) -> EventLine:
-    text, refused = clip(event_text(event, is_opaque), 120), isinstance(event, REFUSALS)
+    text = clip(event_text(event, is_opaque), 120)
+    refused = isinstance(event, REFUSALS)
     return {
         "position": number,
         "at_ms": event.at_ms,

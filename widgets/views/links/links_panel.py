@@ -18,7 +18,8 @@ class LinksPanel(View):
     _css = read_assets("views/links/links_panel.css")
 
     def inputs(self, frame: Frame) -> object:
-        view, leader = frame.view, frame.view.latest_leader
+        view = frame.view
+        leader = frame.view.latest_leader
         return tuple(view.servers), leader and leader.id, view.links, view.config, view.has_nodes
 
     def view_state(self, frame: Frame) -> LinksState:

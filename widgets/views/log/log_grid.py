@@ -104,13 +104,15 @@ def log_state(
     pinned: Iterable[Index] = (),
 ) -> LogState:
     """The logs at `ranked_indexes(view, start, pinned)`. draw_entry: replaces `entry_state`."""
-    view, draw_entry = with_saved_logs(view), draw_entry or entry_state
+    view = with_saved_logs(view)
+    draw_entry = draw_entry or entry_state
     ranked = ranked_indexes(view, start, pinned)
     indexes = extent(view)
     overwritten = overwritten_from(view)
     fates = marked_fates(view, ranked)
     sentence = fate_sentence(view, ranked)
-    servers, leader = view.servers.values(), view.latest_leader
+    servers = view.servers.values()
+    leader = view.latest_leader
     commit = max(server.known_committed for server in servers)
     numbers: dict[Entry, int] = {}
     return {
@@ -199,9 +201,11 @@ def entries_named(event: Event) -> range:
 
 @lru_cache(maxsize=4 * MAX_ENTRIES)
 def entry_state(entry: Entry) -> EntryState:
-    text, kind = entry_text(entry), ""
+    text = entry_text(entry)
+    kind = ""
     if isinstance(entry.command, Configuration):
-        text, kind = f"{text}. {CONFIGURATION}", "configuration"
+        text = f"{text}. {CONFIGURATION}"
+        kind = "configuration"
     elif isinstance(entry.command, OpenSession):
         text = f"{text}. {SESSION}"
     return (entry.term, *command_lines(entry.command), text, kind)
@@ -221,9 +225,11 @@ def row(
     """
     leader = view.latest_leader
     progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
-    sending, sent = "", ""
+    sending = ""
+    sent = ""
     if leader and progress:
-        sending, sent = progress.state.value, sent_text(leader.id, server.id, progress)
+        sending = progress.state.value
+        sent = sent_text(leader.id, server.id, progress)
     elif leader and leader.node and not leader.is_opaque and leader.id != server.id:
         sending = FollowerState.UNKNOWN.value
         sent = f"{leader.id} does not report its matchIndex and nextIndex for {server.id}."
@@ -267,7 +273,9 @@ def sent_text(leader: ServerId, follower: ServerId, progress: ProgressView) -> s
 
 def snapshot_state(server: ServerView) -> SnapshotState | None:
     """The snapshot that replaces the beginning of the server's log."""
-    index, term, snapshot = server.log.base_index, server.log.base_term, server.snapshot
+    index = server.log.base_index
+    term = server.log.base_term
+    snapshot = server.snapshot
     if not index:
         return None
     if snapshot is None:

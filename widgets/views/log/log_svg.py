@@ -10,7 +10,10 @@ from widgets.palette import term_colours
 from widgets.views.ring.servers import role_name
 from widgets.views.svg import BAD, GOOD, INK, LINE, SOFT, box, faded, picture, text
 
-HEAD_PX, ROW_PX, NAME_PX, CHARACTER_PX = 20, 40, 76, 7
+HEAD_PX = 20
+ROW_PX = 40
+NAME_PX = 76
+CHARACTER_PX = 7
 
 
 def log_svg(view: ClusterView, width: int = 700) -> str:
@@ -53,7 +56,8 @@ def _name(server: ServerView, y: float) -> Iterator[str]:
 
 
 def _cell(cell: Cell, server: ServerView, y: float, fate: Fate | None) -> Iterator[str]:
-    x, width = _x(cell.column.left), CHARACTER_PX * cell.column.width
+    x = _x(cell.column.left)
+    width = CHARACTER_PX * cell.column.width
     is_committed = cell.last <= server.known_committed
     is_solid = is_committed and cell.is_entry and fate is not Fate.SKIPPED
     ink = INK

@@ -51,7 +51,8 @@ def fold_reasons(view: ClusterView, messages: Iterable[MessageSent]) -> dict[int
 
 def why_outdated(view: ClusterView, sent: MessageSent) -> str:
     """How a message is behind its receiver or its election, or ""."""
-    message, receiver = sent.message, view.servers.get(sent.target)
+    message = sent.message
+    receiver = view.servers.get(sent.target)
     # their terms decide nothing alone
     if receiver is None or isinstance(
         message, ClientRequest | ClientReply | PreVote | PreVoteReply
@@ -77,7 +78,8 @@ def why_outdated(view: ClusterView, sent: MessageSent) -> str:
 
 def why_blocked(view: ClusterView, sent: MessageSent) -> str:
     """Why a message would be lost if it arrived now, or ""."""
-    receiver, link = view.servers.get(sent.target), view.links.get((sent.source, sent.target))
+    receiver = view.servers.get(sent.target)
+    link = view.links.get((sent.source, sent.target))
     if receiver and not receiver.alive:
         return RECEIVER_DOWN
     return LINK_CUT if link and not link.up else ""

@@ -85,7 +85,8 @@ def narration_of(frame: Frame) -> Narration:
     position = narrated_position(frame)
     if not position:
         return beginning(frame.view)
-    at_ms, failure = frame.trace[position - 1].at_ms, frame.check_report.failure
+    at_ms = frame.trace[position - 1].at_ms
+    failure = frame.check_report.failure
     if failure and (cause := failure.cause) and cause.servers and cause.at_ms == at_ms:
         return Narration(clip(f"{cause.sentence}.", LONGEST), cause.servers)
     begin = frame.trace.position_before(at_ms)

@@ -63,7 +63,9 @@ class Overview:
             else None
         )
         if led_term is not None:
-            led_term.leader, led_term.led_ms, led_term.until_ms = event.server, event.at_ms, None
+            led_term.leader = event.server
+            led_term.led_ms = event.at_ms
+            led_term.until_ms = None
             self._leading[event.server] = led_term
 
 

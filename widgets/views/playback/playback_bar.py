@@ -109,7 +109,8 @@ class PlaybackBar(View, PlayerTraits):
         overview.follow(frame.trace, frame.end_ms)
         if frame.lab.playing and overview is self._latest and frame.number < self._next_number:
             return
-        self._latest, self._next_number = overview, frame.number + FRAMES_PER_OVERVIEW
+        self._latest = overview
+        self._next_number = frame.number + FRAMES_PER_OVERVIEW
         faults = frame.notable_events.between(0.0, frame.end_ms, "fault", MAX_FAULTS)
         self.overview = dict(overview_state(frame.trace, overview, faults, frame.check_report))
 
@@ -166,7 +167,8 @@ class PlaybackBar(View, PlayerTraits):
     def _on_message(self, widget: object, content: object, buffers: object) -> None:
         match content:
             case {"type": "ConfirmFrame", "frame": int(number), **details}:
-                self._confirmed, self._silence_s = number, 0
+                self._confirmed = number
+                self._silence_s = 0
                 if isinstance(draw_ms := details.get("draw_ms"), int | float):
                     self._draw_s = draw_ms / 1000
                 if self._player is not None:

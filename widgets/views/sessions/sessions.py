@@ -123,10 +123,8 @@ def lease(view: ClusterView, leader: ServerView | None) -> LeaseState | None:
         or leader.lease_until_ms is None
     ):
         return None
-    left_ms, whole_ms = (
-        max(0.0, leader.lease_until_ms - view.at_ms),
-        leader.lease_until_ms - leader.quorum_heard_ms,
-    )
+    left_ms = max(0.0, leader.lease_until_ms - view.at_ms)
+    whole_ms = leader.lease_until_ms - leader.quorum_heard_ms
     return {
         "leader": leader.id,
         "left_ms": left_ms,

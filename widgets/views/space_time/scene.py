@@ -78,7 +78,8 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
 
     It ends early after MAX_MESSAGES, and has the first MAX_EVENT_POINTS other events.
     """
-    start, end = trace.position_at(from_ms), trace.position_at(to_ms)
+    start = trace.position_at(from_ms)
+    end = trace.position_at(to_ms)
     view = trace.view_after(start)
     hidden = hidden_events(view)
     sent = {number: (BEFORE, event) for number, event in view.messages.items()}

@@ -66,7 +66,8 @@ def span_for(trace: Trace, now_ms: float) -> float:
 
 def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
     """A message in flight ends where it is expected now, and a held one where it is held."""
-    end_ms, way = flight.end_ms, flight.way
+    end_ms = flight.end_ms
+    way = flight.way
     if flight.ended_at is None and flight.id in view.messages:
         end_ms = view.messages[flight.id].deliver_at_ms
         if flight.id in view.held_ms:

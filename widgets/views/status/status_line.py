@@ -29,11 +29,9 @@ class StatusLine(View):
 
 
 def status_state(frame: Frame) -> StatusState:
-    fork, status, finding = (
-        frame.lab.fork_progress,
-        cluster_status(frame.view),
-        finding_text(frame.check_report, frame.lab.notice),
-    )
+    fork = frame.lab.fork_progress
+    status = cluster_status(frame.view)
+    finding = finding_text(frame.check_report, frame.lab.notice)
     # the line may stand above the other run
     whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
     return {

@@ -29,7 +29,8 @@ class KvTable(View):
     _css = read_assets("js/server_rows.css", "views/stores/kv_table.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
-        self._keys, self._skip = StoreKeys(), 0
+        self._keys = StoreKeys()
+        self._skip = 0
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:

@@ -6,7 +6,8 @@ from widgets.text.format import fit
 from widgets.views.log.log_svg import CHARACTER_PX, HEAD_PX, ROW_PX, rows_height
 from widgets.views.svg import BAD, INK, SOFT, box, faded, picture, text
 
-NAME_PX, WIDTH = 60, 410
+NAME_PX = 60
+WIDTH = 410
 PLAIN = "#f1f3f5"
 FILLS: dict[Condition, str] = {"stale": "#e69f0044", "diverged": f"{BAD}55"}
 INKS: dict[Condition, str] = {"behind": SOFT, "crashed": SOFT, "diverged": BAD}

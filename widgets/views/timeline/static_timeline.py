@@ -10,7 +10,9 @@ from widgets.models.timeline import GLYPHS, LOOKS, Bar, Drawing, Point
 from widgets.palette import term_colours
 from widgets.views.svg import BAD, INK, SOFT, attributes, box, picture, text
 
-WIDTH, LEFT, AXIS = 1_120, 58, 16
+WIDTH = 1_120
+LEFT = 58
+AXIS = 16
 LETTER = 6.8
 TICKS = 5
 
@@ -23,7 +25,8 @@ class StaticTimeline:
     """Paints one window of time."""
 
     def __init__(self, begin_ms: float, end_ms: float) -> None:
-        self._begin_ms, self._end_ms = begin_ms, end_ms
+        self._begin_ms = begin_ms
+        self._end_ms = end_ms
 
     def svg(self, drawing: Drawing) -> str:
         """The whole picture, with the names of the lanes at the left and the time below."""
@@ -46,7 +49,8 @@ class StaticTimeline:
         return bar.begin_ms <= self._end_ms and (bar.end_ms is None or bar.end_ms >= self._begin_ms)
 
     def _bar(self, bar: Bar) -> Iterator[str]:
-        x, width = self._x(bar.begin_ms), max(self._x(bar.end_ms) - self._x(bar.begin_ms), 1)
+        x = self._x(bar.begin_ms)
+        width = max(self._x(bar.end_ms) - self._x(bar.begin_ms), 1)
         shape = box(x, bar.top, width, bar.height, **paint(bar.look, bar.term))
         yield f"<g><title>{escape(bar.title)}</title>{shape}</g>"
         label = next((label for label in bar.labels if len(label) * LETTER + 10 < width), "")

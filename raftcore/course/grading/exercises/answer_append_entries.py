@@ -23,7 +23,8 @@ def has_other_previous_entry(call: RecordedCall) -> bool:
 
 def has_conflict(call: RecordedCall) -> bool:
     """Whether a new entry's term differs from that of the follower's entry at the same index."""
-    log, request = call.me.log, call.request
+    log = call.me.log
+    request = call.request
     new = enumerate(request.entries, request.prev_log_index + 1)
     return any(index <= log.last_index and not log.has(index, entry.term) for index, entry in new)
 

@@ -17,7 +17,8 @@ def is_counted(call: RecordedCall) -> bool:
 
 
 def is_new_vote(call: RecordedCall) -> bool:
-    me, reply = call.me, call.request
+    me = call.me
+    reply = call.request
     return bool(
         me.role is CANDIDATE
         and reply.term == me.current_term

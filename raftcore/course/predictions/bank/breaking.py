@@ -90,10 +90,8 @@ def harm_of_bug(run: Cluster) -> Answer:
     )
 
 
-SAFETY, AVAILABILITY = (
-    "safety: something wrong happens",
-    "only availability: nothing happens any more",
-)
+SAFETY = "safety: something wrong happens"
+AVAILABILITY = "only availability: nothing happens any more"
 
 
 @question("Does this mistake break safety, or only availability?", lab=10, start=with_bug)

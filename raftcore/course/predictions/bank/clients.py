@@ -59,7 +59,8 @@ def stale_read(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this question needs an old leader that missed the new leader's write to x"
         )
-    old, new = leaders[0], leaders[-1]
+    old = leaders[0]
+    new = leaders[-1]
     read = run.submit("C1", Get("x"), through=old.id)
     run.run_for(250)
     right = read.answer.value or NOTHING if read.answer is not None else NOTHING
@@ -107,7 +108,8 @@ def retried_append(run: Cluster) -> Answer:
     if leader.kv_store.get("log") != "ab" or "C1" not in run.view.pending:
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
     run.run_for(600)
-    right, sessions = run.view.servers[leader.id].kv_store["log"], run.config.client_sessions
+    right = run.view.servers[leader.id].kv_store["log"]
+    sessions = run.config.client_sessions
     why = {
         "ab": (
             "Nothing tells the servers that this is the same command, so they carry it out again."
@@ -149,7 +151,8 @@ def entries_of_reads(run: Cluster) -> Answer:
     for _ in range(3):
         client.get("x")
     leader = leader_of(run)
-    right, mode = leader.log.last_index, run.config.reads
+    right = leader.log.last_index
+    mode = run.config.reads
     mistakes = {
         before: "With this configuration, reads are entries just like writes.",
         before + 3: "These reads change nothing, and need no entry.",
@@ -186,7 +189,8 @@ def skewed_lease(seed: int) -> Cluster:
 @question("Will the old leader answer with an old value?", lab=9, start=skewed_lease)
 def slow_clock(run: Cluster) -> Answer:
     """A lease is safe whatever the clocks do, or a wrong clock always breaks it."""
-    new, view = latest_leader(run), run.view
+    new = latest_leader(run)
+    view = run.view
     old = next(
         (server for server in view.servers.values() if (new.id, server.id) in view.cut_ms), None
     )
@@ -230,7 +234,9 @@ def random_history(random: Random) -> list[Operation]:
     writes = random.sample(range(5), 2)
     operations = []
     for number, (one, other) in enumerate(times):
-        client, began, ended = f"C{number + 1}", float(min(one, other)), float(max(one, other))
+        client = f"C{number + 1}"
+        began = float(min(one, other))
+        ended = float(max(one, other))
         if number in writes:
             operations.append(
                 Operation(client, Set("x", str(writes.index(number) + 1)), began, ended, ok=True)

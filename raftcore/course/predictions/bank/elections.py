@@ -29,8 +29,10 @@ NOBODY = "nobody in this term"
 
 def leader_crashed(seed: int) -> Cluster:
     """The leader has crashed. One to three timers expire less than a message delay apart."""
-    cluster, random = just_crashed(seed), Random(seed)
-    followers, close = running(cluster.view), random.randint(1, 3)
+    cluster = just_crashed(seed)
+    random = Random(seed)
+    followers = running(cluster.view)
+    close = random.randint(1, 3)
     random.shuffle(followers)
     cluster.set_timers(
         {name: 50.0 + place * (4 if place < close else 30) for place, name in enumerate(followers)}
@@ -49,7 +51,8 @@ def just_crashed(seed: int) -> Cluster:
 
 def several_crashed(seed: int) -> Cluster:
     """The leader has crashed, and before it one or more followers; a majority still runs."""
-    cluster, random = led_cluster(seed, sizes=(5, 6, 7, 8)), Random(seed)
+    cluster = led_cluster(seed, sizes=(5, 6, 7, 8))
+    random = Random(seed)
     crash_some(cluster, (len(cluster.server_ids) - 1) // 2 - 1, random)
     assert cluster.leader is not None
     cluster.crash(cluster.leader)
@@ -62,11 +65,13 @@ def several_crashed(seed: int) -> Cluster:
 def next_candidates(run: Cluster) -> Answer:
     """All do, one after the other, or always only the first."""
     require_no_leader(run)
-    names, (shortest_ms, longest_ms) = running(run.view), run.config.delay_ms
+    names = running(run.view)
+    shortest_ms, longest_ms = run.config.delay_ms
     if len(names) < 2:
         raise UnsuitableRun("this question needs at least two running servers")
     facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
-    term, begin = max(run.view.servers[name].current_term for name in names) + 1, len(run.trace)
+    term = max(run.view.servers[name].current_term for name in names) + 1
+    begin = len(run.trace)
     run.run_until(lambda view: any(server.current_term >= term for server in view.servers.values()))
     run.run_for(100)
     votes = {
@@ -104,7 +109,8 @@ def next_election(run: Cluster) -> Answer:
     lengths = {name: (timer[0], timer[1] - timer[0]) for name, timer in timers.items() if timer}
     now_ms = run.now_ms
     run.run_until(campaigning)
-    first, right = campaigning(run.view)[0], round(run.now_ms)
+    first = campaigning(run.view)[0]
+    right = round(run.now_ms)
     run.run_for(100)
     shortest = min(length for _, length in lengths.values())
     mistakes = {
@@ -134,7 +140,8 @@ def next_election(run: Cluster) -> Answer:
 def votes_needed(run: Cluster) -> Answer:
     """A majority of the servers that still run is enough."""
     require_no_leader(run)
-    size, alive = len(run.view.configuration.all_voters), len(running(run.view))
+    size = len(run.view.configuration.all_voters)
+    alive = len(running(run.view))
     winner = elect_next(run)
     counted = [
         event for event in run.trace if isinstance(event, VoteCounted) and not event.pre_vote
@@ -206,7 +213,8 @@ def _two_candidates(
 def winner_of_term(run: Cluster) -> Answer:
     """The candidate with the most votes wins, even without a majority."""
     require_no_leader(run)
-    votes, size = voters_of(run.view), len(run.view.configuration.all_voters)
+    votes = voters_of(run.view)
+    size = len(run.view.configuration.all_voters)
     term = max(server.current_term for server in run.view.servers.values())
     candidates = sorted({name for name in votes.values() if name})
     counts = {name: [*votes.values()].count(name) for name in candidates}

@@ -41,7 +41,8 @@ def timers_and_logs(seed: int) -> Cluster:
 def next_leader(run: Cluster) -> Answer:
     """Whoever starts the first election wins it."""
     require_no_leader(run)
-    before, facts = run.view, timers_text(run.view)
+    before = run.view
+    facts = timers_text(run.view)
     right = elect_next(run).id
     run.run_for(100)
     why = {name: votes_text(before, name) for name in running(before) if name != right}
@@ -63,10 +64,8 @@ def next_leader(run: Cluster) -> Answer:
 def next_term(run: Cluster) -> Answer:
     """The term grows by one for each leader, not for each election."""
     require_no_leader(run)
-    facts, latest = (
-        timers_text(run.view),
-        max(server.current_term for server in run.view.servers.values()),
-    )
+    facts = timers_text(run.view)
+    latest = max(server.current_term for server in run.view.servers.values())
     begun = [
         server
         for server in run.view.servers.values()
@@ -97,7 +96,8 @@ def next_term(run: Cluster) -> Answer:
 def outage(run: Cluster) -> Answer:
     """The next leader takes over as soon as the first election timer runs out."""
     require_no_leader(run)
-    facts, begin_ms = timers_text(run.view), run.now_ms
+    facts = timers_text(run.view)
+    begin_ms = run.now_ms
     run.run_until(campaigning)
     candidate_ms = run.now_ms - begin_ms
     elect_next(run)
@@ -123,7 +123,8 @@ def outage(run: Cluster) -> Answer:
 
 def half_replicated(seed: int) -> Cluster:
     """The leader has crashed after its newest entry had reached some followers."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster)
     others = [name for name in cluster.server_ids if name != leader.id]
     for name in random.sample(others, random.randint(0, 4)):
@@ -215,7 +216,8 @@ def accepting(run: Cluster) -> Answer:
     command = Set("asked", "1")
     accepted = []
     for name in running(run.view):
-        trial, begin = run.fork(), len(run.trace)
+        trial = run.fork()
+        begin = len(run.trace)
         trial.submit(free_client(trial.view), command, through=name)
         trial.run_for(2 * trial.config.delay_ms[1])
         added = [event for event in trial.trace[begin:] if isinstance(event, EntriesAppended)]

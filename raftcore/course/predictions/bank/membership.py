@@ -48,7 +48,8 @@ def grown(seed: int) -> Cluster:
 def new_majority(run: Cluster) -> Answer:
     """The majority stays what it was when the cluster was created."""
     leader_of(run)
-    now, first = run.view.configuration, run.scenario.size
+    now = run.view.configuration
+    first = run.scenario.size
     if now.is_joint or len(now.voters) == first:
         raise UnsuitableRun(
             "this question needs a completed membership change: cluster.add_server(), and then "
@@ -67,7 +68,8 @@ def new_majority(run: Cluster) -> Answer:
         if other == name or leader.progress[other].match_index >= index
     ]
     run.run_for(100)
-    right, size = len(holders), len(now.voters)
+    right = len(holders)
+    size = len(now.voters)
     mistakes = {
         majority(first): (
             f"That was a majority of the {first} servers that the cluster started with."
@@ -92,7 +94,8 @@ def new_majority(run: Cluster) -> Answer:
 
 def crashes_tolerated(cluster: Cluster) -> int:
     """How many servers can crash, one after the other, until no command can be committed."""
-    trial, crashed = cluster.fork(), 0
+    trial = cluster.fork()
+    crashed = 0
     while commit_command(trial) is not None:
         trial.crash(
             next(name for name in running(trial.view) if name in trial.view.configuration.voters)
@@ -109,7 +112,8 @@ def crashes_tolerated(cluster: Cluster) -> int:
 def one_more_server(run: Cluster) -> Answer:
     """Each additional server makes the cluster survive one more crash."""
     leader_of(run)
-    before, size = crashes_tolerated(run), len(run.view.configuration.voters)
+    before = crashes_tolerated(run)
+    size = len(run.view.configuration.voters)
     run.add_server()
     run.run_for(700)
     right = crashes_tolerated(run)
@@ -162,10 +166,8 @@ def completes(run: Cluster) -> Answer:
             "this question needs a membership change in its joint phase: run until "
             "view.configuration.is_joint"
         )
-    alive, down = (
-        running(run.view),
-        [name for name, server in run.view.servers.items() if not server.alive],
-    )
+    alive = running(run.view)
+    down = [name for name, server in run.view.servers.items() if not server.alive]
     groups = {"the old voters": configuration.voters, "the new ones": configuration.next_voters}
     lacking = [
         text
@@ -242,7 +244,8 @@ def new_configuration(run: Cluster) -> Answer:
 
 def leaves(seed: int) -> Cluster:
     """The leader or a follower is about to be removed."""
-    cluster, random = led_cluster(seed, sizes=(3, 4, 5)), Random(seed)
+    cluster = led_cluster(seed, sizes=(3, 4, 5))
+    random = Random(seed)
     leader = leader_of(cluster).id
     others = [name for name in cluster.server_ids if name != leader]
     cluster.remove_server(random.choice([leader, random.choice(others)]))
@@ -307,7 +310,8 @@ def removes_itself(run: Cluster) -> Answer:
     begin = len(run.trace)
     run.remove_server(leader)
     run.run_until(lambda view: view.leader not in (leader, None))
-    events, index = run.trace[begin:], run.view.servers[leader].configuration_index
+    events = run.trace[begin:]
+    index = run.view.servers[leader].configuration_index
     own = [event for event in events if isinstance(event, ServerEvent) and event.server == leader]
     times = {
         WITHOUT[0]: next(
@@ -349,7 +353,8 @@ def removes_itself(run: Cluster) -> Answer:
 
 def maybe_reachable(seed: int) -> Cluster:
     """A follower is crashed, cut off, behind, or healthy."""
-    cluster, random = led_cluster(seed, sizes=(3, 5)), Random(seed)
+    cluster = led_cluster(seed, sizes=(3, 5))
+    random = Random(seed)
     leader = leader_of(cluster).id
     target = random.choice([name for name in cluster.server_ids if name != leader])
     trouble = random.choice(["none", "behind", "crashed", "cut off"])
@@ -372,7 +377,8 @@ def transfer(run: Cluster) -> Answer:
     )
     if started is None or leader_of(run).transfer is None:
         raise UnsuitableRun("no transfer is in progress; start one: cluster.transfer_leadership(…)")
-    target, leader = run.view.servers[started.target], leader_of(run)
+    target = run.view.servers[started.target]
+    leader = leader_of(run)
     begin = len(run.trace)
     run.run_for(700)
     done = any(isinstance(event, TransferEnded) and event.done for event in run.trace[begin:])

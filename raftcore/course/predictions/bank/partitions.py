@@ -31,7 +31,8 @@ NONE = "none of them"
 
 def partitioned(seed: int) -> Cluster:
     """The network has just split into two or three groups."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     names = random.sample(cluster.server_ids, 5)
     sizes = random.choice([(2, 3), (1, 4), (2, 2, 1), (1, 3, 1)])
     ends = [sum(sizes[: place + 1]) for place in range(len(sizes))]
@@ -53,7 +54,8 @@ def working_group(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "all running servers can communicate; split them first: cluster.partition(…)"
         )
-    size, leader = len(run.view.configuration.all_voters), run.leader
+    size = len(run.view.configuration.all_voters)
+    leader = run.leader
     run.run_for(700)
     committed = commit_command(run)
     texts = {join_with_and(group): group for group in groups}
@@ -104,7 +106,9 @@ def leaders_after_split(run: Cluster) -> Answer:
     )
 
 
-STORES, COMMITS, REFUSES = "it is stored, but not committed", "it is committed", "it is refused"
+STORES = "it is stored, but not committed"
+COMMITS = "it is committed"
+REFUSES = "it is refused"
 
 
 def leader_partitioned(seed: int) -> Cluster:
@@ -126,7 +130,8 @@ def leader_partitioned(seed: int) -> Cluster:
 )
 def command_for_old_leader(run: Cluster) -> Answer:
     """A leader that lost its majority refuses commands, or commits them in its own group."""
-    view, command = run.view, Set("asked", "1")
+    view = run.view
+    command = Set("asked", "1")
     first = next(
         (
             event.server
@@ -149,7 +154,8 @@ def command_for_old_leader(run: Cluster) -> Answer:
     stored = next(
         (event.first_index for event in added if event.entries[-1].command == command), None
     )
-    server, size = run.view.servers[first], len(view.configuration.all_voters)
+    server = run.view.servers[first]
+    size = len(view.configuration.all_voters)
     right = REFUSES if stored is None else COMMITS if server.commit_index >= stored else STORES
     reach = f"{first} reaches {len(group)} of {size} servers, itself included"
     why = {
@@ -174,7 +180,8 @@ def command_for_old_leader(run: Cluster) -> Answer:
 
 def two_sides(seed: int) -> Cluster:
     """An old leader has entries that it can't commit, and the majority has another leader."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster).id
     others = [name for name in cluster.server_ids if name != leader]
     cluster.partition([leader, *random.sample(others, random.randint(0, 1))])
@@ -194,7 +201,8 @@ def removed_entries(run: Cluster) -> Answer:
             "this question needs two leaders: cut off the leader, "
             "and wait until the others elect a new one"
         )
-    old, new = leaders[0], leaders[-1]
+    old = leaders[0]
+    new = leaders[-1]
     run.heal()
     begin = len(run.trace)
     run.run_for(400)
@@ -257,8 +265,10 @@ def overtaken(seed: int) -> Cluster:
 
     The leader can reach one more server, but the others have already elected a new leader.
     """
-    cluster, random = led_cluster(seed), Random(seed)
-    leader, length = leader_of(cluster).id, leader_of(cluster).log.last_index
+    cluster = led_cluster(seed)
+    random = Random(seed)
+    leader = leader_of(cluster).id
+    length = leader_of(cluster).log.last_index
     receiver, late, *others = random.sample(
         [name for name in cluster.server_ids if name != leader], 4
     )
@@ -286,7 +296,8 @@ def late_commitment(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this question needs two leaders, and an entry that the old one has not committed"
         )
-    old, new = leaders[0], leaders[-1]
+    old = leaders[0]
+    new = leaders[-1]
     reached = join_with_and(
         name
         for group in running_groups(run.view)

@@ -70,7 +70,8 @@ def persistent_state(run: Cluster) -> Answer:
 
 def maybe_compacted(seed: int) -> Cluster:
     """Some servers have taken a snapshot, and then more was committed."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     for name in random.sample(cluster.server_ids, 3):
         cluster.take_snapshot(name)
     for number in range(random.randint(1, 3)):
@@ -118,7 +119,8 @@ def volatile_commit_index(run: Cluster) -> Answer:
 
 def still_writing(seed: int) -> Cluster:
     """The leader's disk is slow, and it has entries that are not written yet."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster)
     cluster.set_disk(leader.id, sync_ms=200)
     for number in range(random.randint(1, 4)):
@@ -134,7 +136,8 @@ def still_writing(seed: int) -> Cluster:
 def synced_entries(run: Cluster) -> Answer:
     """Whatever a server has written is on its disk."""
     leader = latest_leader(run)
-    right, length = leader.synced_index, leader.log.last_index
+    right = leader.synced_index
+    length = leader.log.last_index
     run.crash(leader.id)
     run.run_for(50)
     run.restart(leader.id)
@@ -169,7 +172,8 @@ SLOW_MS = 100.0
 
 
 def slow_disks(seed: int) -> Cluster:
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     for name in random.sample(cluster.server_ids, random.randint(1, 4)):
         cluster.set_disk(name, sync_ms=SLOW_MS)
     return cluster

@@ -82,10 +82,12 @@ def any_size(seed: int) -> Cluster:
 )
 def messages_of_command(run: Cluster) -> Answer:
     """One message for each server is enough."""
-    leader, size = leader_of(run), len(run.view.servers)
+    leader = leader_of(run)
+    size = len(run.view.servers)
     if len(running(run.view)) < size:
         raise UnsuitableRun("this question needs a cluster in which all servers are running")
-    begin, committed = len(run.trace), commit_command(run)
+    begin = len(run.trace)
+    committed = commit_command(run)
     run.run_for(3 * run.config.delay_ms[1])
     sent = [event for event in run.trace[begin:] if isinstance(event, MessageSent)]
     index = committed[1] if committed else 0
@@ -125,7 +127,9 @@ def other_heartbeats(seed: int) -> Cluster:
 @question("How many messages does an idle leader send in a second?", lab=11, start=other_heartbeats)
 def idle_messages(run: Cluster) -> Answer:
     """A leader without commands sends nothing, or one message for all followers."""
-    leader, size, interval_ms = leader_of(run), len(run.view.servers), run.config.heartbeat_ms
+    leader = leader_of(run)
+    size = len(run.view.servers)
+    interval_ms = run.config.heartbeat_ms
     begin = len(run.trace)
     run.run_for(1_000)
     right = sum(
@@ -154,7 +158,8 @@ def idle_messages(run: Cluster) -> Answer:
 
 
 def some_down(seed: int) -> Cluster:
-    cluster, random = led_cluster(seed, sizes=(5, 6, 7)), Random(seed)
+    cluster = led_cluster(seed, sizes=(5, 6, 7))
+    random = Random(seed)
     crash_some(cluster, random.randint(1, 2), random)
     return cluster
 
@@ -163,7 +168,9 @@ def some_down(seed: int) -> Cluster:
 def rows_in_log(run: Cluster) -> Answer:
     """The log is one table, in which each command has one row."""
     leader_of(run)
-    alive, size, committed = len(running(run.view)), len(run.view.servers), commit_command(run)
+    alive = len(running(run.view))
+    size = len(run.view.servers)
+    committed = commit_command(run)
     if committed is None:
         raise UnsuitableRun(
             "in this cluster no command can be committed; restart servers or heal links first"
@@ -197,9 +204,11 @@ def rows_in_elections(run: Cluster) -> Answer:
     require_no_leader(run)
     facts = timers_text(run.view)
     run.run_until(lambda view: view.leader is not None)
-    leader, table = run.view.leaders[0], run.recording.elections
+    leader = run.view.leaders[0]
+    table = run.recording.elections
     run.run_for(100)
-    right, lost = len(table), int(table["winner"].isna().sum())
+    right = len(table)
+    lost = int(table["winner"].isna().sum())
     mistakes = {
         right - lost: "Elections without a winner have a row too.",
         leader.current_term: "That is the leader's term. The run began in a term later than 0.",

@@ -29,14 +29,16 @@ from raftcore.vocabulary.quorum import majority
 
 
 def some_crashed(seed: int) -> Cluster:
-    cluster, random = led_cluster(seed, sizes=(4, 5, 6, 7)), Random(seed)
+    cluster = led_cluster(seed, sizes=(4, 5, 6, 7))
+    random = Random(seed)
     size = len(cluster.server_ids)
     crash_some(cluster, random.randint(1, (size - 1) // 2), random)
     return cluster
 
 
 def many_crashed(seed: int) -> Cluster:
-    cluster, random = led_cluster(seed, sizes=(4, 5, 6, 7)), Random(seed)
+    cluster = led_cluster(seed, sizes=(4, 5, 6, 7))
+    random = Random(seed)
     crash_some(cluster, random.randint(1, len(cluster.server_ids) - 1), random)
     return cluster
 
@@ -49,7 +51,8 @@ def many_crashed(seed: int) -> Cluster:
 def copies_needed(run: Cluster) -> Answer:
     """All servers must store it, or a majority of the running ones."""
     leader_of(run)
-    size, alive = len(run.view.configuration.all_voters), len(running(run.view))
+    size = len(run.view.configuration.all_voters)
+    alive = len(running(run.view))
     committed = commit_command(run)
     if committed is None:
         raise UnsuitableRun(
@@ -84,7 +87,8 @@ def crashes_left(run: Cluster) -> Answer:
     majority smaller.
     """
     leader = leader_of(run).id
-    size, alive = len(run.view.configuration.all_voters), running(run.view)
+    size = len(run.view.configuration.all_voters)
+    alive = running(run.view)
     right = -1
     for name in [*(other for other in alive if other != leader), leader]:
         if commit_command(run) is None:
@@ -121,7 +125,8 @@ def crashes_left(run: Cluster) -> Answer:
 def is_answered(run: Cluster) -> Answer:
     """One missing server stops the cluster, or a single leader can go on alone."""
     latest_leader(run)
-    size, alive = len(run.view.configuration.all_voters), len(running(run.view))
+    size = len(run.view.configuration.all_voters)
+    alive = len(running(run.view))
     is_committed = commit_command(run) is not None
     return yes_or_no(
         is_committed,
@@ -191,7 +196,8 @@ def fate_of_a_command(run: Cluster) -> Answer:
         )
     _, index = committed
     run.run_for(3 * run.config.heartbeat_ms)
-    needed, events = majority(len(run.view.servers)), run.trace[begin:]
+    needed = majority(len(run.view.servers))
+    events = run.trace[begin:]
     stored = [
         event.at_ms for event in events if isinstance(event, Synced) and event.last_index >= index
     ]
@@ -215,7 +221,8 @@ def fate_of_a_command(run: Cluster) -> Answer:
 
 def two_writes(seed: int) -> Cluster:
     """Two clients have written the same key, and the leader has stored both commands."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster)
     one, other = random.sample(range(10, 100), 2)
     for client, value in random.sample([("C1", one), ("C2", other)], 2):
@@ -308,7 +315,8 @@ def losers(run: Cluster) -> Answer:
 
 def held_copy(seed: int) -> Cluster:
     """A follower is about to receive entries once more, after the entries that follow them."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster).id
     follower = random.choice([name for name in cluster.server_ids if name != leader])
     cluster.submit("C1", f"SET x {random.randint(10, 99)}", through=leader)
@@ -341,12 +349,11 @@ def after_old_message(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this question needs a held AppendEntries that carries entries: cluster.hold_message(…)"
         )
-    message, target = sent.message, sent.target
+    message = sent.message
+    target = sent.target
     assert isinstance(message, AppendEntries)
-    before, last = (
-        run.view.servers[target].log.last_index,
-        message.prev_log_index + len(message.entries),
-    )
+    before = run.view.servers[target].log.last_index
+    last = message.prev_log_index + len(message.entries)
     run.release_message(sent.id)
     run.run_for(1)
     right = run.view.servers[target].log.last_index

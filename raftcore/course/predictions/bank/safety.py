@@ -44,7 +44,8 @@ def elected(run: Cluster, name: ServerId) -> Cluster:
 
     It becomes the leader if it can.
     """
-    trial, longest_ms = run.fork(), run.config.election_timeout_ms[1]
+    trial = run.fork()
+    longest_ms = run.config.election_timeout_ms[1]
     # until nobody believes any more that a leader may still be alive (thesis 4.2.3)
     for _ in range(3):
         trial.set_timers(dict.fromkeys(with_timer(trial.view), longest_ms))
@@ -74,7 +75,8 @@ def can_win(run: Cluster, name: ServerId) -> bool:
 
 
 def votes_text(view: ClusterView, name: ServerId) -> str:
-    candidate, voters = view.servers[name], view.configuration.all_voters
+    candidate = view.servers[name]
+    voters = view.configuration.all_voters
     if not candidate.alive or candidate.paused:
         return (
             f"{name} is {'paused' if candidate.alive else 'crashed'}, so it can't become a "
@@ -159,7 +161,8 @@ def voters(run: Cluster) -> Answer:
 def _vote_text(
     name: ServerId, candidate: ServerId, logs: Mapping[ServerId, tuple[Term, Index]]
 ) -> str:
-    (term, index), (other_term, other_index) = logs[name], logs[candidate]
+    term, index = logs[name]
+    other_term, other_index = logs[candidate]
     if not index:
         return f"The log of {name} is empty, so no log is behind it."
     if term != other_term:
@@ -235,7 +238,8 @@ def _with_majority(seed: int, can_be_lost: bool) -> Cluster:
 def lasting_entries(run: Cluster) -> Answer:
     """An entry that a majority has is safe."""
     require_no_leader(run)
-    right, on_majority = safe_index(run), majority_index(run.view)
+    right = safe_index(run)
+    on_majority = majority_index(run.view)
     longest = max(server.log.last_index for server in run.view.servers.values())
     run.run_for(600)
     mistakes = {
@@ -266,10 +270,8 @@ def figure_8(run: Cluster) -> Answer:
     index = majority_index(run.view)
     if not index:
         raise UnsuitableRun("in this cluster no entry is on a majority of the logs")
-    owners, winners = (
-        holders(run.view, index),
-        [name for name in running(run.view) if can_win(run, name)],
-    )
+    owners = holders(run.view, index)
+    winners = [name for name in running(run.view) if can_win(run, name)]
     if not winners:
         raise UnsuitableRun("in this cluster nobody can win an election")
     can_be_lost = safe_index(run) < index
@@ -325,7 +327,8 @@ def one_log(seed: int) -> Cluster:
 )
 def impossible_log(run: Cluster) -> Answer:
     """Every term must appear in a log, or terms may come in any order."""
-    random, options = Random(run.scenario.seed), set[str]()
+    random = Random(run.scenario.seed)
+    options = set[str]()
     while len(options) < 3:
         options.add(any_log(random))
     wrong = " ".join(random.sample(words := any_log(random).split(), len(words)))
@@ -352,7 +355,9 @@ def impossible_log(run: Cluster) -> Answer:
 def unmatched_log(run: Cluster) -> Answer:
     """Two logs may have the same entry somewhere, and different ones before it."""
     own = " ".join(str(entry.term) for entry in run.view.servers["S1"].log)
-    random, options, wrong = Random(run.scenario.seed), set[str](), ""
+    random = Random(run.scenario.seed)
+    options = set[str]()
+    wrong = ""
     for log in (any_log(random) for _ in range(1_000)):
         if impossible({"S1": own, "S2": log}):
             wrong = wrong or log

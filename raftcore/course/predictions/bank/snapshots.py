@@ -14,7 +14,8 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 def follower_behind(seed: int) -> Cluster:
     """A follower has missed a few commands or many, and the leader has taken its first snapshot."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster).id
     absent = random.choice([name for name in cluster.server_ids if name != leader])
     seen = random.choice([0, 1, 5, 6])
@@ -31,7 +32,8 @@ def follower_behind(seed: int) -> Cluster:
     return cluster
 
 
-ENTRIES, SNAPSHOT = "the entries that it lacks", "its snapshot"
+ENTRIES = "the entries that it lacks"
+SNAPSHOT = "its snapshot"
 
 
 @question("What will the leader send to the server that returns?", lab=7, start=follower_behind)
@@ -39,7 +41,8 @@ def entries_or_snapshot(run: Cluster) -> Answer:
     """A server that was away always gets a snapshot, or always the missing entries."""
     leader = leader_of(run)
     behind = min(running(run.view), key=lambda name: run.view.servers[name].log.last_index)
-    last, covered = run.view.servers[behind].log.last_index, leader.log.base_index
+    last = run.view.servers[behind].log.last_index
+    covered = leader.log.base_index
     begin = len(run.trace)
     run.run_for(400)
     received = [
@@ -80,7 +83,8 @@ def entries_or_snapshot(run: Cluster) -> Answer:
 
 def uncompacted(seed: int) -> Cluster:
     """The leader has committed entries, and maybe some that it can't commit."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster).id
     stuck = random.randint(0, 3)
     if stuck:
@@ -153,7 +157,8 @@ def who_compacts(run: Cluster) -> Answer:
 
 def overwritten_keys(seed: int) -> Cluster:
     """Clients have written a few keys again and again, and removed some."""
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     for _ in range(random.randint(4, 7)):
         key = random.choice("abc")
         cluster.client("C1").run(
@@ -179,10 +184,8 @@ def keys_in_snapshot(run: Cluster) -> Answer:
             'this question needs a cluster with a few keys: cluster.client("C1").set("x", "1")'
         )
     run.run_for(50)
-    right, commands = (
-        len(snapshot.kv_store),
-        [entry.command for entry in leader.log if entry.command is not None],
-    )
+    right = len(snapshot.kv_store)
+    commands = [entry.command for entry in leader.log if entry.command is not None]
     keys = {getattr(command, "key", None) for command in commands} - {None}
     mistakes = {
         len(commands): "That is the number of commands. Only their result is saved.",
@@ -205,7 +208,8 @@ def compacted_server(seed: int) -> Cluster:
 
     Then it was cut off, and maybe missed a command. The leader has crashed.
     """
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster = led_cluster(seed)
+    random = Random(seed)
     leader = leader_of(cluster).id
     compacted = random.choice([name for name in cluster.server_ids if name != leader])
     cluster.take_snapshot(compacted)
@@ -233,7 +237,8 @@ def empty_log_wins(run: Cluster) -> Answer:
     wins = can_win(run, compacted.id)
     set_order(run, [compacted.id])
     run.run_for(300)
-    covered, longest = compacted.log.last_index, max(server.log.last_index for server in servers)
+    covered = compacted.log.last_index
+    longest = max(server.log.last_index for server in servers)
     return yes_or_no(
         wins,
         not_yes=(

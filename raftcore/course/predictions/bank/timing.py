@@ -49,7 +49,8 @@ def range_text(timeout_ms: Range) -> str:
 def best_timeout(run: Cluster) -> Answer:
     """The shortest timeouts are the fastest, however close together they are."""
     random = Random(run.scenario.seed)
-    short, long = float(random.choice([100, 120, 150])), float(random.choice([400, 500, 600]))
+    short = float(random.choice([100, 120, 150]))
+    long = float(random.choice([400, 500, 600]))
     ranges = random.sample(
         [(short, short + 2), (short, 2 * short), (long, long + 2), (long, 2 * long)], 3
     )
@@ -60,10 +61,8 @@ def best_timeout(run: Cluster) -> Answer:
     best = min(times, key=lambda one: times[one])
     run.set_config(election_timeout_ms=best)
     run.run_for(2 * best[1])
-    split, waiting = (
-        "The timers run out nearly together, so votes are split again and again.",
-        "Votes are rarely split, but the wait for the first timeout is long.",
-    )
+    split = "The timers run out nearly together, so votes are split again and again."
+    waiting = "Votes are rarely split, but the wait for the first timeout is long."
     return Choice(
         right=range_text(best),
         why={
@@ -84,7 +83,8 @@ def best_timeout(run: Cluster) -> Answer:
 def far_apart(seed: int) -> Cluster:
     """Servers in different places, with election timeouts that are long enough or not."""
     random = Random(seed)
-    delay_ms, shortest = float(random.choice([60, 80, 100])), random.choice([1.2, 10.0])
+    delay_ms = float(random.choice([60, 80, 100]))
+    shortest = random.choice([1.2, 10.0])
     timeout_ms = (round(delay_ms * shortest), round(delay_ms * shortest * 1.5))
     config = replace(
         FIGURE_2,
@@ -98,7 +98,8 @@ def far_apart(seed: int) -> Cluster:
 @question("Will a majority follow a leader three seconds from now?", lab=12, start=far_apart)
 def wide_area(run: Cluster) -> Answer:
     """Raft works with any timeouts, only more slowly."""
-    delay_ms, timeout_ms = run.config.delay_ms[1], run.config.election_timeout_ms
+    delay_ms = run.config.delay_ms[1]
+    timeout_ms = run.config.election_timeout_ms
     run.run_for(3_000)
     return yes_or_no(
         run.leader is not None,
@@ -139,7 +140,8 @@ def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost: in
     """Whether the follower starts an election if it misses this many heartbeats in a row."""
     trial = run.fork()
     trial.set_link(leader, follower, up=False)
-    reader, dropped = trial.trace.subscribe(len(trial.trace)), 0
+    reader = trial.trace.subscribe(len(trial.trace))
+    dropped = 0
     while dropped < lost:
         trial.step()
         dropped += sum(
@@ -156,8 +158,10 @@ def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost: in
 @question("How many lost heartbeats in a row cause no election?", lab=12, start=exact_timeout)
 def lost_heartbeats(run: Cluster) -> Answer:
     """A follower reacts to the first heartbeat that is missing."""
-    leader, config = leader_of(run), run.config
-    interval_ms, timeout_ms = config.heartbeat_ms, config.election_timeout_ms[0]
+    leader = leader_of(run)
+    config = run.config
+    interval_ms = config.heartbeat_ms
+    timeout_ms = config.election_timeout_ms[0]
     if config.election_timeout_ms[1] - timeout_ms > 1 or config.delay_ms[0] != config.delay_ms[1]:
         raise UnsuitableRun(
             "this question needs constant delays and timeouts; call it with a seed, "
@@ -206,10 +210,12 @@ def narrow_or_wide(seed: int) -> Cluster:
 )
 def more_servers(run: Cluster) -> Answer:
     """More servers always slow down the election, since it needs more votes."""
-    size, timeout_ms = len(run.server_ids), run.config.election_timeout_ms
+    size = len(run.server_ids)
+    timeout_ms = run.config.election_timeout_ms
     if size + 4 > MAX_SERVERS:
         raise UnsuitableRun(f"this question needs a cluster of at most {MAX_SERVERS - 4} servers")
-    small_ms, large_ms = typical_ms(size, run.config), typical_ms(size + 4, run.config)
+    small_ms = typical_ms(size, run.config)
+    large_ms = typical_ms(size + 4, run.config)
     run.run_for(small_ms)
     return yes_or_no(
         large_ms < small_ms,

@@ -52,11 +52,13 @@ class Page:
 
     def _hold_time(self) -> None:
         # not a pause, which the views would show
-        self._speed, self.player.speed = self.player.speed, 0.0
+        self._speed = self.player.speed
+        self.player.speed = 0.0
 
     def show(self, lab: Lab, edited: EditedRule | None = None) -> None:
         """Show this lab in place of the one before. edited: what its editor begins with."""
-        (before, editor), self.lab = self._root.children, lab
+        before, editor = self._root.children
+        self.lab = lab
         self._root.children = (lab, RuleEditor(lab, edited).add_class("editor"))
         editor.close()
         before.remove()
@@ -95,7 +97,8 @@ class Page:
 
 def difference(edited: EditedRule) -> Iterator[tuple[str, str]]:
     """Every line of the text as "same" or "added", and those of Raft's own rule that it lacks."""
-    own, given = source_of(edited.rule).split("\n"), edited.source.rstrip("\n").split("\n")
+    own = source_of(edited.rule).split("\n")
+    given = edited.source.rstrip("\n").split("\n")
     matcher = SequenceMatcher(a=own, b=given, autojunk=False)
     for change, own_start, own_end, start, end in matcher.get_opcodes():
         if change != "equal":

@@ -11,7 +11,7 @@ from raftcore._support.printable import printable
 from raftcore._support.progress_line import ProgressLine
 from raftcore.course.classroom.archives import Unpacker, UnreadableArchive
 from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
-from raftcore.course.classroom.class_grading import Grader, Job, Mark, NotGraded
+from raftcore.course.classroom.class_grading import Grader, GradingJob, Mark, NotGraded
 from raftcore.course.classroom.course_file import (
     Assignment,
     Course,
@@ -190,7 +190,7 @@ def _grade_one(wanted: argparse.Namespace, course: Course, scratch: Path) -> int
     work = read_entries([entry_of(wanted.submissions)], scratch)
     sys.stderr.writelines(f"{printable(note)}\n" for note in work.unread)
     jobs = [
-        Job(assignment.name, "", task, work.files)
+        GradingJob(assignment.name, "", task, work.files)
         for assignment in course.assignments
         for task in assignment.tasks
     ]
@@ -255,9 +255,9 @@ def _places(submissions: Path, course: Course) -> dict[str, list[Path]]:
     return own if is_divided else {name: [submissions] for name in own}
 
 
-def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) -> list[Job]:
+def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) -> list[GradingJob]:
     """What is to be graded. Authors without a submission get their marks at once."""
-    jobs = list[Job]()
+    jobs = list[GradingJob]()
     students = book.course.students
     for assignment in book.course.assignments:
         folders = [
@@ -270,7 +270,7 @@ def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) ->
             for task in assignment.tasks:
                 key = assignment.name, author, task
                 if author in found.submissions:
-                    jobs.append(Job(*key, found.submissions[author].files))
+                    jobs.append(GradingJob(*key, found.submissions[author].files))
                 elif author in found.undecided:
                     book.marks[key] = NotGraded("It is not clear which files should count.")
                 else:

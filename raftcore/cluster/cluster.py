@@ -28,7 +28,7 @@ from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint
-from raftcore.cluster.link import OTHER_VERSION, Link, trace_digest
+from raftcore.cluster.link import OTHER_VERSION, RunLink, trace_digest
 from raftcore.cluster.server_table import ServerTable
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import GivenAction, Simulation
@@ -234,7 +234,7 @@ class Cluster(ActionMethods):
         fragment = replace(self._link(), caption=caption).fragment()
         return f"{site.removesuffix('index.html').rstrip('/')}/lab/{fragment}"
 
-    def _link(self, at_ms: float | None = None) -> Link:
+    def _link(self, at_ms: float | None = None) -> RunLink:
         """The link to this moment, or to the present. Raises ControlError."""
         with self._lock:
             if at_ms is None or at_ms >= self.now_ms:
@@ -242,7 +242,7 @@ class Cluster(ActionMethods):
                 at_ms = self.now_ms
             given = self._simulation.given
             rules = self._rules.everywhere
-            return Link.of(self, at_ms, given, rules, self.checks == "full")
+            return RunLink.of(self, at_ms, given, rules, self.checks == "full")
 
     @classmethod
     def from_url(cls, url: str, *, run_code: bool = False) -> "Cluster":
@@ -257,7 +257,7 @@ class Cluster(ActionMethods):
             FileError: The link is damaged, or comes from another version of the lab.
             UnknownRulesError: The link needs code that you did not accept.
         """
-        link = Link.read(url)
+        link = RunLink.read(url)
         if link.edited and run_code is not True:
             raise UnknownRulesError(
                 f"this link carries Python code for the rule {link.edited.rule}, which has not "
@@ -289,7 +289,7 @@ class Cluster(ActionMethods):
         Raises:
             FileError: The link is damaged, or comes from another version of the lab.
         """
-        edited = Link.read(url).edited
+        edited = RunLink.read(url).edited
         return edited.source if edited else ""
 
     # ---- forks

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import Literal, TypeAlias
 
 from raftcore.checks.monitor import Monitor
-from raftcore.checks.state_invariants.state_monitor import Disk, Server, StateMonitor
+from raftcore.checks.state_invariants.state_monitor import CheckedDisk, CheckedServer, StateMonitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.clock import VirtualClock
 from raftcore.consensus.rule_table import Rules
@@ -74,7 +74,9 @@ class ClusterChecks:
             else None
         )
 
-    def observe(self, servers: Mapping[ServerId, Server], disks: Mapping[ServerId, Disk]) -> None:
+    def observe(
+        self, servers: Mapping[ServerId, CheckedServer], disks: Mapping[ServerId, CheckedDisk]
+    ) -> None:
         """Check the state of these servers and disks from now on."""
         if self.state_invariants:
             self.state_invariants.observe(servers, disks)

@@ -7,7 +7,7 @@ from typing import Protocol
 
 from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.link import Link
+from raftcore.cluster.link import RunLink
 from raftcore.cluster.simulation import GivenAction
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import ServerId
@@ -52,7 +52,7 @@ def begin_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> 
     return cluster._begin_fork(at_ms, without)
 
 
-def link_to(cluster: Cluster, at_ms: float) -> Link:
+def link_to(cluster: Cluster, at_ms: float) -> RunLink:
     """The link to this moment of the run. Raises ControlError."""
     return cluster._link(at_ms)
 

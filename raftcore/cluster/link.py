@@ -41,7 +41,7 @@ DAMAGED = "this link is damaged or incomplete; copy all of it again"
 OTHER_VERSION = "this link is from another version of the lab"
 
 
-class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
+class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
     """A shareable link to one moment of a run.
 
     Attributes:
@@ -71,7 +71,7 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
     @classmethod
     def of(
         cls, run: Run, at_ms: float, given: Iterable[GivenAction], rules: Rules, full_checks: bool
-    ) -> "Link":
+    ) -> "RunLink":
         """Create a link, given the initial `rules`. Raises ControlError if it can't be shared."""
         past = run.scenario.until(at_ms)
         edited = next(
@@ -121,7 +121,7 @@ class Link(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
         return "#" + packed.replace("-", "%2D").replace("_", "%5F")
 
     @classmethod
-    def read(cls, url: str) -> "Link":
+    def read(cls, url: str) -> "RunLink":
         """The link in an address or its fragment. No code runs. Raises FileError, ConfigError."""
         given: object = url
         if not isinstance(given, str) or "#" not in given:

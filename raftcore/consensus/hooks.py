@@ -28,7 +28,7 @@ from raftcore.vocabulary.messages import RequestVote
 from raftcore.vocabulary.reasons import Reason
 
 
-class Node(Protocol):
+class HookedNode(Protocol):
     """What the extensions use of RaftNode."""
 
     state: NodeState
@@ -41,7 +41,7 @@ class Node(Protocol):
     def advance_commit(self) -> None: ...
 
 
-def dispatch(node: Node, stimulus: ExtensionRpc | Operation) -> None:
+def dispatch(node: HookedNode, stimulus: ExtensionRpc | Operation) -> None:
     """Handle an input that Figure 2 does not have."""
     me = node.state
     rules = node.rules
@@ -82,7 +82,7 @@ def on_elected(me: NodeState) -> None:
     me.leader_state.round_is_sent = True
 
 
-def is_cut_off(node: Node) -> bool:
+def is_cut_off(node: HookedNode) -> bool:
     """Whether this leader must step down because no majority answers it (thesis 6.2)."""
     me = node.state
     leader_state = node.state.leader_state
@@ -91,7 +91,7 @@ def is_cut_off(node: Node) -> bool:
     return me.now_ms >= leader_state.check_quorum_from_ms and node.rules.has_lost_majority(me)
 
 
-def before_heartbeats(node: Node) -> None:
+def before_heartbeats(node: HookedNode) -> None:
     """Start the next heartbeat round, and continue a transfer or a membership change."""
     me = node.state
     leader_state = node.state.leader_state
@@ -115,14 +115,14 @@ def after_heartbeats(me: NodeState) -> None:
         me.removed_peers = ()
 
 
-def advance_transfer_and_change(node: Node) -> None:
+def advance_transfer_and_change(node: HookedNode) -> None:
     """Continue a transfer or a membership change that may have been waiting for a follower."""
     node.rules.advance_transfer(node.state)
     _advance_change(node)
     node.replicate()
 
 
-def after_commit(node: Node, before: Index) -> None:
+def after_commit(node: HookedNode, before: Index) -> None:
     """Continue the reads and changes that were waiting for the commit index to pass `before`."""
     me = node.state
     log_end = node.state.log.last_index
@@ -140,7 +140,7 @@ def after_commit(node: Node, before: Index) -> None:
 # ---- membership changes (§6)
 
 
-def _start_change(node: Node, wanted: Configuration) -> None:
+def _start_change(node: HookedNode, wanted: Configuration) -> None:
     """Start a membership change, if it is still possible: the proposal may have waited."""
     me = node.state
     if why_not := node.rules.why_no_change(me, wanted):
@@ -151,7 +151,7 @@ def _start_change(node: Node, wanted: Configuration) -> None:
     node.replicate()
 
 
-def _advance_change(node: Node) -> None:
+def _advance_change(node: HookedNode) -> None:
     """Continue a membership change.
 
     Then retry commits and reads, because a new configuration may need fewer servers for them.
@@ -168,17 +168,17 @@ def _advance_change(node: Node) -> None:
 # ---- leader stickiness (thesis 4.2.3) and pre-vote (thesis 9.6)
 
 
-def stays_with_leader(node: Node, request: RequestVote | PreVote, term: Term) -> bool:
+def stays_with_leader(node: HookedNode, request: RequestVote | PreVote, term: Term) -> bool:
     """Whether to refuse because a leader was just heard. An earlier term is refused as stale."""
     return term >= node.state.current_term and node.rules.hears_leader(node.state, request)
 
 
-def start_pre_vote(node: Node) -> None:
+def start_pre_vote(node: HookedNode) -> None:
     node.rules.start_pre_vote(node.state)
     _count_pre_votes(node)
 
 
-def _answer_pre_vote(node: Node, request: PreVote) -> None:
+def _answer_pre_vote(node: HookedNode, request: PreVote) -> None:
     me = node.state
     candidate = request.candidate_id
     term = request.next_term
@@ -193,7 +193,7 @@ def _answer_pre_vote(node: Node, request: PreVote) -> None:
         me.emit(VoteDenied(me.now_ms, me.id, candidate, term, reply.reason, pre_vote=True))
 
 
-def _count_pre_votes(node: Node) -> None:
+def _count_pre_votes(node: HookedNode) -> None:
     me = node.state
     if me.pre_votes and node.rules.is_quorum(me.configuration, me.pre_votes):
         node.rules.start_election(me)
@@ -203,7 +203,7 @@ def _count_pre_votes(node: Node) -> None:
 # ---- leadership transfer (thesis 3.10)
 
 
-def _start_transfer(node: Node, target: ServerId) -> None:
+def _start_transfer(node: HookedNode, target: ServerId) -> None:
     """Start a leadership transfer, if it is still possible: the proposal may have waited."""
     me = node.state
     current = me.leader_state and me.leader_state.transfer
@@ -215,7 +215,7 @@ def _start_transfer(node: Node, target: ServerId) -> None:
     node.replicate()
 
 
-def _answer_timeout_now(node: Node, request: TimeoutNow) -> None:
+def _answer_timeout_now(node: HookedNode, request: TimeoutNow) -> None:
     me = node.state
     if node.rules.answer_timeout_now(me, request):
         node.rules.start_election(me)

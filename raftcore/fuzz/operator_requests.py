@@ -31,7 +31,7 @@ A message that was delayed before the heal may still depose the leader that work
 """
 
 
-class Request(Struct, frozen=True):
+class OperatorRequest(Struct, frozen=True):
     """What an operator asks for. what: the words after "a request to"."""
 
     what: str
@@ -90,7 +90,7 @@ def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
     return None
 
 
-def _why_not_done(cluster: Cluster, request: Request) -> str:
+def _why_not_done(cluster: Cluster, request: OperatorRequest) -> str:
     """Repeat the request until it is done and the cluster converges. Return why not, or ""."""
     why = ""
     for _ in range(ATTEMPTS):
@@ -107,7 +107,7 @@ def _why_not_done(cluster: Cluster, request: Request) -> str:
     return "" if request.is_done(cluster.view) else why
 
 
-def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
+def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest]:
     """The leader takes a snapshot of all that it has applied (§7)."""
 
     def is_taken(view: ClusterView) -> bool:
@@ -119,20 +119,20 @@ def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
             >= leader.last_applied
         )
 
-    yield Request(
+    yield OperatorRequest(
         f"take a snapshot on {leader.id}", lambda: cluster.take_snapshot(leader.id), is_taken
     )
 
 
-def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
+def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest]:
     """One follower becomes a learner and a voter again, in single steps (thesis 4.1).
 
     Then all do, through joint configurations (§6).
     """
     now = leader.configuration
 
-    def change_to(voters: list[ServerId]) -> Request:
-        return Request(
+    def change_to(voters: list[ServerId]) -> OperatorRequest:
+        return OperatorRequest(
             f"change the voters to {', '.join(voters)}",
             lambda: cluster.change_membership(voters, set(now.members) - set(voters)),
             lambda view: set(view.configuration.all_voters) == set(voters),
@@ -146,7 +146,7 @@ def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[Reques
             yield change_to(list(now.voters))
 
 
-def _transfers(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
+def _transfers(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest]:
     """The leader transfers its leadership to another running voter, if there is one
     (thesis 3.10).
     """
@@ -159,7 +159,7 @@ def _transfers(cluster: Cluster, leader: ServerView) -> Iterator[Request]:
         None,
     )
     if target:
-        yield Request(
+        yield OperatorRequest(
             f"transfer leadership to {target}",
             lambda: cluster.transfer_leadership(target),
             lambda view: view.leader == target,

@@ -21,7 +21,7 @@ from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.model import Model, Successor
 from raftcore.modelcheck.model_invariants import SOMETIMES
 from raftcore.modelcheck.path import ModelPath
-from raftcore.modelcheck.state import State
+from raftcore.modelcheck.state import ModelState
 from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, SymmetryBroken
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -192,7 +192,7 @@ class BreadthFirstSearch:
         self._seen: set[bytes] = set()
         self._parents = array("q")
         self._choices = array("q")
-        self._frontier: list[tuple[int, State]] = []
+        self._frontier: list[tuple[int, ModelState]] = []
         self._states_generated = 1
         self._depth = 0
         self._violation = model_path.violation
@@ -206,7 +206,7 @@ class BreadthFirstSearch:
         Yields the depth from time to time, so that the caller can report progress.
         """
         while self._frontier:
-            level: list[tuple[int, State]] = []
+            level: list[tuple[int, ModelState]] = []
             for place, (number, state) in enumerate(self._frontier, 1):
                 if not self._expand(number, state, level):
                     return
@@ -216,7 +216,7 @@ class BreadthFirstSearch:
             self._depth += bool(level)
             yield self._depth
 
-    def _expand(self, number: int, state: State, level: list[tuple[int, State]]) -> bool:
+    def _expand(self, number: int, state: ModelState, level: list[tuple[int, ModelState]]) -> bool:
         """Visit all successors of a state. Returns whether to continue."""
         successor = self._model.successor
         for index, choice in enumerate(self._model.enabled(state)):
@@ -234,7 +234,9 @@ class BreadthFirstSearch:
                 self._visit(number, index, step.state, level)
         return len(self._seen) < self._limit
 
-    def _visit(self, parent: int, index: int, state: State, level: list[tuple[int, State]]) -> None:
+    def _visit(
+        self, parent: int, index: int, state: ModelState, level: list[tuple[int, ModelState]]
+    ) -> None:
         known = len(self._seen)
         self._seen.add(self._fingerprint(state))
         if len(self._seen) > known:
@@ -242,7 +244,7 @@ class BreadthFirstSearch:
             self._parents.append(parent)
             self._choices.append(index)
 
-    def _fingerprint(self, state: State) -> bytes:
+    def _fingerprint(self, state: ModelState) -> bytes:
         servers, messages, ghost_state, budget = state
         if self._asymmetry:
             return array("l", (*budget, *servers, ghost_state, *sorted(messages))).tobytes()
@@ -289,7 +291,7 @@ class BreadthFirstSearch:
         }
 
 
-def is_stuttering(state: State, step: Successor) -> bool:
+def is_stuttering(state: ModelState, step: Successor) -> bool:
     """Whether a delivery had no effect: the state is unchanged and there is no reply."""
     after, transition, _ = step
     if transition is None or transition.sent:

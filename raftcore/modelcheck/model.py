@@ -21,7 +21,7 @@ from raftcore.modelcheck.state import (
     SYNC,
     TIME_OUT,
     Choice,
-    State,
+    ModelState,
 )
 from raftcore.modelcheck.transitions import Transition, TransitionTable
 from raftcore.vocabulary.commands import Set
@@ -32,7 +32,7 @@ from raftcore.vocabulary.messages import ClientRequest
 class Successor(NamedTuple):
     """A step's result: the new state, and any server transition and violated invariant."""
 
-    state: State
+    state: ModelState
     transition: Transition | None
     broken: BrokenInvariant | None
 
@@ -72,7 +72,7 @@ class Model:
         self._match_indexes: dict[tuple[int, int], BrokenInvariant | None] = {}
         self._deliveries: dict[tuple[int, int, int], int] = {}
         self._answered_rounds: dict[tuple[int, int], BrokenInvariant | None] = {}
-        self.initial_state = State(
+        self.initial_state = ModelState(
             tuple(start.after_id for start in self.transitions.first_starts),
             (),
             self._ghost_state_id(GhostState()),
@@ -81,7 +81,7 @@ class Model:
 
     # ---- steps
 
-    def enabled(self, state: State) -> list[Choice]:
+    def enabled(self, state: ModelState) -> list[Choice]:
         """All steps that are possible in this state, always in the same order.
 
         While a disk syncs, packets to its server cannot be delivered, as if they were delayed.
@@ -122,18 +122,18 @@ class Model:
                 choices.append((DUPLICATE, place))
         return choices
 
-    def next_request(self, state: State) -> ClientRequest:
+    def next_request(self, state: ModelState) -> ClientRequest:
         """The request of the next client."""
         number = self.bounds.commands - state.budget.commands + 1
         return ClientRequest(f"C{number}", 1, Set("x", str(number)))
 
-    def state_at(self, path: Iterable[int]) -> State:
+    def state_at(self, path: Iterable[int]) -> ModelState:
         state = self.initial_state
         for index in path:
             state = self.successor(state, self.enabled(state)[index]).state
         return state
 
-    def successor(self, state: State, choice: Choice) -> Successor:
+    def successor(self, state: ModelState, choice: Choice) -> Successor:
         kind, place = choice
         servers, messages, ghost_state, budget = state
         if kind == DELIVER:
@@ -142,7 +142,7 @@ class Model:
             server = self._places[packet.target]
             messages = messages[:place] + messages[place + 1 :]
             if packet.round:
-                state = State(
+                state = ModelState(
                     servers,
                     state.messages,
                     self._record_delivery(ghost_state, number, servers[server]),
@@ -153,7 +153,7 @@ class Model:
             )
         if kind == DROP:
             return Successor(
-                State(
+                ModelState(
                     servers,
                     messages[:place] + messages[place + 1 :],
                     ghost_state,
@@ -164,7 +164,7 @@ class Model:
             )
         if kind == DUPLICATE:
             return Successor(
-                State(
+                ModelState(
                     servers,
                     (*messages, messages[place]),
                     ghost_state,
@@ -175,7 +175,7 @@ class Model:
             )
         return self._act(state, kind, place)
 
-    def _act(self, state: State, kind: str, server: int) -> Successor:
+    def _act(self, state: ModelState, kind: str, server: int) -> Successor:
         budget = state.budget
         server_state = state.servers[server]
         transition = self.transitions.transition
@@ -204,7 +204,7 @@ class Model:
 
     def _successor(
         self,
-        state: State,
+        state: ModelState,
         server: int,
         transition: Transition,
         messages: tuple[int, ...],
@@ -216,13 +216,13 @@ class Model:
             servers = (*servers[:server], server_state, *servers[server + 1 :])
         ghost_state, broken = self._check(state, server, transition, servers)
         return Successor(
-            State(servers, messages + transition.sent, ghost_state, budget), transition, broken
+            ModelState(servers, messages + transition.sent, ghost_state, budget), transition, broken
         )
 
     # ---- invariants
 
     def _check(
-        self, state: State, server: int, transition: Transition, servers: tuple[int, ...]
+        self, state: ModelState, server: int, transition: Transition, servers: tuple[int, ...]
     ) -> tuple[int, BrokenInvariant | None]:
         required = self._checks_by_transition.get(transition.id) or self._required_checks(
             transition

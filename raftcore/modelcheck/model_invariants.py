@@ -13,7 +13,7 @@ from raftcore.checks.entry_tree import is_same_entry
 from raftcore.checks.format import contrast_entries
 from raftcore.modelcheck.server_harness import Output
 from raftcore.modelcheck.state import Packet
-from raftcore.modelcheck.transitions import ServerState, Transition
+from raftcore.modelcheck.transitions import ModelServerState, Transition
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.events import Committed, LogTruncated, RoleChanged
 from raftcore.vocabulary.membership import Configuration
@@ -226,7 +226,7 @@ def _record_leader(
 
 
 def _record_commit(
-    ghost_state: GhostState, event: Committed, me: ServerState, term: Term
+    ghost_state: GhostState, event: Committed, me: ModelServerState, term: Term
 ) -> tuple[GhostState, BrokenInvariant | None]:
     log = me.entries[: event.index]
     known = ghost_state.committed
@@ -257,7 +257,7 @@ def _record_commit(
     ), None
 
 
-def check_log_matching(me: ServerState, other: ServerState) -> BrokenInvariant | None:
+def check_log_matching(me: ModelServerState, other: ModelServerState) -> BrokenInvariant | None:
     """Log Matching (§5.3): if two logs have an entry with the same index and term, they are
     identical up to there.
     """
@@ -283,7 +283,7 @@ def check_log_matching(me: ServerState, other: ServerState) -> BrokenInvariant |
 
 
 def check_committed_is_durable(
-    transition: Transition, servers: list[ServerState], voters: Configuration
+    transition: Transition, servers: list[ModelServerState], voters: Configuration
 ) -> BrokenInvariant | None:
     """Committed Is Durable (Figure 2): what a leader commits is on the disks of a quorum."""
     me = transition.after

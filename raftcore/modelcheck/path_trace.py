@@ -18,7 +18,7 @@ from raftcore.modelcheck.state import (
     Choice,
     Packet,
 )
-from raftcore.modelcheck.transitions import ServerState, Transition
+from raftcore.modelcheck.transitions import ModelServerState, Transition
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary import events as ev
@@ -145,7 +145,7 @@ class PathTrace:
 
     # ---- the state machine
 
-    def _apply(self, me: ServerState, index: Index) -> None:
+    def _apply(self, me: ModelServerState, index: Index) -> None:
         """Apply an entry, and answer the client if this leader received its request."""
         entry = me.entries[index - 1]
         (result,) = self._machines[me.server].apply_all(index, (entry,))

@@ -10,7 +10,7 @@ from raftcore.checks.state_invariants.cross_server import (
 from raftcore.checks.state_invariants.two_state import check_step
 from raftcore.modelcheck.model_invariants import BrokenInvariant, DeliveredRound, GhostState
 from raftcore.modelcheck.state import Packet
-from raftcore.modelcheck.transitions import ServerState, Transition
+from raftcore.modelcheck.transitions import ModelServerState, Transition
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.messages import AppendEntries
 
@@ -39,7 +39,9 @@ def check_own_state(transition: Transition) -> BrokenInvariant | None:
     return None
 
 
-def check_match_index(leader: ServerState, follower: ServerState) -> BrokenInvariant | None:
+def check_match_index(
+    leader: ModelServerState, follower: ModelServerState
+) -> BrokenInvariant | None:
     """Check a leader's match index against the follower's log.
 
     A follower in a later term may have changed its log.
@@ -57,7 +59,7 @@ def check_match_index(leader: ServerState, follower: ServerState) -> BrokenInvar
     )
 
 
-def record_delivery(ghost_state: GhostState, packet: Packet, me: ServerState) -> GhostState:
+def record_delivery(ghost_state: GhostState, packet: Packet, me: ModelServerState) -> GhostState:
     request = packet.message
     if (
         not isinstance(request, AppendEntries)
@@ -74,7 +76,9 @@ def record_delivery(ghost_state: GhostState, packet: Packet, me: ServerState) ->
     return ghost_state._replace(delivered_rounds=ghost_state.delivered_rounds - {before} | {now})
 
 
-def check_answered_rounds(ghost_state: GhostState, leader: ServerState) -> BrokenInvariant | None:
+def check_answered_rounds(
+    ghost_state: GhostState, leader: ModelServerState
+) -> BrokenInvariant | None:
     """Check that the heartbeat rounds that this leader counts as answered were delivered."""
     if leader.notes is None:
         return None

@@ -28,7 +28,7 @@ class Packet(NamedTuple):
         return self.message.round if isinstance(self.message, AppendEntries) else 0
 
 
-class State(NamedTuple):
+class ModelState(NamedTuple):
     """One state of the model, as numbers (Interner).
 
     messages: the packets in flight, in the order of sending. ghost_state: what the invariants

@@ -39,7 +39,7 @@ class ReplayKey(NamedTuple):
     stimuli: tuple[str | Stimulus, ...] = ()
 
 
-class ServerState(NamedTuple):
+class ModelServerState(NamedTuple):
     """The state of one server, and what the invariants often read from it.
 
     replay_key: None while it is down.
@@ -84,8 +84,8 @@ class Transition(NamedTuple):
     """A server's response to a stimulus: its new state, its packets, and all outputs in order."""
 
     id: int
-    before: ServerState
-    after: ServerState
+    before: ModelServerState
+    after: ModelServerState
     after_id: int
     sent: tuple[int, ...]
     outputs: tuple[Output, ...]
@@ -115,7 +115,7 @@ class TransitionTable:
         self._respond = book.with_server_limits(respond)
         self._interner = interner
         self._transitions: dict[tuple[int, int | str | Stimulus], Transition] = {}
-        self.states: dict[int, ServerState] = {}
+        self.states: dict[int, ModelServerState] = {}
         self.packets: dict[int, Packet] = {}
         not_started = [self._add_stopped(server, {}) for server in bounds.server_ids]
         self.first_starts = tuple(
@@ -163,7 +163,7 @@ class TransitionTable:
             return self._start(me, is_first=stimulus == FIRST_START)
         return self._replay_and_apply(server_state, stimulus)
 
-    def _start(self, me: ServerState, is_first: bool) -> Transition:
+    def _start(self, me: ModelServerState, is_first: bool) -> Transition:
         try:
             harness = ServerHarness(self._bounds, me.server, me.synced_files)
         except CorruptLogError as error:
@@ -206,7 +206,7 @@ class TransitionTable:
             harness.outputs,
         )
 
-    def _nondeterminism_message(self, me: ServerState) -> str:
+    def _nondeterminism_message(self, me: ModelServerState) -> str:
         """Name the rule that does not return the same result twice."""
 
         def repeat(book: Rulebook) -> None:
@@ -222,7 +222,9 @@ class TransitionTable:
             nondeterministic_rule(self._bounds.rulebook, repeat) or self._custom_code
         )
 
-    def _transition(self, me: ServerState, server_state: int, output: list[Output]) -> Transition:
+    def _transition(
+        self, me: ModelServerState, server_state: int, output: list[Output]
+    ) -> Transition:
         sends = tuple([self._packet_id(packet) for packet in output if isinstance(packet, Packet)])
         return Transition(
             len(self._transitions),
@@ -243,7 +245,7 @@ class TransitionTable:
         if number not in self.states:
             entries = tuple(state.log.entries)
             found = recovered(disk.synced)
-            self.states[number] = ServerState(
+            self.states[number] = ModelServerState(
                 server=server.id,
                 replay_key=replay_key,
                 synced_files=disk.synced,
@@ -269,7 +271,7 @@ class TransitionTable:
             term = found.hard_state.current_term
             vote = found.hard_state.voted_for
             log = self._interner.id_of(canonicalize(entries))
-            self.states[number] = ServerState(
+            self.states[number] = ModelServerState(
                 server,
                 None,
                 files,

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 import pytest
 
 from raftcore import FIGURE_2, RECIPES, Cluster, Rules
-from raftcore.cluster.link import LARGEST_LINK, Link
+from raftcore.cluster.link import LARGEST_LINK, RunLink
 from raftcore.consensus import election
 from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.vocabulary.actions import Crash
@@ -115,12 +115,12 @@ def test_a_link_has_nothing_that_mail_or_markdown_takes_for_punctuation():
         assert re.fullmatch(r"[A-Za-z0-9%]+", url.partition("#")[2])
         # as earlier versions wrote it, and as a mail may leave it
         for same in (unquote(url), f"{url}).", f"{url[:70]}\r\n {url[70:]}>"):
-            assert Link.read(same) == Link.read(url)
+            assert RunLink.read(same) == RunLink.read(url)
 
 
 def test_a_link_carries_a_caption():
     caption = "Crash <b>S1</b>.\nWer führt dann? 🙂"
-    assert Link.read(Cluster().to_url(SITE, caption=caption)).caption == caption
+    assert RunLink.read(Cluster().to_url(SITE, caption=caption)).caption == caption
 
 
 @pytest.mark.parametrize("caption", [None, 3, "x" * 501, "\ud800"])

@@ -8,7 +8,7 @@ from typing import ClassVar
 import pandas as pd
 
 from raftcore.trace.run import Run
-from raftcore.trace.trace import Trace as Events
+from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
 from widgets.figures.lines import (
@@ -20,7 +20,16 @@ from widgets.figures.lines import (
     line_traces,
     whole_run,
 )
-from widgets.figures.panels import SHADE, Box, Drawing, Room, Trace, boxes, pale, static_figure
+from widgets.figures.panels import (
+    SHADE,
+    PanelDrawing,
+    PlotlyTrace,
+    Rectangle,
+    Room,
+    boxes,
+    pale,
+    static_figure,
+)
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.samples import commit_indexes, commit_title
 from widgets.models.series import FULL_BANDS, Retention, TimelineSeries
@@ -72,9 +81,9 @@ class CommitIndexes(Lines):
     def __init__(self, *, compact: bool = False) -> None:
         super().__init__(commit_indexes)
         self._lines_px = 80 if compact else 140
-        self._folded: tuple[Events, int, TimelineSeries] | None = None
+        self._folded: tuple[Trace, int, TimelineSeries] | None = None
 
-    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
+    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         sampled = self._sample(frame, zoom)
         now_ms = frame.view.at_ms
         lines = {name: _corners(line) for name, line in sampled.items()}
@@ -100,7 +109,7 @@ class CommitIndexes(Lines):
         ]
         restarts = restart_rings(sampled)
         title = commit_title(frame.view)
-        return Drawing(
+        return PanelDrawing(
             title=f"<b>{title}</b>" + "   ○ restart" * bool(restarts.data["x"]),
             height_px=lines_px + lane_px * len(lanes),
             right_px=room.scaled(SERVERS_PX),
@@ -159,15 +168,15 @@ def _band_traces(
     times: Span,
     area: Span,
     lane: float,
-) -> Iterator[Trace]:
+) -> Iterator[PlotlyTrace]:
     """The bands at their heights, their labels, and a tint behind the lines while a server leads.
 
     times: those that are shown. area: from the bottom of the lines to their top. lane: its height.
     """
-    shown = list[Box]()
-    symbols = list[Box]()
-    labels = list[Box]()
-    tints = list[Box]()
+    shown = list[Rectangle]()
+    symbols = list[Rectangle]()
+    labels = list[Rectangle]()
+    tints = list[Rectangle]()
     for y, band in bands:
         # plotly hides the text of a box that ends beyond the axis, even by a rounding error
         left = max(band.begin_ms, times[0])
@@ -176,18 +185,20 @@ def _band_traces(
         if band.term is not None:
             fill, ink = term_colours(band.term)
             parts[0] = f"<b>{parts[0]}</b>"
-            tints.append(Box(sum(area) / 2, left, right, fill=pale(fill, 0.1)))
+            tints.append(Rectangle(sum(area) / 2, left, right, fill=pale(fill, 0.1)))
         else:
             fill = SHADE if band.parts == LEFT_OUT else pale(RED, 0.22)
             ink = GREY
         until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
         hover = f"{''.join(parts)}<br>from {band.begin_ms:,.0f} {until}"
-        shown.append(Box(y, left, right, "", hover, fill))
+        shown.append(Rectangle(y, left, right, "", hover, fill))
         # Each part follows an invisible copy of those before it, so a label is as long as fits.
         for count, part in enumerate(parts):
             before = f'<span style="fill-opacity:0">{"".join(parts[:count])}</span>'
             is_symbol = count == 0 and band.term is None
-            (symbols if is_symbol else labels).append(Box(y, left, right, before + part, ink=ink))
+            (symbols if is_symbol else labels).append(
+                Rectangle(y, left, right, before + part, ink=ink)
+            )
     yield boxes("tints of terms", tints, area[1] - area[0], hoverinfo="skip")
     yield boxes("leaders and faults", shown, 0.9 * lane)
     # higher than a lane, since plotly keeps a margin around a text
@@ -207,7 +218,7 @@ def _corners(line: Line) -> Line:
     return [*kept, line[-1]]
 
 
-def restart_rings(lines: dict[str, Line]) -> Trace:
+def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:
     """A ring where a line continues after a gap."""
     marks = [
         (at_ms, value, f"{name} has restarted")
@@ -219,7 +230,7 @@ def restart_rings(lines: dict[str, Line]) -> Trace:
     style = {"type": "scatter", "mode": "markers", "marker": marker, "hoverinfo": "text"}
     paths = enumerate(("x", "y", "hovertext"))
     data = {path: [mark[place] for mark in marks] for place, path in paths}
-    return Trace("restarts", {**style, "cliponaxis": False}, data)
+    return PlotlyTrace("restarts", {**style, "cliponaxis": False}, data)
 
 
 def _ticks(low: float, high: float) -> list[int]:

@@ -15,9 +15,9 @@ from widgets.figures.panels import (
     CELL_FONT,
     HEADINGS,
     SHADE,
-    Box,
-    Drawing,
     Panel,
+    PanelDrawing,
+    Rectangle,
     Room,
     boxes,
     cell_table,
@@ -83,7 +83,7 @@ class Stores(Panel):
         self._keys = StoreKeys()
         self._shown: list[str] = []
 
-    def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> Drawing:
+    def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
         view = frame.view
         self._keys.follow(view)
         standings = self._keys.standings.values()
@@ -93,7 +93,7 @@ class Stores(Panel):
         keys = self._shown = _keep_columns(self._shown, wanted)
         if self._is_compact and not keys:
             hidden = {"visible": False}
-            return Drawing(
+            return PanelDrawing(
                 title="<b>kvStore</b>   empty",
                 height_px=0,
                 # plotly drops an axis without a trace, and would put the title on another panel
@@ -105,7 +105,7 @@ class Stores(Panel):
         spans = dict(zip(keys, pairwise(edges), strict=True))
         remarks = [self._keys.trouble_text(), self._keys.rest_text(keys)]
         headings = [self._keys.short_heading(key, widths[key] - 1, keys) for key in keys]
-        return Drawing(
+        return PanelDrawing(
             title="<b>kvStore</b>",
             notes=["; ".join(filter(None, remarks))],
             height_px=room.scaled(16 if self._is_compact else 22) * len(view.servers),
@@ -138,7 +138,9 @@ def _keep_columns(before: list[str], wanted: list[str]) -> list[str]:
     return [*(key if key in wanted else next(added) for key in kept), *added]
 
 
-def _values(view: ClusterView, keys: StoreKeys, spans: dict[str, tuple[int, int]]) -> Iterator[Box]:
+def _values(
+    view: ClusterView, keys: StoreKeys, spans: dict[str, tuple[int, int]]
+) -> Iterator[Rectangle]:
     for key, (left, right) in spans.items():
         labels = keys.labels(key)
         for row, server in enumerate(view.servers.values()):
@@ -151,10 +153,10 @@ def _values(view: ClusterView, keys: StoreKeys, spans: dict[str, tuple[int, int]
             )
             hover = f"{server.id}: {shorten(key, 50, spans)} {whole}"
             fill = FILLS[keys.condition_of(server, key)]
-            yield Box(row, left + 0.2, right - 0.2, plain(text), plain(hover), fill)
+            yield Rectangle(row, left + 0.2, right - 0.2, plain(text), plain(hover), fill)
 
 
-def _standings(keys: StoreKeys, values_end: int) -> Iterator[Box]:
+def _standings(keys: StoreKeys, values_end: int) -> Iterator[Rectangle]:
     """What each row says of its store, after the values."""
     for row, (name, standing) in enumerate(keys.standings.items()):
         text = standing.text
@@ -169,7 +171,7 @@ def _standings(keys: StoreKeys, values_end: int) -> Iterator[Box]:
             text = f"<b>{text}</b>"
         if text:
             ink = RED if standing.condition == "diverged" else GREY
-            yield Box(row, left, right, text, f"{name}: {standing.condition}", ink=ink)
+            yield Rectangle(row, left, right, text, f"{name}: {standing.condition}", ink=ink)
 
 
 def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:

@@ -10,7 +10,7 @@ import pandas as pd
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
-from widgets.figures.panels import SMALLEST_TEXT_PX, Drawing, Panel, Room, Trace
+from widgets.figures.panels import SMALLEST_TEXT_PX, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
 from widgets.palette import SERVERS, server_colour
 from widgets.play.frame import Frame
@@ -53,7 +53,7 @@ class Lines(Panel):
         self._sampler = Sampler(measure)
         self.samples: list[Sample] = []
 
-    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
+    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         lines = self._sample(frame, zoom)
         servers = frame.view.servers
         values = [0.0, *(value for line in lines.values() for _, value in line if not isnan(value))]
@@ -72,7 +72,7 @@ class Lines(Panel):
             right_px = max(right_px, SERVERS_PX)
         crowded = f"Your function returns more than {MAX_LINES} names; the others are not drawn."
         title = clip(title, room.characters_in(room.width_px - CLOCK_PX))
-        return Drawing(
+        return PanelDrawing(
             title=f"<b>{plain(title)}</b>",
             height_px=height_px,
             right_px=room.scaled(right_px),
@@ -109,7 +109,7 @@ def whole_run(frame: Frame) -> Props:
     return {"autorangeoptions.minallowed": 0, "autorangeoptions.maxallowed": max(frame.end_ms, 1)}
 
 
-def line_traces(lines: dict[str, Line], **style: object) -> list[Trace]:
+def line_traces(lines: dict[str, Line], **style: object) -> list[PlotlyTrace]:
     """A trace for each line. Where lines agree, the first one covers the others."""
     traces = []
     for position, (name, line) in enumerate(lines.items()):
@@ -117,7 +117,7 @@ def line_traces(lines: dict[str, Line], **style: object) -> list[Trace]:
         stroke = {"shape": "hv", "color": _colour(position), "width": 2, "dash": dash}
         x, y = np.array(line).T
         look = {"type": "scatter", "mode": "lines", "line": stroke, "cliponaxis": False, **style}
-        traces.append(Trace(plain(name), look, {"x": x, "y": y}))
+        traces.append(PlotlyTrace(plain(name), look, {"x": x, "y": y}))
     return traces[::-1]
 
 
@@ -126,7 +126,7 @@ def end_labels(
     servers: Container[str],
     distance: float,
     text_px: float = SMALLEST_TEXT_PX,
-) -> Trace:
+) -> PlotlyTrace:
     """The names at the ends of the lines, at least `distance` above each other.
 
     Servers whose lines end at the same point share a label.
@@ -158,7 +158,7 @@ def end_labels(
         data["text"].append("<br>".join(rows))
     font = {"weight": 600}
     style = {"type": "scatter", "mode": "text", "cliponaxis": False, "hoverinfo": "skip"}
-    return Trace(
+    return PlotlyTrace(
         "names at the ends", {**style, "textposition": "middle right", "textfont": font}, data
     )
 

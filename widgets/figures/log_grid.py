@@ -19,11 +19,11 @@ from widgets.figures.panels import (
     CELL_FONT,
     HEADINGS,
     SHADE,
-    Box,
-    Drawing,
     Panel,
+    PanelDrawing,
+    PlotlyTrace,
+    Rectangle,
     Room,
-    Trace,
     boxes,
     cell_table,
     pale,
@@ -31,7 +31,7 @@ from widgets.figures.panels import (
     server_rows,
     static_figure,
 )
-from widgets.models.log_layout import Cell, Column, fit_columns, row_cells
+from widgets.models.log_layout import Cell, LogColumn, fit_columns, row_cells
 from widgets.models.logs import (
     fate_sentence,
     holds,
@@ -132,9 +132,9 @@ class Logs(Panel):
 
     def __init__(self, first: Index | None = None) -> None:
         self._first = first
-        self._columns: list[Column] = []
+        self._columns: list[LogColumn] = []
 
-    def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> Drawing:
+    def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
         view = with_saved_logs(frame.view)
         is_applied = view.is_opaque and not view.has_saved_logs
         servers = list(view.servers.values())
@@ -152,7 +152,7 @@ class Logs(Panel):
         notes = ["; ".join(legend)]
         if sentence := fate_sentence(view, ranked_indexes(view, self._first)):
             notes.append(sentence[1])
-        return Drawing(
+        return PanelDrawing(
             title="<b>Applied entries</b>" if is_applied else "<b>Logs</b>",
             notes=[] if is_applied else notes,
             height_px=room.scaled(ROW_PX) * len(servers),
@@ -185,7 +185,7 @@ class Logs(Panel):
         return cell_table(view, _cells(view, self._columns), types)
 
 
-def _placed(view: ClusterView, columns: list[Column]) -> Iterator[Placed]:
+def _placed(view: ClusterView, columns: list[LogColumn]) -> Iterator[Placed]:
     overwritten = overwritten_from(view)
     fates = marked_fates(view, [column.first for column in columns if not column.is_fold])
     for row, server in enumerate(view.servers.values()):
@@ -196,7 +196,7 @@ def _placed(view: ClusterView, columns: list[Column]) -> Iterator[Placed]:
             yield Placed(row, server, cell, fate if cell.stripes else None)
 
 
-def _cells(view: ClusterView, columns: list[Column]) -> list[LogCell]:
+def _cells(view: ClusterView, columns: list[LogColumn]) -> list[LogCell]:
     return [
         LogCell(
             server.id,
@@ -217,7 +217,7 @@ def _heading(server: ServerView) -> str:
     return f'{server.id}<br><span style="font-size:85%">{state}</span>' if state else server.id
 
 
-def _entry(placed: Placed) -> Box:
+def _entry(placed: Placed) -> Rectangle:
     server = placed.server
     index = placed.cell.last
     [(left, right, term)] = placed.cell.stripes
@@ -230,40 +230,40 @@ def _entry(placed: Placed) -> Box:
         hover += f"<br>fate: {placed.fate.value}"
     # Plotly hides the labels that don't fit in any panel only if the top panel's bars have text.
     blank = "\N{NO-BREAK SPACE}"
-    return Box(
+    return Rectangle(
         placed.row, left, right, blank, hover, fill if placed.is_filled else pale(fill, 0.16)
     )
 
 
-def _fold(placed: Placed) -> Iterator[Box]:
+def _fold(placed: Placed) -> Iterator[Rectangle]:
     log = placed.server.log
     column = placed.cell.column
     hover = f"{placed.server.id}'s log ends at index {log.last_index:,}"
     if log.base_index:
         hover += f", and its snapshot at {log.base_index:,}"
     if not placed.cell.stripes:
-        yield Box(placed.row, column.left, column.left + column.width, "", hover, SHADE)
+        yield Rectangle(placed.row, column.left, column.left + column.width, "", hover, SHADE)
     for left, right, term in placed.cell.stripes:
-        yield Box(placed.row, left, right, "", hover, pale(term_colours(term)[0], 0.25))
+        yield Rectangle(placed.row, left, right, "", hover, pale(term_colours(term)[0], 0.25))
 
 
-def _term(placed: Placed) -> Box:
+def _term(placed: Placed) -> Rectangle:
     [(left, _, term)] = placed.cell.stripes
     text = str(term or "?")
-    return Box(placed.row - 0.28, left, left + len(text) + 0.5, text, ink=placed.ink)
+    return Rectangle(placed.row - 0.28, left, left + len(text) + 0.5, text, ink=placed.ink)
 
 
-def _label(placed: Placed) -> Box:
+def _label(placed: Placed) -> Rectangle:
     column = placed.cell.column
     lines = [plain(line) for line in placed.cell.lines if line]
     if placed.cell.is_entry and placed.fate in (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED):
         lines = [f"<s>{line}</s>" for line in lines]
     text = "<br>".join(lines)
     y = placed.row + 0.03  # plotly sets two lines a little high
-    return Box(y, column.left, column.left + column.width, text, ink=placed.ink)
+    return Rectangle(y, column.left, column.left + column.width, text, ink=placed.ink)
 
 
-def _texts(name: str, shown: list[Box], size: float) -> Trace:
+def _texts(name: str, shown: list[Rectangle], size: float) -> PlotlyTrace:
     """The labels as a separate trace, since plotly hides a bar's text near its edge."""
     style = {"type": "scatter", "mode": "text", "hoverinfo": "skip", "textfont": CELL_FONT}
     data = {
@@ -273,10 +273,10 @@ def _texts(name: str, shown: list[Box], size: float) -> Trace:
         "textfont.size": size,
         "textfont.color": [box.ink for box in shown],
     }
-    return Trace(name, style, data)
+    return PlotlyTrace(name, style, data)
 
 
-def _borders(name: str, cells: list[Placed], colour: str, width: int, dash: str) -> Trace:
+def _borders(name: str, cells: list[Placed], colour: str, width: int, dash: str) -> PlotlyTrace:
     """The cells' borders as lines, since plotly can't dash a bar's border."""
     x = list[float | None]()
     y = list[float | None]()
@@ -289,4 +289,4 @@ def _borders(name: str, cells: list[Placed], colour: str, width: int, dash: str)
         y += [top, top, bottom, bottom, top, None]
     line = {"color": colour, "width": width, "dash": dash}
     style = {"type": "scatter", "mode": "lines", "line": line, "hoverinfo": "skip"}
-    return Trace(name, style, {"x": x, "y": y})
+    return PlotlyTrace(name, style, {"x": x, "y": y})

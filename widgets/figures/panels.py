@@ -90,7 +90,7 @@ class Room(Struct, frozen=True):
         return round(length_px * self.text_px / SMALLEST_TEXT_PX)
 
 
-class Trace(Struct, frozen=True):
+class PlotlyTrace(Struct, frozen=True):
     """A plotly trace.
 
     style: set once, so that the user can change it. data: set with each update, by paths.
@@ -101,7 +101,7 @@ class Trace(Struct, frozen=True):
     data: Props
 
 
-class Drawing(Struct, frozen=True, kw_only=True):
+class PanelDrawing(Struct, frozen=True, kw_only=True):
     """A panel at one moment.
 
     height_px: excludes the title, the axis and the notes. right_px: the right margin. notes: plain
@@ -113,13 +113,13 @@ class Drawing(Struct, frozen=True, kw_only=True):
     height_px: int
     right_px: int = RIGHT_PX
     notes: list[str] = []
-    traces: list[Trace] = []
+    traces: list[PlotlyTrace] = []
     xaxis: Props = {}
     yaxis: Props = {}
     problem: str = ""
 
 
-class Box(Struct, frozen=True):
+class Rectangle(Struct, frozen=True):
     """A rectangle from `left` to `right` around the height `y`, in the units of the axes."""
 
     y: float
@@ -140,7 +140,7 @@ class Panel(ABC):
     yaxis: ClassVar[Props] = STILL
 
     @abstractmethod
-    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> Drawing:
+    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         """Draw a frame. `zoom` is the time span that the user has zoomed in on."""
 
     @abstractmethod
@@ -177,7 +177,7 @@ class PanelFigure:
         drawings = [panel.draw(frame, zoom, room) for panel in self._panels]
         layout = self._arrange(drawings, room)
         self._view = frame.view
-        traces: dict[str, tuple[str, Trace]] = {}
+        traces: dict[str, tuple[str, PlotlyTrace]] = {}
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
             number = self._numbers[place]
             for axis, props in (("xaxis", drawing.xaxis), ("yaxis", drawing.yaxis)):
@@ -217,7 +217,7 @@ class PanelFigure:
             self._text_px = layout.font.size = text_px
         return Room(width_px, layout.font.size)
 
-    def _arrange(self, drawings: list[Drawing], room: Room) -> Props:
+    def _arrange(self, drawings: list[PanelDrawing], room: Room) -> Props:
         """The size of the figure, and the places of the panels with their titles and notes."""
         right_px = min(drawing.right_px for drawing in drawings)
         area_px = max(room.width_px - LEFT_PX - right_px, 1)
@@ -257,7 +257,7 @@ class PanelFigure:
         """Whether this property of the layout is unset or from an update, and not the user's."""
         return self.figure.layout[path] in (None, self._latest.get("layout", {}).get(path))
 
-    def _put_traces(self, wanted: dict[str, tuple[str, Trace]]) -> None:
+    def _put_traces(self, wanted: dict[str, tuple[str, PlotlyTrace]]) -> None:
         """Add, remove and fill the figure's own traces, which are known by their `meta`."""
         figure = self.figure
         kept = [
@@ -293,7 +293,7 @@ class PanelFigure:
         }
 
 
-def _note_lines(drawing: Drawing, room: Room) -> list[str]:
+def _note_lines(drawing: PanelDrawing, room: Room) -> list[str]:
     # the letters of a sentence are narrower than those of a cell
     characters = room.characters_in(1.1 * (room.width_px - 2 * INDENT_PX))
     return [plain(line) for note in drawing.notes for line in wrap(note, characters)]
@@ -310,7 +310,7 @@ def static_figure(panel: Panel, run: Run, at_ms: float | None) -> Figure:
     return drawn.figure
 
 
-def boxes(name: str, shown: Sequence[Box], height: float, **style: object) -> Trace:
+def boxes(name: str, shown: Sequence[Rectangle], height: float, **style: object) -> PlotlyTrace:
     """Boxes of this height as one trace. Plotly leaves out a text that does not fit its box."""
     look = {
         "type": "bar",
@@ -331,7 +331,7 @@ def boxes(name: str, shown: Sequence[Box], height: float, **style: object) -> Tr
         "marker.color": [box.fill for box in shown],
         "textfont.color": [box.ink for box in shown],
     }
-    return Trace(name, look | style, data)
+    return PlotlyTrace(name, look | style, data)
 
 
 def row_length(used: int, room: Room) -> float:

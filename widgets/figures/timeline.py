@@ -26,7 +26,7 @@ from widgets.figures.canvas import (
 from widgets.figures.commit_index import HOVER, restart_rings
 from widgets.figures.lines import LABEL_PX, SERVERS_PX, Line, end_labels, line_traces
 from widgets.figures.panels import pale
-from widgets.models.series import Operation, ServerSeries, TimelineSeries, series_of
+from widgets.models.series import OperationSpan, ServerSeries, TimelineSeries, series_of
 from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 from widgets.palette import term_colours
 
@@ -204,9 +204,9 @@ def _line(server: ServerSeries, end_ms: float) -> Line:
     return line
 
 
-def wait_traces(operations: list[Operation], end_ms: float) -> Iterator[go.Scatter]:
+def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.Scatter]:
     """A line for each command, which rises while its client waits, and its outcome at the top."""
-    outcomes: dict[str, list[Operation]] = {}
+    outcomes: dict[str, list[OperationSpan]] = {}
     for operation in operations:
         outcomes.setdefault(
             "waiting" if operation.end_ms == inf else OUTCOMES[operation.ok], []

@@ -527,7 +527,7 @@ interface ProgressState {
 }
 
 /** A disk's faults: in words, and one by one. */
-interface DiskState {
+interface DiskFaultsState {
   faults: string[];
   slow: boolean;
   sync_fails: boolean;
@@ -566,7 +566,7 @@ interface ServerState {
   transfer: string | null;
   followed: ProgressState | null;
   clock_rate: number;
-  disk: DiskState;
+  disk: DiskFaultsState;
   uncompacted: boolean;
 }
 

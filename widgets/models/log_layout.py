@@ -20,7 +20,7 @@ NARROWEST = 6
 WIDEST = 25
 
 
-class Column(Struct, frozen=True):
+class LogColumn(Struct, frozen=True):
     """One index, or a fold from `first` to `last`.
 
     rivals: the keys and values of all columns, from which its own must look different.
@@ -44,7 +44,7 @@ class Cell(Struct, frozen=True):
     stripes: the left edge, right edge and term of each coloured part; none for a snapshot.
     """
 
-    column: Column
+    column: LogColumn
     last: Index
     lines: tuple[str, str]
     stripes: list[tuple[float, float, Term]]
@@ -54,7 +54,7 @@ class Cell(Struct, frozen=True):
         return bool(self.stripes) and not self.column.is_fold
 
 
-def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> list[Column]:
+def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> list[LogColumn]:
     """The most important indexes that fit, and the folds between them."""
     widest = min(WIDEST, max(FOLD, room // 2 - FOLD))
     widths = {index: min(_width(view, index), widest) for index in ranked_indexes(view, start)}
@@ -89,20 +89,20 @@ def _with_lone_entries(view: ClusterView, widths: dict[Index, int]) -> dict[Inde
     return widths | {index: min(_width(view, index), FOLD) for index in held}
 
 
-def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[Column]:
+def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[LogColumn]:
     first = 1
     left = 0
     for index in [*sorted(widths), stop]:
         if first < index:
-            yield Column(first, index - 1, left, FOLD, is_fold=True)
+            yield LogColumn(first, index - 1, left, FOLD, is_fold=True)
             left += FOLD
         if index < stop:
-            yield Column(index, index, left, widths[index], is_fold=False)
+            yield LogColumn(index, index, left, widths[index], is_fold=False)
             first = index + 1
             left = left + widths[index]
 
 
-def row_cells(server: ServerView, columns: list[Column]) -> Iterator[Cell]:
+def row_cells(server: ServerView, columns: list[LogColumn]) -> Iterator[Cell]:
     """The cells of a server, up to the end of its log."""
     log = server.log
     spans = term_spans(log, is_opaque=server.is_opaque)

@@ -97,7 +97,7 @@ class Fault(Struct, frozen=True, gc=False):
     label: str
 
 
-class Operation(Struct, frozen=True, gc=False):
+class OperationSpan(Struct, frozen=True, gc=False):
     """A client's command. The end is infinite while the client waits."""
 
     begin_ms: float
@@ -287,8 +287,8 @@ class TimelineSeries:
         self.servers = {server: ServerSeries(begin_ms, retention) for server in servers}
         self.faults = FaultSeries(tuple(self.servers), config.healthy_link, retention)
         self._healthy_sync_ms = config.sync_ms
-        self.completed: deque[Operation] = deque()
-        self.pending: dict[tuple[ClientId, int], Operation] = {}
+        self.completed: deque[OperationSpan] = deque()
+        self.pending: dict[tuple[ClientId, int], OperationSpan] = {}
         self.memberships = Memberships()
         self.markers: deque[TimelineMarker] = deque(maxlen=MAX_KEPT)
         self.begin_ms = self.latest_ms = begin_ms
@@ -341,7 +341,7 @@ class TimelineSeries:
             default=max(self.begin_ms, self.latest_ms - self.retention.window_ms),
         )
 
-    def operations(self) -> Iterator[Operation]:
+    def operations(self) -> Iterator[OperationSpan]:
         yield from self.completed
         yield from self.pending.values()
 
@@ -418,7 +418,7 @@ class TimelineSeries:
     def _invoked(self, event: Invoked) -> None:
         if len(self.pending) >= self.retention.bands:
             self.pending.pop(next(iter(self.pending)))
-        self.pending[event.client, event.sequence_num] = Operation(
+        self.pending[event.client, event.sequence_num] = OperationSpan(
             event.at_ms, inf, event.client, event.command
         )
 
@@ -427,7 +427,7 @@ class TimelineSeries:
         if len(self.completed) >= self.retention.bands:
             self.completed = deque(islice(self.completed, 0, None, 2))
         self.completed.append(
-            Operation(
+            OperationSpan(
                 event.at_ms - event.latency_ms, event.at_ms, event.client, event.command, event
             )
         )

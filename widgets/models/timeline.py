@@ -15,7 +15,7 @@ from raftcore.checks.format import describe_configuration
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from widgets.models.memberships import Membership
-from widgets.models.series import Band, Condition, Operation, ServerSeries, TimelineSeries
+from widgets.models.series import Band, Condition, OperationSpan, ServerSeries, TimelineSeries
 from widgets.text.commands import configuration_label
 
 # Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
@@ -302,7 +302,7 @@ def voter_bar(band: Membership, top: float) -> Bar:
     )
 
 
-def client_row(operation: Operation) -> float:
+def client_row(operation: OperationSpan) -> float:
     """The middle of a client's row.
 
     Clients share a few rows; neighbours by name (C1, C2 …) get different ones.
@@ -310,11 +310,11 @@ def client_row(operation: Operation) -> float:
     return CLIENTS / 2 + (sum(operation.client.encode()) % CLIENT_ROWS - 1) * 3
 
 
-def operation_title(operation: Operation) -> str:
+def operation_title(operation: OperationSpan) -> str:
     return f"{operation.text}\n{period(operation.begin_ms, operation.end_ms)}"
 
 
-def operation_point(y: float, operation: Operation) -> Point:
+def operation_point(y: float, operation: OperationSpan) -> Point:
     """The outcome, at the operation's end; a ring at its beginning while the client waits."""
     if operation.end_ms == inf:
         return Point("ring", "disc", operation.begin_ms, y, operation_title(operation))

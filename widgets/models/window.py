@@ -12,7 +12,7 @@ from widgets.models.series import (
     WINDOW_MS,
     Band,
     Condition,
-    Operation,
+    OperationSpan,
     ServerSeries,
     TimelineSeries,
 )
@@ -74,7 +74,7 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
     for direction, link in sorted(view.links.items()):
         series.faults.set_link(at_ms, direction, link)
     for operation in view.waiting:
-        waits = Operation(operation.invoked_at_ms, inf, operation.client, operation.command)
+        waits = OperationSpan(operation.invoked_at_ms, inf, operation.client, operation.command)
         series.pending[operation.client, operation.sequence_num] = waits
     begin_memberships(series, view, at_ms)
     return series

@@ -24,7 +24,7 @@ from raftcore.cluster.internals import (
     given_actions,
     link_to,
 )
-from raftcore.cluster.link import Link
+from raftcore.cluster.link import RunLink
 from raftcore.cluster.simulation import GivenAction
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
@@ -161,11 +161,11 @@ class RunAdapter:
             trusted=self._source is not None,
         )
 
-    def link(self, at_ms: float) -> Link:
+    def link(self, at_ms: float) -> RunLink:
         """The link to this moment. Raises ControlError."""
         if self._source:
             return link_to(self._source, at_ms)
-        return Link.of(self.run, at_ms, (), Rules(), full_checks=False)
+        return RunLink.of(self.run, at_ms, (), Rules(), full_checks=False)
 
     @property
     def recording(self) -> "Recording":

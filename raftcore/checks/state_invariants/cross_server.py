@@ -15,7 +15,7 @@ from raftcore.vocabulary.messages import Entry, Message, RequestVoteReply
 from raftcore.vocabulary.quorum import quorum_index
 
 
-class LogSuffix(Protocol):
+class CheckedLog(Protocol):
     """The entries of a log after `base_index`."""
 
     @property
@@ -37,7 +37,7 @@ class MatchIndexIsReplicated(StateInvariant):
 
     @staticmethod
     def find_violation(
-        leader: ServerSummary, match: Match, entries: LogSuffix, kept_index: Index
+        leader: ServerSummary, match: Match, entries: CheckedLog, kept_index: Index
     ) -> str:
         """The violation as a sentence, or "".
 

@@ -38,19 +38,19 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries
 
 
-class Node(Protocol):
+class CheckedNode(Protocol):
     state: NodeState
 
 
-class Disk(Protocol):
+class CheckedDisk(Protocol):
     @property
     def keeps_all(self) -> bool: ...
 
 
-class Server(Protocol):
+class CheckedServer(Protocol):
     alive: bool
     paused: bool
-    node: Any  # a Node
+    node: Any  # a CheckedNode
 
 
 class DurableState:
@@ -82,8 +82,8 @@ class StateMonitor:
     def __init__(self, server_ids: tuple[ServerId, ...], config: Config, trace: Trace) -> None:
         self._trace = trace
         self._emit = trace.emit
-        self._servers: Mapping[ServerId, Server] = {}
-        self._disks: Mapping[ServerId, Disk] = {}
+        self._servers: Mapping[ServerId, CheckedServer] = {}
+        self._disks: Mapping[ServerId, CheckedDisk] = {}
         self._stepped: dict[ServerId, None] = dict.fromkeys(server_ids)  # in order
         self._summaries: dict[ServerId, ServerSummary] = {}
         # of the servers in `_summaries`, at their last check
@@ -111,7 +111,9 @@ class StateMonitor:
             ev.Acted: self._acted,
         }
 
-    def observe(self, servers: Mapping[ServerId, Server], disks: Mapping[ServerId, Disk]) -> None:
+    def observe(
+        self, servers: Mapping[ServerId, CheckedServer], disks: Mapping[ServerId, CheckedDisk]
+    ) -> None:
         """Set the servers and disks to check; both tables may grow.
 
         What they have now is synced.
@@ -272,7 +274,7 @@ class StateMonitor:
         self._check_leases(name, now_ms)
 
     def _check_durability(
-        self, summary: ServerSummary, server: Server, me: NodeState, keeps_all: bool
+        self, summary: ServerSummary, server: CheckedServer, me: NodeState, keeps_all: bool
     ) -> None:
         kept = self._durable_state(summary.server)
         if keeps_all:

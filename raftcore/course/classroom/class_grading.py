@@ -37,7 +37,7 @@ class NotGraded(Struct, frozen=True):
 Mark: TypeAlias = Outcome | NotGraded
 
 
-class Job(Struct, frozen=True, eq=False):
+class GradingJob(Struct, frozen=True, eq=False):
     """One task of one student. student: the id, or the name of a group."""
 
     assignment: str
@@ -62,11 +62,11 @@ class Grader:
             lab_digest(),
         )
 
-    def grade(self, jobs: Iterable[Job]) -> Generator[tuple[Job, Mark], None, None]:
+    def grade(self, jobs: Iterable[GradingJob]) -> Generator[tuple[GradingJob, Mark], None, None]:
         """Yield the mark for each job as soon as it is ready."""
         with TemporaryDirectory(prefix="raft-grading-") as copies:
             workers = LocalProcesses(self._cores)
-            running: dict[Future[Outcome], Job] = {}
+            running: dict[Future[Outcome], GradingJob] = {}
             try:
                 for job in jobs:
                     try:
@@ -84,7 +84,7 @@ class Grader:
             finally:
                 workers.shutdown(cancel_futures=True)
 
-    def _key(self, job: Job) -> str:
+    def _key(self, job: GradingJob) -> str:
         """A key that changes whenever anything that the outcome depends on changes."""
         inputs = (self._common, job.student, job.task, _digests(job.files))
         return sha256(repr(inputs).encode()).hexdigest()
@@ -126,7 +126,7 @@ def lab_digest() -> str:
 # ---- in a worker process
 
 
-def _work(job: Job, settings: Settings, kept: Path, copies: str) -> Outcome:
+def _work(job: GradingJob, settings: Settings, kept: Path, copies: str) -> Outcome:
     """Grade, and save the outcome at once, so that an interrupt loses no finished work."""
     load_modules(settings.modules)
     with TemporaryDirectory(dir=copies) as folder:

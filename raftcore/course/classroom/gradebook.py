@@ -10,7 +10,7 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from raftcore.course.classroom.class_grading import Job, Mark, NotGraded
+from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded
 from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
 from raftcore.course.classroom.roster import Collected
 from raftcore.course.classroom.roster_file import FOR_UPLOAD, read_roster
@@ -25,7 +25,7 @@ PLACES = re.compile(r"\S+\.(py|ipynb|go|json|parquet)\b|\d+")
 """The names of files and the numbers in a message, which differ for the same mistake."""
 
 
-class Mistake(Struct, frozen=True):
+class CommonMistake(Struct, frozen=True):
     """A reason why students lost points, with one student's message as an `example`."""
 
     task: str
@@ -42,7 +42,7 @@ class Gradebook(Struct, frozen=True):
     collected: dict[str, Collected] = {}
     notes: list[str] = []
 
-    def enter(self, job: Job, mark: Mark) -> Mark:
+    def enter(self, job: GradingJob, mark: Mark) -> Mark:
         """Record the mark and return it. Work that may be in an unread file is not graded."""
         if isinstance(mark, Outcome) and not mark.grade.points:
             unread = self.collected[job.assignment].submissions[job.student].unread
@@ -59,7 +59,7 @@ class Gradebook(Struct, frozen=True):
         self.marks[job.assignment, job.student, job.task] = mark
         return mark
 
-    def _named(self, job: Job) -> str:
+    def _named(self, job: GradingJob) -> str:
         [work] = self.course.only(job.assignment).assignments
         return work.named(job.student, self.course.students)
 
@@ -162,7 +162,7 @@ class Gradebook(Struct, frozen=True):
         outcomes = (mark for _, _, mark in self.marks_of(student) if isinstance(mark, Outcome))
         return next(filter(None, (outcome.grade.first_difference for outcome in outcomes)), "")
 
-    def mistakes(self) -> list[Mistake]:
+    def mistakes(self) -> list[CommonMistake]:
         """The reasons why submissions lost points, the most frequent first."""
         told = defaultdict[tuple[str, str, str], dict[str, str]](dict)
         for student in self.course.students:
@@ -173,7 +173,7 @@ class Gradebook(Struct, frozen=True):
                         kind = PLACES.sub("", text) if cause == NO_POINTS else ""
                         told[self.title(assignment, task), cause, kind][student.id] = text
         found = [
-            Mistake(task, cause, len(texts), next(iter(texts.values())))
+            CommonMistake(task, cause, len(texts), next(iter(texts.values())))
             for (task, cause, _), texts in told.items()
         ]
         return sorted(found, key=lambda mistake: -mistake.students)

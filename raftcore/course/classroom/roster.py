@@ -59,7 +59,7 @@ LAYOUTS = (
 )
 
 
-class Entry(Struct, frozen=True):
+class Upload(Struct, frozen=True):
     """A file or folder among the submissions, and what its name says.
 
     label: the same for all entries of a sender. file: what the student called it. feedback: the
@@ -176,7 +176,7 @@ def collect(
     return found
 
 
-def _joint_work(claims: dict[str, list[str]], senders: dict[str, list[Entry]]) -> list[str]:
+def _joint_work(claims: dict[str, list[str]], senders: dict[str, list[Upload]]) -> list[str]:
     """Notes about students who handed in together in Gradescope without being a group."""
     authors = defaultdict[Path, list[str]](list)
     for author, labels in claims.items():
@@ -219,7 +219,7 @@ def _is_same(one: Submission, other: Submission) -> bool:
     )
 
 
-def _candidates(sender: Entry, students: Sequence[Student], assignment: Assignment) -> list[str]:
+def _candidates(sender: Upload, students: Sequence[Student], assignment: Assignment) -> list[str]:
     """The students or groups that a sender may be."""
     by_id = set[str]()
     by_name = set[str]()
@@ -239,7 +239,7 @@ def _candidates(sender: Entry, students: Sequence[Student], assignment: Assignme
     return sorted(by_id & by_name or by_id | by_name)
 
 
-def _has_id(sender: Entry, student: Student) -> bool:
+def _has_id(sender: Upload, student: Student) -> bool:
     # Canvas writes only its own id, which may be somebody else's number at the school
     keys = (student.id,) if sender.upload else (student.id, *student.other_ids)
     return any(_folded(key) in sender.ids for key in keys)
@@ -263,9 +263,9 @@ def _folded(text: str) -> str:
     return normalize("NFC", text.casefold())
 
 
-def _senders(folders: Sequence[Path]) -> tuple[dict[str, list[Entry]], list[str]]:
+def _senders(folders: Sequence[Path]) -> tuple[dict[str, list[Upload]], list[str]]:
     """The entries by their label, the latest upload last, and the names of other files."""
-    senders = defaultdict[str, list[Entry]](list)
+    senders = defaultdict[str, list[Upload]](list)
     others = list[str]()
     entries = (entry for folder in folders for entry in _entries(folder))
     for entry in sorted(entries, key=lambda entry: entry.upload):
@@ -280,7 +280,7 @@ def _senders(folders: Sequence[Path]) -> tuple[dict[str, list[Entry]], list[str]
     return senders, others
 
 
-def _entries(folder: Path) -> Iterator[Entry]:
+def _entries(folder: Path) -> Iterator[Upload]:
     """The entries in a folder. A Gradescope submission gives one for each group member."""
     submitters = read_submitters(folder) if (folder / METADATA).is_file() else {}
     for path in sorted(folder.iterdir()):
@@ -292,20 +292,20 @@ def _entries(folder: Path) -> Iterator[Entry]:
                 sender = re.sub(r"[^\w@.+-]", "_", one.email or one.sid or one.name)[:50]
                 label = sender + path.name.removeprefix("submission")
                 ids = tuple(_folded(key) for key in (one.sid, one.email) if key)
-                yield Entry(path, label, path.name, name=one.name, ids=ids)
+                yield Upload(path, label, path.name, name=one.name, ids=ids)
         elif path.name != METADATA:
             yield entry_of(path)
 
 
-def entry_of(path: Path) -> Entry:
+def entry_of(path: Path) -> Upload:
     name = _text(path.name)
     if parts := MOODLE.fullmatch(name):
         file = parts["file"] if parts["file"].strip(".") else name
         feedback = f"{parts['label']}_assignsubmission_file_/feedback.html"
-        return Entry(path, parts["label"], file, feedback, parts["name"])
+        return Upload(path, parts["label"], file, feedback, parts["name"])
     if parts := CANVAS.fullmatch(name):
         label = f"{parts['name']}_{parts['user']}"
-        return Entry(
+        return Upload(
             path,
             label,
             file=REPEATED.sub("", parts["file"]).lstrip(".") or name,
@@ -315,10 +315,10 @@ def entry_of(path: Path) -> Entry:
             upload=int(parts["upload"]),
             is_late=bool(parts["late"]),
         )
-    return Entry(path, name if path.is_dir() else Path(name).stem.removesuffix(".tar"), name)
+    return Upload(path, name if path.is_dir() else Path(name).stem.removesuffix(".tar"), name)
 
 
-def read_entries(entries: Sequence[Entry], scratch: Path) -> Submission:
+def read_entries(entries: Sequence[Upload], scratch: Path) -> Submission:
     """The files of one sender, with the archives among them unpacked into scratch."""
     work = Submission()
     unpacker = Unpacker(scratch)

@@ -21,7 +21,7 @@ from typing import Any, cast
 from msgspec import Struct
 
 from raftcore.course.grading.exercise import Exercise
-from raftcore.course.submissions.source_text import Cell
+from raftcore.course.submissions.source_text import SourceCell
 from raftcore.course.submissions.submitted_modules import SubmittedModules
 from raftcore.vocabulary.keywords import shortened
 
@@ -46,7 +46,7 @@ class Statement(Struct, frozen=True, eq=False):
     is_empty: whether it is a function without code, or the one that students are given.
     """
 
-    cell: Cell
+    cell: SourceCell
     node: ast.stmt
     code: CodeType
     binds: frozenset[str]
@@ -81,9 +81,9 @@ class Definition(Struct, frozen=True):
     others: tuple[Statement, ...]
     modules: SubmittedModules
 
-    def imported_files(self) -> list[Cell]:
+    def imported_files(self) -> list[SourceCell]:
         """The submitted files that it imports, directly or indirectly."""
-        found: dict[Path, Cell] = {}
+        found: dict[Path, SourceCell] = {}
         waiting = [it.node for it in self.needed]
         while waiting:
             for name in _imported(waiting.pop()):
@@ -94,7 +94,7 @@ class Definition(Struct, frozen=True):
         return list(found.values())
 
 
-def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
+def find_function(cells: list[SourceCell], exercise: Exercise) -> Callable[..., Any]:
     """The student's function. This runs submitted code. Raises NotFound."""
     found = find_definition(cells, exercise)
     check_imports(found, found.modules)
@@ -107,7 +107,7 @@ def find_function(cells: list[Cell], exercise: Exercise) -> Callable[..., Any]:
     return cast("Callable[..., Any]", function)
 
 
-def find_definition(cells: list[Cell], exercise: Exercise) -> Definition:
+def find_definition(cells: list[SourceCell], exercise: Exercise) -> Definition:
     """The last function with the name of the rule that is not empty, or else the last one given to
     `grade` or `try_it`. This runs nothing.
 
@@ -159,7 +159,7 @@ def check_imports(found: Definition, own_modules: Container[str]) -> None:
                 )
 
 
-def _names_for(cells: list[Cell], rule: str) -> Iterator[str]:
+def _names_for(cells: list[SourceCell], rule: str) -> Iterator[str]:
     yield rule
     calls = [
         node
@@ -176,7 +176,7 @@ def _names_for(cells: list[Cell], rule: str) -> Iterator[str]:
     )
 
 
-def _statements(cells: list[Cell], exercise: Exercise) -> Iterator[Statement]:
+def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Statement]:
     given = {ast.dump(node) for node in ast.parse(exercise.given).body}
     for cell in cells:
         linecache.cache[cell.place] = (
@@ -365,7 +365,7 @@ def _give_names(module: ModuleType, exercise: Exercise, file: Path) -> dict[str,
     return names
 
 
-def _execute_module(exercise: Exercise, cell: Cell, module: ModuleType) -> None:
+def _execute_module(exercise: Exercise, cell: SourceCell, module: ModuleType) -> None:
     """Run an imported file. Raises ImportError for a syntax error."""
     if cell.error:
         raise ImportError(cell.error)

@@ -15,8 +15,8 @@ from raftcore.course.submissions.exercise_proxy import Connection, SandboxedSolu
 from raftcore.course.submissions.exercise_sources import counted, remarks, sources
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.course.submissions.sandbox_process import Attempt
-from raftcore.course.submissions.source_text import Cell, read_submission
+from raftcore.course.submissions.sandbox_process import SandboxGroup
+from raftcore.course.submissions.source_text import SourceCell, read_submission
 from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import ControlError, RuleError
 
@@ -46,7 +46,7 @@ def grade_exercise(
         return Outcome(no_points(exercise, "The code is nested too deeply."))
     except RuleError as error:
         raise GraderError(str(error)) from None
-    attempt = Attempt(sandbox.limits.processor_s)
+    attempt = SandboxGroup(sandbox.limits.processor_s)
     with closing(Connection(sandbox, attempt)) as connection:
         try:
             solution = SandboxedSolution(exercise, cells, found.statement, connection)
@@ -68,7 +68,7 @@ def grade_exercise(
 
 def _read(
     code: list[Path], exercise: Exercise
-) -> tuple[list[Cell], Definition, tuple[str, dict[str, str], tuple[str, ...]]]:
+) -> tuple[list[SourceCell], Definition, tuple[str, dict[str, str], tuple[str, ...]]]:
     cells = read_submission(code)
     found = find_definition(cells, exercise)
     return cells, found, (counted(found), sources(found, exercise), remarks(found, exercise))

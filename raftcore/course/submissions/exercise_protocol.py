@@ -30,7 +30,7 @@ _Fields = defstruct("_Fields", list(FIELD_TYPES.items()), array_like=True)
 _LogFields = defstruct("_LogFields", list(_LOG_FIELDS.items()), array_like=True)
 
 
-class State(Struct, frozen=True):
+class WritableState(Struct, frozen=True):
     """All that a rule may write. draws: how many random numbers it has used."""
 
     fields: _Fields  # type: ignore[valid-type]  # made from the state's own slots
@@ -40,7 +40,7 @@ class State(Struct, frozen=True):
     draws: int
 
     @classmethod
-    def of(cls, me: NodeState, draws: int) -> "State":
+    def of(cls, me: NodeState, draws: int) -> "WritableState":
         """What a rule has left in a copy of the state."""
         own = _Fields(*(getattr(me, name) for name in FIELD_TYPES))
         log = _LogFields(*(getattr(me.log, name) for name in _LOG_FIELDS))
@@ -79,7 +79,7 @@ def _assign(target: Any, source: Any) -> None:
             setattr(target, name, new)
 
 
-class Failure(Struct, frozen=True):
+class RuleErrorData(Struct, frozen=True):
     """A RuleError in serialisable form."""
 
     sentence: str
@@ -95,8 +95,8 @@ class Answer(Struct, Generic[Returned], frozen=True):
     """
 
     returned: Returned | None = None
-    state: State | None = None
-    failure: Failure | None = None
+    state: WritableState | None = None
+    failure: RuleErrorData | None = None
     used_s: float = 0.0
 
 

@@ -21,8 +21,8 @@ from raftcore.course.submissions.definitions import Statement
 from raftcore.course.submissions.exercise_protocol import Answer, decoder
 from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.course.submissions.sandbox_process import Attempt, SandboxProcess
-from raftcore.course.submissions.source_text import Cell
+from raftcore.course.submissions.sandbox_process import SandboxGroup, SandboxProcess
+from raftcore.course.submissions.source_text import SourceCell
 from raftcore.custom_rules.errors import ForwardedError
 from raftcore.custom_rules.state_copy import copy_state
 from raftcore.vocabulary.errors import UNREADABLE, RuleError
@@ -39,7 +39,7 @@ class Connection:
     broken: why it no longer answers, in a sentence; "" while it does.
     """
 
-    def __init__(self, sandbox: Sandbox, attempt: Attempt) -> None:
+    def __init__(self, sandbox: Sandbox, attempt: SandboxGroup) -> None:
         self.broken = ""
         self.used_s = 0.0
         command = sandbox.python(WORKER, ())
@@ -85,7 +85,11 @@ class SandboxedSolution(Solution):
     """The function that `statement` defines in these cells. Raises Ungradable."""
 
     def __init__(
-        self, exercise: Exercise, cells: list[Cell], statement: Statement, connection: Connection
+        self,
+        exercise: Exercise,
+        cells: list[SourceCell],
+        statement: Statement,
+        connection: Connection,
     ) -> None:
         self._connection = connection
         # the criteria stay here, and those of a teacher could not be imported there

@@ -21,12 +21,12 @@ from raftcore.course.submissions.definitions import NotFound, find_function
 from raftcore.course.submissions.exercise_protocol import (
     DRAWN,
     Answer,
-    Failure,
-    State,
+    RuleErrorData,
+    WritableState,
     decoder,
     encode,
 )
-from raftcore.course.submissions.source_text import Cell
+from raftcore.course.submissions.source_text import SourceCell
 from raftcore.custom_rules import timeout
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
@@ -34,19 +34,19 @@ LOAD_S = 20.0
 """Processor time for the statements that define the function."""
 
 
-class Worker:
+class ExerciseWorker:
     """Runs in the sandbox. Each public method handles the request of the same name."""
 
     _solution: Solution
     _title: str
 
-    def load(self, cells: list[Cell], exercise: Exercise) -> Answer[None]:
+    def load(self, cells: list[SourceCell], exercise: Exercise) -> Answer[None]:
         """Execute what defines the function."""
         try:
             function = timeout.limited(find_function, LOAD_S, "The submission")(cells, exercise)
             self._solution = Solution(exercise, function)
         except (NotFound, ConfigError, RuleError) as error:
-            return Answer(failure=Failure(str(error)))
+            return Answer(failure=RuleErrorData(str(error)))
         self._title = f"the rule {exercise.rule}"
         return Answer()
 
@@ -61,14 +61,14 @@ class Worker:
             returned = self._solution.rule(*arguments)
         except RuleError as error:
             sentence = str(error).replace(self._solution.title, self._title)
-            failure = Failure(
+            failure = RuleErrorData(
                 sentence.encode(errors="replace").decode(), error.finding, error.place
             )
         if not isinstance(me, NodeState):
             return Answer(returned, None, failure)
         if failure:
             return Answer(None, _valid_state(me, next(draws)), failure)
-        return Answer(returned, State.of(me, next(draws)))
+        return Answer(returned, WritableState.of(me, next(draws)))
 
     def uses_own_rule(self, call: RecordedCall) -> Answer[bool]:
         return Answer(self._solution.uses_own_rule(call))
@@ -77,10 +77,10 @@ class Worker:
         return Answer(self._solution.deciding_line(call, effect))
 
 
-def _valid_state(me: NodeState, draws: int) -> State | None:
+def _valid_state(me: NodeState, draws: int) -> WritableState | None:
     """What a function has done before its error; None if it has written values of other types."""
     try:
-        return decoder(None).decode(encode(Answer(state=State.of(me, draws)))).state
+        return decoder(None).decode(encode(Answer(state=WritableState.of(me, draws)))).state
     except Exception:  # noqa: BLE001  the error that is sent names the mistake
         return None
 
@@ -94,7 +94,7 @@ def main() -> None:
         os.dup2(nothing, stream)
     sys.stdout = sys.stderr = os.fdopen(nothing, "w", encoding="utf-8", errors="replace")
     timeout.WAITING = inf  # a busy machine is not the function's fault; the grader limits real time
-    worker = Worker()
+    worker = ExerciseWorker()
     used_s = 0.0
     answers.write(b"\n")  # the greeting; nothing of the submission is here before it
     answers.flush()
@@ -104,7 +104,7 @@ def main() -> None:
         try:
             answer = getattr(worker, name)(*arguments)
         except Ungradable as error:
-            answer = Answer(failure=Failure(str(error)))
+            answer = Answer(failure=RuleErrorData(str(error)))
         used_s += processor_seconds() - began_s
         answers.write(b64encode(encode(replace(answer, used_s=used_s))) + b"\n")
         answers.flush()

@@ -8,7 +8,7 @@ from typing import Any
 from raftcore.course import grading
 from raftcore.course.grading.grade import find_exercise, no_points
 from raftcore.course.submissions.definitions import NotFound, check_imports, find_definition
-from raftcore.course.submissions.source_text import Cell, parsed, read_submission
+from raftcore.course.submissions.source_text import SourceCell, parsed, read_submission
 from raftcore.vocabulary.source_lines import code_of, is_user_module
 
 
@@ -42,7 +42,7 @@ def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) ->
         return
     code = code_of(function)
     cells = read_submission([Path(code.co_filename).absolute()] if code else [])
-    cells += [parsed(Cell(Path.cwd() / "notebook", "the notebook", text)) for text in texts]
+    cells += [parsed(SourceCell(Path.cwd() / "notebook", "the notebook", text)) for text in texts]
     found = find_definition([cell for cell in cells if cell.tree], exercise)
     if shell.user_ns.get(found.name, function) is function:  # and not an earlier attempt
         own = [name for name, module in sys.modules.copy().items() if is_user_module(module)]

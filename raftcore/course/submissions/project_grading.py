@@ -18,7 +18,7 @@ from raftcore.course.submissions.project_build import server_command
 from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.resemblance import remarks
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.course.submissions.sandbox_process import Attempt
+from raftcore.course.submissions.sandbox_process import SandboxGroup
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 
 SERVER_S = 20
@@ -44,7 +44,7 @@ def grade_project_part(
     if not raft:
         return Outcome(no_points(part, NO_RAFT, points))
     sandbox = sandbox.with_limits(processor_s=SERVER_S)
-    attempt = Attempt(SERVER_S)
+    attempt = SandboxGroup(SERVER_S)
     with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
         folder = Path(name).resolve()
         try:
@@ -67,7 +67,7 @@ def grade_project_part(
     return _with_files(outcome, raft)
 
 
-def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: Attempt) -> Outcome:
+def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: SandboxGroup) -> Outcome:
     try:
         if not report.counterexample:
             return outcome

@@ -12,7 +12,7 @@ from typing import TypeVar
 import msgspec
 
 from raftcore.course.submissions.project_runner import Loaded, Mistake
-from raftcore.course.submissions.sandbox_process import Attempt, SandboxProcess
+from raftcore.course.submissions.sandbox_process import SandboxGroup, SandboxProcess
 from raftcore.custom_rules.python_node import PythonNode
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.program import Program
@@ -28,7 +28,7 @@ _Line = TypeVar("_Line", Loaded, Mistake)
 class SubmittedProgram(Program):
     """A submission as a Program, usable only in this process. `title` is the file's name."""
 
-    def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
+    def __init__(self, command: list[str], title: str, attempt: SandboxGroup) -> None:
         super().__init__(command)
         self.title = title
         self.attempt = attempt
@@ -46,7 +46,7 @@ class SubmittedProgram(Program):
 class SubmittedProcess(SandboxProcess):
     """One server in a sandbox that has started. Its printed output is discarded."""
 
-    def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
+    def __init__(self, command: list[str], title: str, attempt: SandboxGroup) -> None:
         super().__init__(command, title, attempt)
         self._answered_bytes = 0
         self.loaded = Loaded()

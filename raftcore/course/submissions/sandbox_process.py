@@ -36,7 +36,7 @@ WAS_KILLED = (
 )
 
 
-class Attempt:
+class SandboxGroup:
     """State shared by the sandboxes of one task. `processor_s` is each one's time limit.
 
     failure: why the task can't be graded, or "". A run blames every error on the submission, so the
@@ -59,7 +59,7 @@ class Attempt:
 class SandboxProcess(ProgramProcess):
     """A sandboxed process that has confirmed its start. Otherwise it raises RuleError."""
 
-    def __init__(self, command: list[str], title: str, attempt: Attempt) -> None:
+    def __init__(self, command: list[str], title: str, attempt: SandboxGroup) -> None:
         attempt.check()
         self._attempt = attempt
         try:

@@ -23,7 +23,7 @@ Python would take hours.
 """
 
 
-class Cell(Struct, frozen=True):
+class SourceCell(Struct, frozen=True):
     """A cell of a notebook, or a whole Python file.
 
     place: its name in messages, such as "cell 3 of 01.ipynb". tree: its parsed text; None for a
@@ -40,20 +40,20 @@ class Cell(Struct, frozen=True):
     def __reduce__(self) -> tuple[Any, ...]:
         """Pickle the text, and parse it again: a tree may be too deep for pickle."""
         if self.tree is None:
-            return Cell, (self.file, self.place, self.text, self.is_code, None, self.error)
-        return parsed, (Cell(self.file, self.place, self.text, self.is_code),)
+            return SourceCell, (self.file, self.place, self.text, self.is_code, None, self.error)
+        return parsed, (SourceCell(self.file, self.place, self.text, self.is_code),)
 
 
-def read_submission(files: Iterable[Path]) -> list[Cell]:
+def read_submission(files: Iterable[Path]) -> list[SourceCell]:
     """The parsed cells of all files. A file that can't be read is one cell with an error."""
-    cells: list[Cell] = []
+    cells: list[SourceCell] = []
     for file in files:
         try:
             for cell in _cells_of(file):
                 _add(cells, cell)
         except OSError as error:
             cells.append(
-                Cell(
+                SourceCell(
                     file,
                     file.name,
                     "",
@@ -61,21 +61,23 @@ def read_submission(files: Iterable[Path]) -> list[Cell]:
                 )
             )
         except (ValueError, LookupError, TypeError, RecursionError):
-            cells.append(Cell(file, file.name, "", error=f"The file {file.name} is not a notebook"))
+            cells.append(
+                SourceCell(file, file.name, "", error=f"The file {file.name} is not a notebook")
+            )
     return cells
 
 
-def _cells_of(file: Path) -> Iterator[Cell]:
+def _cells_of(file: Path) -> Iterator[SourceCell]:
     with file.open("rb") as begin:
         is_wide = begin.read(2) in (BOM_UTF16_LE, BOM_UTF16_BE)  # as PowerShell writes files
     # an é in a comment may have another encoding
     text = file.read_text(encoding="utf-16" if is_wide else "utf-8-sig", errors="replace")
     if file.suffix == ".py":
-        yield Cell(file, file.name, text)
+        yield SourceCell(file, file.name, text)
         return
     notebook: dict[str, Any] = json.loads(text)
     for number, cell in enumerate(notebook["cells"], start=1):
-        yield Cell(
+        yield SourceCell(
             file,
             f"cell {number} of {file.name}",
             "".join(cell["source"]),
@@ -83,7 +85,7 @@ def _cells_of(file: Path) -> Iterator[Cell]:
         )
 
 
-def _add(cells: list[Cell], new: Cell) -> None:
+def _add(cells: list[SourceCell], new: SourceCell) -> None:
     """Add a cell, or join it with the parts before it if it is the rest of a split cell.
 
     Non-code cells may come between them.
@@ -96,14 +98,14 @@ def _add(cells: list[Cell], new: Cell) -> None:
         cells.append(cell)
 
 
-def _join(cells: list[Cell], rest: Cell) -> bool:
+def _join(cells: list[SourceCell], rest: SourceCell) -> bool:
     """Join the rest of a split cell to the last cells. Return False if they don't parse."""
     text = rest.text
     for start in reversed(range(len(cells))[-MAX_PARTS:]):
         if cells[start].file != rest.file:
             return False
         text = f"{cells[start].text}\n{text}"
-        joined = parsed(Cell(cells[start].file, cells[start].place, text))
+        joined = parsed(SourceCell(cells[start].file, cells[start].place, text))
         if joined.tree:
             cells[start:] = [joined]
             return True
@@ -112,7 +114,7 @@ def _join(cells: list[Cell], rest: Cell) -> bool:
     return False
 
 
-def _is_code(cell: Cell) -> bool:
+def _is_code(cell: SourceCell) -> bool:
     """Whether a cell has real code, and not just comments or a word such as "Answer"."""
     if not cell.tree:
         return cell.is_code
@@ -120,12 +122,12 @@ def _is_code(cell: Cell) -> bool:
     return not all(isinstance(node, prose) for node in cell.tree.body)
 
 
-def parsed(cell: Cell) -> Cell:
+def parsed(cell: SourceCell) -> SourceCell:
     """The cell with its tree, or with its syntax error."""
     error = ""
     for text in (cell.text, MAGIC.sub("", cell.text)):
         try:
-            return Cell(cell.file, cell.place, text, cell.is_code, parse_quietly(text))
+            return SourceCell(cell.file, cell.place, text, cell.is_code, parse_quietly(text))
         except (SyntaxError, ValueError, RecursionError, MemoryError) as problem:
             line = getattr(problem, "lineno", None) or 1
             error = (
@@ -133,7 +135,7 @@ def parsed(cell: Cell) -> Cell:
                 f"{getattr(problem, 'msg', type(problem).__name__)}"
             )
     tree = _parse_indented(text) if cell.is_code else None
-    return Cell(cell.file, cell.place, cell.text, cell.is_code, tree, "" if tree else error)
+    return SourceCell(cell.file, cell.place, cell.text, cell.is_code, tree, "" if tree else error)
 
 
 def _parse_indented(text: str) -> ast.Module | None:

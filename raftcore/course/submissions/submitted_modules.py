@@ -11,7 +11,7 @@ from importlib.machinery import ModuleSpec
 from pathlib import Path
 from types import ModuleType
 
-from raftcore.course.submissions.source_text import Cell
+from raftcore.course.submissions.source_text import SourceCell
 
 
 class SubmittedModules(MetaPathFinder, Loader):
@@ -22,10 +22,13 @@ class SubmittedModules(MetaPathFinder, Loader):
     """
 
     def __init__(
-        self, cells: list[Cell], importer: Path, execute: Callable[[Cell, ModuleType], None]
+        self,
+        cells: list[SourceCell],
+        importer: Path,
+        execute: Callable[[SourceCell, ModuleType], None],
     ) -> None:
         self._execute = execute
-        self._files: dict[str, Cell] = {}
+        self._files: dict[str, SourceCell] = {}
         self._packages: set[str] = set()
         files = [cell for cell in cells if cell.file.suffix == ".py"]
         for top in _import_roots((cell.file for cell in cells), importer):
@@ -33,7 +36,7 @@ class SubmittedModules(MetaPathFinder, Loader):
                 if cell.file.is_relative_to(top):
                     self._add(cell, cell.file.relative_to(top).with_suffix("").parts)
 
-    def _add(self, cell: Cell, parts: tuple[str, ...]) -> None:
+    def _add(self, cell: SourceCell, parts: tuple[str, ...]) -> None:
         if parts[0] not in sys.stdlib_module_names:
             self._files.setdefault(".".join(parts).removesuffix(".__init__"), cell)
             self._packages.update(".".join(parts[:length]) for length in range(1, len(parts)))
@@ -41,7 +44,7 @@ class SubmittedModules(MetaPathFinder, Loader):
     def __contains__(self, name: object) -> bool:
         return name in self._files or name in self._packages
 
-    def cell_of(self, name: str) -> Cell | None:
+    def cell_of(self, name: str) -> SourceCell | None:
         return self._files.get(name)
 
     def package_of(self, file: Path) -> str:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from raftcore.cli import classroom
 from raftcore.cli.main import main
 from raftcore.course.classroom import class_grading
-from raftcore.course.classroom.class_grading import Grader, Job
+from raftcore.course.classroom.class_grading import Grader, GradingJob
 from raftcore.course.classroom.tasks import ExerciseTask, Settings
 from raftcore.course.submissions.sandbox import Sandbox
 
@@ -91,9 +91,9 @@ def test_whatever_can_change_the_points_changes_the_key(
 ) -> None:
     write_files(tmp_path, {"a.py": "1", "b.py": "2", "ours.py": "1"})
     settings = Settings(1, (Path("ours.py"),), Sandbox("bwrap"), replays=True)
-    job = Job("rules", "ada", ExerciseTask("01"), {"a.py": Path("a.py")})
+    job = GradingJob("rules", "ada", ExerciseTask("01"), {"a.py": Path("a.py")})
 
-    def key(job: Job = job, **changes: object) -> str:
+    def key(job: GradingJob = job, **changes: object) -> str:
         return Grader(replace(settings, **changes), tmp_path, 1)._key(job)
 
     assert key() == key()

@@ -6,7 +6,7 @@ import pytest
 from helpers.classes import QUESTION, read_table, write_files
 from msgspec.structs import replace
 
-from raftcore.course.classroom.class_grading import Job, Mark, NotGraded, check_criteria
+from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded, check_criteria
 from raftcore.course.classroom.course_file import Assignment, Course, Student
 from raftcore.course.classroom.gradebook import Gradebook
 from raftcore.course.classroom.homework import answer_grade
@@ -69,7 +69,7 @@ def test_a_students_folder_has_nothing_of_others_and_no_remarks() -> None:
 
 
 def test_a_copy_is_among_what_the_teacher_should_look_at(book: Gradebook) -> None:
-    book.enter(Job("rules", "ada", TASK, {}), without_the_first_criterion("ada"))
+    book.enter(GradingJob("rules", "ada", TASK, {}), without_the_first_criterion("ada"))
     [note] = book.notes
     assert all(fact in note for fact in ("ada", TASK.title, "a copy"))
 

@@ -21,7 +21,7 @@ from raftcore.course.submissions.exercise_sources import counted, remarks
 from raftcore.course.submissions.exercise_sources import sources as extracted
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
-from raftcore.course.submissions.sandbox_process import Attempt
+from raftcore.course.submissions.sandbox_process import SandboxGroup
 from raftcore.course.submissions.source_text import read_submission
 from raftcore.fuzz.guided_run import GuidedRun
 
@@ -51,7 +51,7 @@ def test_a_run_has_the_same_trace_with_the_function_in_a_sandbox(
 ) -> None:
     exercise, text = EXERCISES[number], dict(sources(number, "RIGHT"))["with debugging"]
     cells = read_submission(written(tmp_path, mine=IMPORTS + text))
-    with closing(Connection(real_sandbox(), Attempt(120))) as connection:
+    with closing(Connection(real_sandbox(), SandboxGroup(120))) as connection:
         statement = find_definition(cells, exercise).statement
         there = SandboxedSolution(exercise, cells, statement, connection)
         traces = []

@@ -52,7 +52,7 @@ def cluster_of(folder: Path, texts: dict[str, str]) -> Cluster:
     command = server_command(raft, folder / "built", real_sandbox())
     return Cluster(
         3,
-        node=SubmittedProgram(command, raft.main, sandbox_process.Attempt(120)),
+        node=SubmittedProgram(command, raft.main, sandbox_process.SandboxGroup(120)),
         config=PRODUCTION,
     )
 

@@ -273,7 +273,7 @@ const CLOCK = [
 /**
  * A switch for a fault: `on` causes it, `off` removes it.
  * @param {ControlName} name
- * @param {Exclude<keyof DiskState, "faults">} fault
+ * @param {Exclude<keyof DiskFaultsState, "faults">} fault
  * @param {object} on
  * @param {(state: RingState) => object} off
  * @returns {Control}

@@ -10,7 +10,7 @@ from widgets.text.cluster_status import can_commit
 from widgets.text.faults import disk_fault_texts
 from widgets.text.quorums import Quorum, current_quorums, quorums, tally
 from widgets.views.ring.state import (
-    DiskState,
+    DiskFaultsState,
     MembershipState,
     ProgressState,
     QuorumMember,
@@ -150,7 +150,7 @@ def followed(view: ClusterView, server: ServerView) -> ProgressState | None:
     )
 
 
-def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskState:
+def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskFaultsState:
     """The faults of a server's disk, and whether it is syncing."""
     disk = server.disk
     faults = [*(["has not synced"] if syncs else []), *disk_fault_texts(disk, healthy_sync_ms)]

@@ -31,7 +31,7 @@ class ProgressState(TypedDict):
     next: Index
 
 
-class DiskState(TypedDict):
+class DiskFaultsState(TypedDict):
     """A disk's faults: in words, and one by one."""
 
     faults: list[str]
@@ -74,7 +74,7 @@ class ServerState(TypedDict):
     transfer: ServerId | None
     followed: ProgressState | None
     clock_rate: float
-    disk: DiskState
+    disk: DiskFaultsState
     uncompacted: bool
 
 

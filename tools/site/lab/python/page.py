@@ -8,7 +8,7 @@ import ipywidgets
 import traitlets
 
 from raftcore import Cluster
-from raftcore.cluster.link import Link
+from raftcore.cluster.link import RunLink
 from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.vocabulary.errors import RaftLabError
 from widgets import Lab, RuleEditor
@@ -66,7 +66,7 @@ class Page:
     def _open_link(self, fragment: str, run_code: bool) -> dict[str, object]:
         """Show the run of a link, unless its code must be accepted first. Returns a LinkAnswer."""
         try:
-            link = Link.read(fragment)
+            link = RunLink.read(fragment)
             if link.edited and not run_code:
                 return {"rule": link.edited.rule, "lines": list(difference(link.edited))}
             cluster = Cluster.from_url(fragment, run_code=run_code)

@@ -31,7 +31,7 @@ from raftcore.cluster.fork_point import ForkPoint
 from raftcore.cluster.link import OTHER_VERSION, RunLink, trace_digest
 from raftcore.cluster.server_table import ServerTable
 from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.cluster.simulation import GivenAction, Simulation
+from raftcore.cluster.simulation import RequestedAction, Simulation
 from raftcore.cluster.world import Totals, client_not_found
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
@@ -193,7 +193,10 @@ class Cluster(ActionMethods):
             node=node,
         )
         cluster._simulation.repeat(
-            [GivenAction(action.at_ms, action) for action in map(check_action, scenario.actions)]
+            [
+                RequestedAction(action.at_ms, action)
+                for action in map(check_action, scenario.actions)
+            ]
         )
         return cluster
 
@@ -267,7 +270,7 @@ class Cluster(ActionMethods):
         past = link.scenario.until(link.at_ms)
         checks: CheckLevel = "full" if link.full_checks else True
         cluster = cls.from_scenario(replace(past, actions=()), link.rulebook(), checks=checks)
-        taken = [GivenAction(action.at_ms, action) for action in past.actions]
+        taken = [RequestedAction(action.at_ms, action) for action in past.actions]
         try:
             # a rule's error may have ended the run at this moment
             with suppress(RuleError):
@@ -335,7 +338,7 @@ class Cluster(ActionMethods):
             given = [
                 one.in_fork(at_ms, place in without)
                 for place, one in enumerate(self._simulation.given)
-                if one.given_ms <= at_ms
+                if one.requested_ms <= at_ms
             ]
         fork = self.from_scenario(
             self._world.scenario, rules, trace=self._trace is not None, checks=self.checks

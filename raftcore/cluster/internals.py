@@ -8,7 +8,7 @@ from typing import Protocol
 from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.link import RunLink
-from raftcore.cluster.simulation import GivenAction
+from raftcore.cluster.simulation import RequestedAction
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.validation import check_time
@@ -39,7 +39,7 @@ def call_before_change(cluster: Cluster, callback: Callable[[], None]) -> None:
     cluster._before_change = callback
 
 
-def given_actions(cluster: Cluster) -> Sequence[GivenAction]:
+def requested_actions(cluster: Cluster) -> Sequence[RequestedAction]:
     """All actions in the order in which they were requested, including scheduled ones."""
     return cluster._simulation.given
 
@@ -47,7 +47,7 @@ def given_actions(cluster: Cluster) -> Sequence[GivenAction]:
 def begin_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> Cluster:
     """A fork at time 0, which `run_to(at_ms)` completes, in stages if needed. Raises ConfigError.
 
-    without: the positions in `given_actions` of the actions to leave out.
+    without: the positions in `requested_actions` of the actions to leave out.
     """
     return cluster._begin_fork(at_ms, without)
 

@@ -17,7 +17,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.cluster.simulation import GivenAction
+from raftcore.cluster.simulation import RequestedAction
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.custom_rules.rulebook import Rulebook
@@ -70,7 +70,12 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
 
     @classmethod
     def of(
-        cls, run: Run, at_ms: float, given: Iterable[GivenAction], rules: Rules, full_checks: bool
+        cls,
+        run: Run,
+        at_ms: float,
+        given: Iterable[RequestedAction],
+        rules: Rules,
+        full_checks: bool,
     ) -> "RunLink":
         """Create a link, given the initial `rules`. Raises ControlError if it can't be shared."""
         past = run.scenario.until(at_ms)
@@ -81,10 +86,10 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
             rule for rule in past.rules if not edited or rule.server or rule.rule != edited.rule
         )
         later = (
-            given_action.action
-            for given_action in given
-            if given_action.given_ms <= at_ms < given_action.action.at_ms
-            and not given_action.is_undone
+            requested_action.action
+            for requested_action in given
+            if requested_action.requested_ms <= at_ms < requested_action.action.at_ms
+            and not requested_action.is_undone
         )
         actions = (*past.actions, *sorted(later, key=lambda action: action.at_ms))
         swapped = (

@@ -78,13 +78,13 @@ def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
     return len(world.servers) * (chunks + len(actions) + world.workload_commands)
 
 
-class GivenAction(Struct, gc=False):
-    """An action requested at `given_ms`, to be taken at its own `at_ms`.
+class RequestedAction(Struct, gc=False):
+    """An action requested at `requested_ms`, to be taken at its own `at_ms`.
 
     `is_undone` means that this fork omits it, and `was_refused` that it was impossible when due.
     """
 
-    given_ms: float
+    requested_ms: float
     action: Action
     is_undone: bool = False
     was_refused: bool = False
@@ -94,7 +94,7 @@ class GivenAction(Struct, gc=False):
         """Whether the action was undone or refused."""
         return self.is_undone or self.was_refused
 
-    def in_fork(self, at_ms: float, undone: bool) -> "GivenAction":
+    def in_fork(self, at_ms: float, undone: bool) -> "RequestedAction":
         """Copy this action for a fork at `at_ms`, in which a later refusal may not happen."""
         return replace(
             self,
@@ -132,8 +132,8 @@ class Simulation:
         )
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.lock = RLock()
-        self.given: list[GivenAction] = []
-        self.scheduled: list[tuple[float, int, GivenAction]] = []
+        self.given: list[RequestedAction] = []
+        self.scheduled: list[tuple[float, int, RequestedAction]] = []
         self._scheduled_count = 0
 
     # ---- time
@@ -323,20 +323,20 @@ class Simulation:
             if action_ms > until_ms:
                 return True
             _, order, given = heappop(self.scheduled)
-            if action_ms > given.given_ms:
+            if action_ms > given.requested_ms:
                 self._apply(given)
             else:
                 self._give(given, order)
 
     # ---- actions
 
-    def repeat(self, given: Iterable[GivenAction]) -> None:
+    def repeat(self, given: Iterable[RequestedAction]) -> None:
         """Replay another run's actions, each requested at its original time."""
         for one in given:
             self.world.check_names(one.action)
             # before the first message, so that the ids are the same
             self.world.network.has_ids |= isinstance(one.action, MessageAction)
-            heappush(self.scheduled, (one.given_ms, self._next_order(), replace(one)))
+            heappush(self.scheduled, (one.requested_ms, self._next_order(), replace(one)))
         if self.scheduled and self.scheduled[0][0] <= self.world.now_ms:
             self.run_to(self.world.now_ms)
 
@@ -357,7 +357,7 @@ class Simulation:
             if action.at_ms > world.now_ms:
                 # otherwise a fork could take an action that this run never scheduled
                 with Uninterrupted():
-                    return self._give(GivenAction(world.now_ms, action), self._next_order())
+                    return self._give(RequestedAction(world.now_ms, action), self._next_order())
             return self._take(action)
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
@@ -376,7 +376,7 @@ class Simulation:
         now_ms = action.at_ms
         while self._next_ms <= now_ms and not self._advance_time(now_ms, SLICE):
             pass
-        given = GivenAction(now_ms, action)
+        given = RequestedAction(now_ms, action)
         self.given.append(given)
         return self._apply(given)
 
@@ -384,7 +384,7 @@ class Simulation:
         self._scheduled_count += 1
         return self._scheduled_count
 
-    def _give(self, given: GivenAction, order: int) -> SubmittedCommand | None:
+    def _give(self, given: RequestedAction, order: int) -> SubmittedCommand | None:
         self.given.append(given)
         if given.is_void:
             return None
@@ -393,7 +393,7 @@ class Simulation:
             return None
         return self._apply(given)
 
-    def _apply(self, given: GivenAction) -> SubmittedCommand | None:
+    def _apply(self, given: RequestedAction) -> SubmittedCommand | None:
         """Apply an action. It counts as taken unless it is refused, even if a rule then fails."""
         self.actions.append(given.action)
         try:

@@ -20,7 +20,7 @@ from widgets.text.commands import action_text, done_text
 
 
 class ExecutedCommand(Struct, frozen=True):
-    """The actions of one user command: `count` of `given_actions`, starting at `first`."""
+    """The actions of one user command: `count` of `requested_actions`, starting at `first`."""
 
     first: int
     count: int
@@ -82,7 +82,7 @@ class Branch:
     @property
     def has_own_actions(self) -> bool:
         """Whether anything was done in this run since it began here."""
-        return len(self.adapter.given_actions) > self._inherited
+        return len(self.adapter.requested_actions) > self._inherited
 
     @property
     def name(self) -> str:
@@ -90,7 +90,7 @@ class Branch:
         crashed at 275 ms".
         """
         if self.parent and not self._is_named and self.has_own_actions:
-            given = self.adapter.given_actions[self._inherited]
+            given = self.adapter.requested_actions[self._inherited]
             executed = self.command_of(self._inherited)
             self._title = (
                 f"{done_text(given.action) if executed.count == 1 else executed.text} at "
@@ -101,21 +101,21 @@ class Branch:
 
     def execute(self, command: ClusterCommand) -> None:
         """Act on the cluster now. Raises what Cluster.act raises."""
-        first = len(self.adapter.given_actions)
+        first = len(self.adapter.requested_actions)
         try:
             self.adapter.execute(command)
         finally:  # of several actions, a later one may be refused
-            count = len(self.adapter.given_actions) - first
+            count = len(self.adapter.requested_actions) - first
             self._executed.append(ExecutedCommand(first, count, describe_command(command)))
 
     def command_of(self, place: int) -> ExecutedCommand:
-        """The command that caused `given_actions[place]`. An action in code counts as one."""
+        """The command that caused `requested_actions[place]`. An action in code counts as one."""
         executed = next(
             (executed for executed in reversed(self._executed) if executed.first <= place), None
         )
         if executed and place < executed.first + executed.count:
             return executed
-        return ExecutedCommand(place, 1, action_text(self.adapter.given_actions[place].action))
+        return ExecutedCommand(place, 1, action_text(self.adapter.requested_actions[place].action))
 
     @property
     def info(self) -> BranchInfo:

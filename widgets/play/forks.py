@@ -100,7 +100,7 @@ def take_back(shown: RunMoment) -> ForkBuilder:
     """
     if shown.branch.run.scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
-    actions = shown.branch.adapter.given_actions
+    actions = shown.branch.adapter.requested_actions
     taken = (
         place
         for place in reversed(range(len(actions)))

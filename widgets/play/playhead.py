@@ -8,7 +8,7 @@ from contextlib import suppress
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.cluster.internals import given_actions
+from raftcore.cluster.internals import requested_actions
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
@@ -216,7 +216,7 @@ class Playhead:
                 fork.cluster,
                 fork.origin,
                 fork.at_ms,
-                inherited=len(given_actions(fork.cluster)),
+                inherited=len(requested_actions(fork.cluster)),
             )
             self.branches.append(branch)
             self.select(fork.origin.number)
@@ -236,7 +236,7 @@ class Playhead:
             parent,
             fork.at_ms,
             title,
-            len(given_actions(fork.cluster)),
+            len(requested_actions(fork.cluster)),
         )
         branch.takes_back = True
         self.branches.append(branch)
@@ -255,7 +255,7 @@ class Playhead:
         with self.lock:
             before = self.main.branch
             branch = Branch(
-                next(self._numbers), cluster, title=name, inherited=len(given_actions(cluster))
+                next(self._numbers), cluster, title=name, inherited=len(requested_actions(cluster))
             )
             branch.recipe = name
             self.branches.append(branch)

@@ -21,11 +21,11 @@ from raftcore.cluster.internals import (
     begin_fork,
     ending_error,
     failure_of,
-    given_actions,
     link_to,
+    requested_actions,
 )
 from raftcore.cluster.link import RunLink
-from raftcore.cluster.simulation import GivenAction
+from raftcore.cluster.simulation import RequestedAction
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Submit
@@ -126,16 +126,16 @@ class RunAdapter:
         execute_command(self.cluster, command)
 
     @property
-    def given_actions(self) -> Sequence[GivenAction]:
+    def requested_actions(self) -> Sequence[RequestedAction]:
         """All actions in the order given, including scheduled ones, which a file lacks."""
-        return given_actions(self._source) if self._source else self._recorded_actions
+        return requested_actions(self._source) if self._source else self._recorded_actions
 
     @cached_property
-    def _recorded_actions(self) -> Sequence[GivenAction]:
-        return [GivenAction(action.at_ms, action) for action in self.run.scenario.actions]
+    def _recorded_actions(self) -> Sequence[RequestedAction]:
+        return [RequestedAction(action.at_ms, action) for action in self.run.scenario.actions]
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> Cluster:
-        """A cluster at time 0 that repeats this run up to `at_ms`, except for `given_actions` at
+        """A cluster at time 0 that repeats this run up to `at_ms`, without `requested_actions` at
         some places.
 
         Raises ControlError and UnknownRulesError.

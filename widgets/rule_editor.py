@@ -13,7 +13,6 @@ import traitlets
 from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure
-from raftcore.cluster.internals import ending_error
 from raftcore.custom_rules.edited_rule import FILE, EditedRule
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.fault_mix import FaultMix
@@ -201,7 +200,7 @@ class RuleEditor(View):
     def view_state(self, frame: Frame) -> RuleEditorState:
         cluster = self._cluster
         error = self._error or (
-            ending_error(cluster).removeprefix("RuleError: ") if cluster else ""
+            cluster.simulation.ending_error.removeprefix("RuleError: ") if cluster else ""
         )
         place = re.search(rf"line (\d+) of {FILE}", error)
         return {

@@ -4,10 +4,12 @@ Time passes only in `run_for`, `run_to`, `run_until`, `step` and a client's comm
 
 A lab's thread and a notebook cell may use the same cluster: one lock, held for a few milliseconds
 at a time, puts their actions in order.
+
+`Cluster` has what notebooks need. The lab and the fuzzer also use the engine below it,
+`cluster.simulation`, and the functions at the end of this file.
 """
 
 import re
-import warnings
 import weakref
 from collections.abc import Callable, Container, Iterable, Mapping
 from collections.abc import Set as AbstractSet
@@ -21,7 +23,6 @@ from typing import TYPE_CHECKING, Self, TypeAlias
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
-from raftcore.checks.causes import Diagnosis
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.client_api import Client
@@ -42,7 +43,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term, is_client_name
-from raftcore.vocabulary.commands import Command, Get, ReadMode
+from raftcore.vocabulary.commands import Command, Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.directions import gives_directions
@@ -112,7 +113,7 @@ class Cluster(ActionMethods):
         'Oslo'
     """
 
-    _lock = property(attrgetter("_simulation.lock"))
+    _lock = property(attrgetter("simulation.lock"))
 
     @checks_keywords
     def __init__(
@@ -135,14 +136,13 @@ class Cluster(ActionMethods):
         )
         self._trace = new_trace(trace, scenario)
         self.checks: CheckLevel = checks
-        self._simulation = Simulation(scenario, self._rules, self._trace, checks)
-        self._world = self._simulation.world
+        self.simulation = Simulation(scenario, self._rules, self._trace, checks)
+        """The engine that executes this run. It is not part of the stable interface."""
+        self._world = self.simulation.world
         self.origin: ForkPoint | None = None  # of a run that is not a fork
         # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
         self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
-        self._failure: Diagnosis | None = None
-        self._before_change: Callable[[], None] = lambda: None
 
     def __repr__(self) -> str:
         return summary(self, "leader", servers=len(self.server_ids), now_ms=round(self.now_ms, 1))
@@ -192,7 +192,7 @@ class Cluster(ActionMethods):
             term=scenario.term,
             node=node,
         )
-        cluster._simulation.repeat(
+        cluster.simulation.repeat(
             [
                 RequestedAction(action.at_ms, action)
                 for action in map(check_action, scenario.actions)
@@ -206,7 +206,7 @@ class Cluster(ActionMethods):
         This also happens at the end of a `with` block, on garbage collection and when Python exits.
         """
         with self._lock:
-            self._simulation.step_guard.close()
+            self.simulation.step_guard.close()
             self._world.close()
 
     def __enter__(self) -> Self:
@@ -234,18 +234,8 @@ class Cluster(ActionMethods):
                 f"site={short_repr(site)} must be the address of the site's front page, "
                 'such as "https://example.org/raft/"'
             )
-        fragment = replace(self._link(), caption=caption).fragment()
+        fragment = replace(link_to(self), caption=caption).fragment()
         return f"{site.removesuffix('index.html').rstrip('/')}/lab/{fragment}"
-
-    def _link(self, at_ms: float | None = None) -> RunLink:
-        """The link to this moment, or to the present. Raises ControlError."""
-        with self._lock:
-            if at_ms is None or at_ms >= self.now_ms:
-                self._simulation.complete_moment()  # a link can't stop between its events
-                at_ms = self.now_ms
-            given = self._simulation.given
-            rules = self._rules.everywhere
-            return RunLink.of(self, at_ms, given, rules, self.checks == "full")
 
     @classmethod
     def from_url(cls, url: str, *, run_code: bool = False) -> "Cluster":
@@ -274,7 +264,7 @@ class Cluster(ActionMethods):
         try:
             # a rule's error may have ended the run at this moment
             with suppress(RuleError):
-                cluster._simulation.repeat(taken)  # noqa: SLF001  of the same class
+                cluster.simulation.repeat(taken)
                 cluster.run_to(link.at_ms)
         except ControlError as error:
             raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
@@ -319,35 +309,14 @@ class Cluster(ActionMethods):
             200.0
         """
         moment = self.now_ms if at_ms is None else at_ms
-        fork = self._begin_fork(moment, reference=reference)
+        fork = begin_fork(self, moment, reference=reference)
         fork.run_to(moment)
         return fork
 
-    def _begin_fork(
-        self, at_ms: float, without: Container[int] = (), reference: Rules | None = None
-    ) -> "Cluster":
-        """Create a fork at time 0, omitting the given actions at the positions `without`."""
-        at_ms = check_time("fork at", at_ms)
-        if at_ms > self.now_ms:
-            raise ConfigError(
-                f"can't fork at {at_ms:,g} ms: the run has only reached {self.now_ms:,g} ms"
-            )
-        reference = self._rules.reference if reference is None else reference
-        with self._lock:  # another thread may act, and swap the rules
-            rules = replace(self._rules, functions=self._world.rules.functions, reference=reference)
-            given = [
-                one.in_fork(at_ms, place in without)
-                for place, one in enumerate(self._simulation.given)
-                if one.requested_ms <= at_ms
-            ]
-        fork = self.from_scenario(
-            self._world.scenario, rules, trace=self._trace is not None, checks=self.checks
-        )
-        fork._simulation.repeat(given)  # noqa: SLF001  of the same class
-        fork.origin = ForkPoint(self, at_ms, len(given))
+    def _add_fork(self, fork: "Cluster") -> None:
         with self._lock:
-            self._forks = [*(known for known in self._forks if known()), weakref.ref(fork)]
-        return fork
+            alive = [reference for reference in self._forks if reference() is not None]
+            self._forks = [*alive, weakref.ref(fork)]
 
     @property
     def forks(self) -> "tuple[Cluster, ...]":
@@ -423,7 +392,7 @@ class Cluster(ActionMethods):
             ControlError: The cluster was created with `checks=False` or `trace=False`.
         """
         with self._lock:
-            return tuple(self._simulation.checks.watch().violations)
+            return tuple(self.simulation.checks.watch().violations)
 
     @property
     def rule_difference(self) -> Violation | None:
@@ -431,7 +400,7 @@ class Cluster(ActionMethods):
 
         To compare your rules with Raft's own, pass `Rulebook(everywhere=mine, reference=Rules())`.
         """
-        return self._simulation.checks.rule_difference
+        return self.simulation.checks.rule_difference
 
     @property
     def situations(self) -> dict[str, int]:
@@ -441,7 +410,7 @@ class Cluster(ActionMethods):
             ControlError: The cluster was created with `checks=False` or `trace=False`.
         """
         with self._lock:
-            return dict(self._simulation.checks.watch().coverage.first_seen)
+            return dict(self.simulation.checks.watch().coverage.first_seen)
 
     @property
     def leader(self) -> ServerId | None:
@@ -459,7 +428,7 @@ class Cluster(ActionMethods):
         """The configuration, seed and actions so far, from which `from_scenario` repeats a run."""
         with self._lock:
             return replace(
-                self._world.scenario, actions=self._world.rules.as_taken(self._simulation.actions)
+                self._world.scenario, actions=self._world.rules.as_taken(self.simulation.actions)
             )
 
     def files(self, server: ServerId) -> dict[str, bytes]:
@@ -485,10 +454,10 @@ class Cluster(ActionMethods):
         with self._lock:
             if self._recording is None:
                 find_violations = (
-                    (lambda: self.violations) if self._simulation.checks.is_enabled else None
+                    (lambda: self.violations) if self.simulation.checks.is_enabled else None
                 )
                 self._recording = Recording(
-                    self, find_violations=find_violations, paused=self._simulation.lock
+                    self, find_violations=find_violations, paused=self.simulation.lock
                 )
             return self._recording
 
@@ -506,7 +475,7 @@ class Cluster(ActionMethods):
     def as_test(self) -> str:
         """Return a pytest test that repeats this run and asserts its leader, log and answers."""
         with self._lock:
-            self._simulation.complete_moment()  # a test can't stop between two events of one moment
+            self.simulation.complete_moment()  # a test can't stop between two events of one moment
             return as_test(
                 self.scenario,
                 self.now_ms,
@@ -531,14 +500,13 @@ class Cluster(ActionMethods):
             >>> cluster.now_ms
             500.0
         """
-        self._before_change()
         duration_ms = check_time("run for", duration_ms)
         if self.now_ms + duration_ms > LONGEST_MS:
             raise ConfigError(
                 f"can't run for {duration_ms:g} ms: the run is at {self.now_ms:,g} ms and can't "
                 f"go past {LONGEST_MS:g} ms"
             )
-        self._simulation.run_to(self.now_ms + duration_ms)
+        self.simulation.run_to(self.now_ms + duration_ms)
 
     def run_to(self, at_ms: float) -> None:
         """Run the cluster up to and including a point in time.
@@ -549,14 +517,13 @@ class Cluster(ActionMethods):
         Raises:
             ControlError: That time has passed. Use `fork` to go back.
         """
-        self._before_change()
         at_ms = check_time("run to", at_ms)
         if at_ms < self.now_ms:
             raise ControlError(
                 f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates a run "
                 "that continues from there"
             )
-        self._simulation.run_to(at_ms)
+        self.simulation.run_to(at_ms)
         if self.origin and self.origin.at_ms == at_ms:
             self._check_past(self.origin)
 
@@ -571,8 +538,7 @@ class Cluster(ActionMethods):
 
     def step(self) -> bool:
         """Run until the next event, and return False if nothing is left to happen."""
-        self._before_change()
-        return self._simulation.step()
+        return self.simulation.step()
 
     @checks_keywords
     def run_until(
@@ -595,14 +561,13 @@ class Cluster(ActionMethods):
             >>> cluster = Cluster(size=3)
             >>> cluster.run_until(lambda view: view.leader is not None)
         """
-        self._before_change()
         limit_ms = check_time("wait for", limit_ms)
         if not takes_one_argument(condition):
             raise ConfigError(
                 f"{short_repr(condition)} is not a condition; pass a function of the view: "
                 "lambda view: view.leader is not None"
             )
-        self._simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
+        self.simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
 
     @checks_keywords
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
@@ -624,8 +589,7 @@ class Cluster(ActionMethods):
             >>> cluster.run_until_elected() == cluster.leader
             True
         """
-        self._before_change()
-        return self._simulation.run_until_elected(check_time("wait for", limit_ms))
+        return self.simulation.run_until_elected(check_time("wait for", limit_ms))
 
     # ---- actions
 
@@ -647,28 +611,11 @@ class Cluster(ActionMethods):
             ConfigError: A value is invalid.
             CommandError: The command is invalid or too large.
         """
-        self._before_change()
-        return self._simulation.act(action)
+        return self.simulation.act(action)
 
     def _act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
-        self._before_change()
-        submitted = self._simulation.act_now(action)
-        if isinstance(action, actions.StartWorkload) and action.read_share > 0:
-            self._warn_without_leases(self.config.reads)
-        return submitted
-
-    def _warn_without_leases(self, mode: ReadMode) -> None:
-        """Warn whoever measures lease reads in a cluster that has no leases.
-
-        Such reads are safe, so `submit` does not warn: hunts send them on purpose.
-        """
-        if mode is ReadMode.LEASE and not self.config.leader_guard and not self._rules.nodes:
-            warnings.warn(
-                "lease reads work like ReadMode.READ_INDEX in this cluster, since leases need "
-                "leader stickiness; use config=PRODUCTION, or Config(leader_guard=True)",
-                stacklevel=1,  # one place, so that a loop of reads warns once
-            )
+        return self.simulation.act_now(action)
 
     def partition(self, *groups: Iterable[Address]) -> None:
         """Split the network, so that messages pass only within each group.
@@ -858,14 +805,62 @@ class Cluster(ActionMethods):
         Raises:
             ClientNotFound: The name does not have this form.
         """
-        with self._lock, Uninterrupted(), self._simulation.step_guard:
+        with self._lock, Uninterrupted(), self.simulation.step_guard:
             self._world.client(name)
         return Client(name, self.submit, self._finish)
 
     def _finish(self, submitted: SubmittedCommand) -> Completed:
         if isinstance(submitted.command, Get):
-            self._warn_without_leases(submitted.command.mode or self.config.reads)
-        return self._simulation.finish(submitted)
+            self.simulation.warn_without_leases(submitted.command.mode or self.config.reads)
+        return self.simulation.finish(submitted)
+
+
+def begin_fork(
+    cluster: Cluster, at_ms: float, without: Container[int] = (), reference: Rules | None = None
+) -> Cluster:
+    """Create a fork at time 0. Its `run_to(at_ms)` then replays the past, in stages if needed.
+
+    Args:
+        cluster: The run to fork.
+        at_ms: The simulated time at which to fork.
+        without: The actions to leave out, as positions in `simulation.requested_actions`.
+        reference: Rules to compare the custom ones with; by default the same as in `cluster`.
+
+    Raises:
+        ConfigError: The time is outside the run.
+    """
+    at_ms = check_time("fork at", at_ms)
+    if at_ms > cluster.now_ms:
+        raise ConfigError(
+            f"can't fork at {at_ms:,g} ms: the run has only reached {cluster.now_ms:,g} ms"
+        )
+    simulation = cluster.simulation
+    if reference is None:
+        reference = simulation.initial_rules.reference
+    with simulation.lock:  # another thread may act, and swap the rules
+        functions = simulation.world.rules.functions
+        inherited = simulation.actions_for_fork(at_ms, without)
+    rules = replace(simulation.initial_rules, functions=functions, reference=reference)
+    fork = cluster.from_scenario(
+        simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
+    )
+    fork.simulation.repeat(inherited)
+    fork.origin = ForkPoint(cluster, at_ms, len(inherited))
+    cluster._add_fork(fork)  # noqa: SLF001  private to this module
+    return fork
+
+
+def link_to(cluster: Cluster, at_ms: float | None = None) -> RunLink:
+    """Create a link to a moment of the run, by default the present. Raises ControlError."""
+    simulation = cluster.simulation
+    with simulation.lock:
+        if at_ms is None or at_ms >= cluster.now_ms:
+            simulation.complete_moment()  # a link can't stop between two events of one moment
+            at_ms = cluster.now_ms
+        rules = simulation.initial_rules.everywhere
+        return RunLink.of(
+            cluster, at_ms, simulation.requested_actions, rules, cluster.checks == "full"
+        )
 
 
 def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:

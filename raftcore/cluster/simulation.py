@@ -6,8 +6,9 @@ the order.
 """
 
 import math
+import warnings
 from _thread import RLock
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable
 from collections.abc import Set as AbstractSet
 from contextlib import closing, suppress
 from functools import partial
@@ -18,6 +19,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.apply_action import Handler, apply_action
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
@@ -30,8 +32,9 @@ from raftcore.custom_rules.supervisor import RuleSupervisor
 from raftcore.server import Server
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Action, MessageAction
+from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload
 from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
+from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import (
     ConditionNotReached,
     ControlError,
@@ -39,9 +42,10 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
 )
 from raftcore.vocabulary.events import Completed, Event
+from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import check_action
+from raftcore.vocabulary.validation import check_action, check_time
 
 FindServer = Callable[[], ServerId | None]
 
@@ -104,12 +108,14 @@ class RequestedAction(Struct, gc=False):
 
 
 class Simulation:
-    """One run. `actions` were taken so far; `given` also includes the scheduled ones."""
+    """One run."""
 
     def __init__(
         self, scenario: Scenario, rules: Rulebook, trace: Trace | None, checks: CheckLevel
     ) -> None:
         self._trace = trace
+        self.initial_rules = rules
+        """The rules at time 0. `world.rules` has the current ones."""
         if rules.nodes and isinstance(checks, str) and checks == "full":
             checks = True  # the state invariants read the private state of the built-in Raft
         self.checks = ClusterChecks(checks, scenario.config, trace, rules.supervised_reference())
@@ -132,14 +138,35 @@ class Simulation:
         )
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.lock = RLock()
-        self.given: list[RequestedAction] = []
+        self.requested_actions: list[RequestedAction] = []
         self.scheduled: list[tuple[float, int, RequestedAction]] = []
         self._scheduled_count = 0
+        self.before_change: Callable[[], None] = lambda: None
+        """Called whenever the run is asked to act or to advance. `lock` may be held then."""
+        self.replayed_failure: Diagnosis | None = None
+        """The failure of a test or a hunt that this run replays. Its checks may not detect it."""
+
+    def __repr__(self) -> str:
+        return summary(self, now_ms=round(self.world.now_ms, 1))
+
+    @property
+    def has_trace(self) -> bool:
+        """Whether the run keeps its events."""
+        return self._trace is not None
+
+    @property
+    def ending_error(self) -> str:
+        """The error that interrupted a step and ended the run; "" if there was none."""
+        return self.step_guard.cause
 
     # ---- time
 
     def run_to(self, until_ms: float) -> None:
         """Execute everything up to and including `until_ms`."""
+        self.before_change()
+        self._run_to(until_ms)
+
+    def _run_to(self, until_ms: float) -> None:
         with closing(RunProgress(until_ms)) as progress:
             while not self._run_slice(until_ms):
                 progress.show(self.world.now_ms)
@@ -155,10 +182,11 @@ class Simulation:
     def complete_moment(self) -> None:
         """Execute what is left to happen at this time. An interrupted run stays as it is."""
         with suppress(IncompleteStepError):
-            self.run_to(self.world.now_ms)
+            self._run_to(self.world.now_ms)
 
     def step(self) -> bool:
         """Run to the next event, for at most SLICE steps. Return False if nothing is left."""
+        self.before_change()
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._step(LONGEST_MS)
 
@@ -189,6 +217,7 @@ class Simulation:
 
         It is checked after events of these kinds, or after every event.
         """
+        self.before_change()
         until_ms = self.world.now_ms + limit_ms
         while not condition(view()):
             with self.lock:
@@ -198,6 +227,7 @@ class Simulation:
 
     def run_until_elected(self, limit_ms: float) -> ServerId:
         """Run until a majority follows a new leader, and return its name."""
+        self.before_change()
         world = self.world
         with self.lock:
             former = world.leader
@@ -218,8 +248,13 @@ class Simulation:
         )
         return self._run_until_found(new_leader, failure, limit_ms)
 
-    def run_until_won(self, limit_ms: float) -> ServerId:
-        """Run until a server leads in a later term than all leaders before, and return its name."""
+    def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
+        """Run until a server wins the next election, and return it before any other knows of that.
+
+        Raises ConditionNotReached.
+        """
+        self.before_change()
+        limit_ms = check_time("wait for", limit_ms)
         states = [server.node.state for server in self.world.servers.values()]
         latest = max((state.current_term for state in states if state.role is LEADER), default=0)
         winner = partial(self._winner_after, latest)
@@ -260,7 +295,7 @@ class Simulation:
         )
 
     def finish(self, operation: SubmittedCommand) -> Completed:
-        """Let time pass until the client knows the outcome, or has given up.
+        """Let time pass until the client knows the outcome, or has request up.
 
         Raises ControlError if the run ends first.
         """
@@ -322,29 +357,38 @@ class Simulation:
             clock.now_ms = max(clock.now_ms, min(until_ms, action_ms))
             if action_ms > until_ms:
                 return True
-            _, order, given = heappop(self.scheduled)
-            if action_ms > given.requested_ms:
-                self._apply(given)
+            _, order, request = heappop(self.scheduled)
+            if action_ms > request.requested_ms:
+                self._apply(request)
             else:
-                self._give(given, order)
+                self._give(request, order)
 
     # ---- actions
 
-    def repeat(self, given: Iterable[RequestedAction]) -> None:
+    def actions_for_fork(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
+        """Copy the actions requested up to `at_ms`. Those at the positions `without` are undone."""
+        return [
+            request.in_fork(at_ms, undone=position in without)
+            for position, request in enumerate(self.requested_actions)
+            if request.requested_ms <= at_ms
+        ]
+
+    def repeat(self, request: Iterable[RequestedAction]) -> None:
         """Replay another run's actions, each requested at its original time."""
-        for one in given:
+        for one in request:
             self.world.check_names(one.action)
             # before the first message, so that the ids are the same
             self.world.network.has_ids |= isinstance(one.action, MessageAction)
             heappush(self.scheduled, (one.requested_ms, self._next_order(), replace(one)))
         if self.scheduled and self.scheduled[0][0] <= self.world.now_ms:
-            self.run_to(self.world.now_ms)
+            self._run_to(self.world.now_ms)
 
     def act(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, or schedule it for a later `at_ms`.
 
         Events that are due now come first, even if it is refused.
         """
+        self.before_change()
         action = check_action(action)
         world = self.world
         with self.lock:
@@ -362,10 +406,27 @@ class Simulation:
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`."""
+        self.before_change()
         with self.lock:  # so that no time passes between reading the clock and acting
             action = check_action(action, self.world.clock.now_ms)
             self.world.check_names(action)
-            return self._take(action)
+            submitted = self._take(action)
+        if isinstance(action, StartWorkload) and action.read_share > 0:
+            self.warn_without_leases(self.world.config.reads)
+        return submitted
+
+    def warn_without_leases(self, mode: ReadMode) -> None:
+        """Warn whoever measures lease reads in a cluster that has no leases.
+
+        Such reads are safe, so a Submit does not warn: hunts send them on purpose.
+        """
+        has_leases = self.world.config.leader_guard
+        if mode is ReadMode.LEASE and not has_leases and not self.initial_rules.nodes:
+            warnings.warn(
+                "lease reads work like ReadMode.READ_INDEX in this cluster, since leases need "
+                "leader stickiness; use config=PRODUCTION, or Config(leader_guard=True)",
+                stacklevel=1,  # one place, so that a loop of reads warns once
+            )
 
     def _take(self, action: Action) -> SubmittedCommand | None:
         with Uninterrupted(), self.step_guard:
@@ -376,32 +437,32 @@ class Simulation:
         now_ms = action.at_ms
         while self._next_ms <= now_ms and not self._advance_time(now_ms, SLICE):
             pass
-        given = RequestedAction(now_ms, action)
-        self.given.append(given)
-        return self._apply(given)
+        request = RequestedAction(now_ms, action)
+        self.requested_actions.append(request)
+        return self._apply(request)
 
     def _next_order(self) -> int:
         self._scheduled_count += 1
         return self._scheduled_count
 
-    def _give(self, given: RequestedAction, order: int) -> SubmittedCommand | None:
-        self.given.append(given)
-        if given.is_void:
+    def _give(self, request: RequestedAction, order: int) -> SubmittedCommand | None:
+        self.requested_actions.append(request)
+        if request.is_void:
             return None
-        if given.action.at_ms > self.world.now_ms:
-            heappush(self.scheduled, (given.action.at_ms, order, given))
+        if request.action.at_ms > self.world.now_ms:
+            heappush(self.scheduled, (request.action.at_ms, order, request))
             return None
-        return self._apply(given)
+        return self._apply(request)
 
-    def _apply(self, given: RequestedAction) -> SubmittedCommand | None:
+    def _apply(self, request: RequestedAction) -> SubmittedCommand | None:
         """Apply an action. It counts as taken unless it is refused, even if a rule then fails."""
-        self.actions.append(given.action)
+        self.actions.append(request.action)
         try:
-            return self._apply_action(self.world, given.action)
+            return self._apply_action(self.world, request.action)
         except RaftLabError as error:
             if is_refusal(error):
                 self.actions.pop()
-                given.was_refused = True
+                request.was_refused = True
             raise
         finally:
             self.checks.check_state_invariants(self.world.clock.now_ms)

@@ -7,7 +7,6 @@ from contextlib import suppress
 from random import Random
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.internals import run_until_won
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
 from raftcore.vocabulary.basic_types import ServerId
@@ -72,7 +71,7 @@ class AimedFaults(SplitBrainNemesis):
         if self._mix.timeouts:
             with suppress(ControlError):
                 cluster.time_out(names[0])
-        return run_until_won(cluster, self.election_wait_ms)
+        return cluster.simulation.run_until_won(self.election_wait_ms)
 
     def let_server_fall_behind(self) -> None:
         self.cluster.isolate(self.random_server())

@@ -10,7 +10,6 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.internals import run_until_won
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.aimed_faults import AimedFaults
@@ -87,5 +86,5 @@ class GuidedRun(RandomRun):
 
     def _await_leader(self) -> None:
         with suppress(ConditionNotReached):
-            run_until_won(self.cluster, self.election_wait_ms)
+            self.cluster.simulation.run_until_won(self.election_wait_ms)
             self.cluster.run_for(self.random.choice([0, 4]) * self.round_ms)

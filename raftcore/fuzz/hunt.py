@@ -21,7 +21,6 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster, repeat_run
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
-from raftcore.cluster.internals import note_failure
 from raftcore.custom_rules.determinism import (
     NONDETERMINISTIC,
     Suspects,
@@ -104,7 +103,7 @@ class Counterexample(Struct, frozen=True):
                 cluster.run_to(action.at_ms)
                 cluster.act(action)
             cluster.run_to(self.violation.at_ms)
-        note_failure(cluster, self.diagnosis)
+        cluster.simulation.replayed_failure = self.diagnosis
         return cluster
 
     @property

@@ -259,11 +259,11 @@ class LiveCluster(LiveRun):
             process.send_signal(signal.SIGCONT)
         self._shape_links(server)
 
-    def _act_now(self, action: act.Action) -> None:
+    def act_now(self, action: act.Action) -> None:
         """Take an action, as a lab does. A crash is always a `kill -9`, without the loss of power.
 
-        Raises ControlError for actions that only a simulated cluster can take, and what the method
-        for this action raises.
+        Raises:
+            ControlError: Only a simulated cluster can take this action, or it is not possible now.
         """
         match action:
             case act.Crash():
@@ -315,7 +315,7 @@ class LiveCluster(LiveRun):
 
     def transfer_leadership(self, target: ServerId) -> None:
         """Ask the leader to transfer its leadership to this voter (thesis 3.10)."""
-        self._act_now(act.TransferLeadership(0.0, target))
+        self.act_now(act.TransferLeadership(0.0, target))
 
     def _clients_for(self, action: act.Action) -> BackgroundClients:
         """Validate the action's values and names, and return the background clients."""

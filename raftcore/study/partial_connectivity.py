@@ -10,7 +10,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.cluster.internals import run_until_won
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.errors import ConfigError
@@ -76,7 +75,7 @@ def lose_links(
             for server in cluster.server_ids
         }
     )
-    run_until_won(cluster)
+    cluster.simulation.run_until_won()
     for one, other in what.links:
         cluster.cut(one, other)
     for server in what.servers:

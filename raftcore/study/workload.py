@@ -9,7 +9,6 @@ from typing import Any
 from msgspec.structs import asdict
 
 from raftcore.cluster.cluster import AnyRules, Cluster
-from raftcore.cluster.internals import run_until_won
 from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.scalars import check_positive, check_probability
@@ -65,7 +64,7 @@ def under_load(
     if check_probability("duplication", duplication) or check_probability("reordering", reordering):
         for source, target in permutations(cluster.server_ids, 2):
             cluster.set_link(source, target, duplication=duplication, reordering=reordering)
-    run_until_won(cluster)
+    cluster.simulation.run_until_won()
     cluster.start_workload(clients=clients, rate=commands_per_s, read_share=read_share)
     if crash_every_ms != inf:
         cluster.start_nemesis("crash", every_ms=crash_every_ms, leader_share=1)

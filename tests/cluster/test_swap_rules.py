@@ -12,7 +12,7 @@ import pytest
 from helpers.interrupt_at_line import at_line
 
 from raftcore import PRODUCTION, Cluster, Config, Rules, Scenario, diff
-from raftcore.cluster.internals import begin_fork
+from raftcore.cluster.cluster import begin_fork
 from raftcore.consensus import election
 from raftcore.consensus.extensions import stickiness, transfer
 from raftcore.consensus.state import NodeState

@@ -16,7 +16,7 @@ from raftcore import (
     StartWorkload,
     Submit,
 )
-from raftcore.cluster.internals import begin_fork
+from raftcore.cluster.cluster import begin_fork
 from raftcore.vocabulary.actions import FAULT_KINDS
 from raftcore.vocabulary.events import Acted
 

@@ -15,7 +15,6 @@ import pytest
 from helpers.waiting import run_async, wait_until
 from msgspec.structs import replace
 
-from raftcore.cluster.internals import act_now
 from raftcore.live import Client, LiveCluster
 from raftcore.live.cluster_file import DEFAULTS
 from raftcore.vocabulary.actions import Submit
@@ -98,7 +97,7 @@ class WithSmallFiles(LiveCluster):
 def test_a_server_with_a_full_disk_stops_and_says_so(value_bytes: int, file: str):
     """A trace has each value several times."""
     with WithSmallFiles(size=1) as cluster:
-        act_now(cluster, Submit(0.0, "C1", Set("x", "x" * value_bytes)))
+        cluster.act_now(Submit(0.0, "C1", Set("x", "x" * value_bytes)))
         wait_until(lambda: not cluster.is_running("S1"))
         lines = [
             json.loads(line)

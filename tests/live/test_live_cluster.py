@@ -18,7 +18,6 @@ from helpers.interrupt_at_line import interrupt
 from helpers.paths import ROOT
 from helpers.waiting import run_async, wait_until
 
-from raftcore.cluster.internals import act_now
 from raftcore.live import Client, LiveCluster, live_cluster, trace_writer
 from raftcore.live.benchmark import syncs
 from raftcore.live.cluster_file import open_cluster
@@ -258,7 +257,7 @@ def is_heartbeat(event: MessageSent, target: ServerId) -> bool:
         (lambda cluster: cluster.partition({"S1"}, {"S1", "S2"}), "S1 is in two groups"),
         (lambda cluster: cluster.resume("S1"), "S1 is not paused"),
         (lambda cluster: cluster.transfer_leadership("S9"), "no server 'S9'"),
-        (lambda cluster: act_now(cluster, Submit(0.0, "X", Set("x", "1"))), "no client 'X'"),
+        (lambda cluster: cluster.act_now(Submit(0.0, "X", Set("x", "1"))), "no client 'X'"),
         (pickle.dumps, "pickled.*cluster.recording"),
     ],
 )

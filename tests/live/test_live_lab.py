@@ -6,7 +6,6 @@ import pytest
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
-from raftcore.cluster.internals import act_now
 from raftcore.live import LiveCluster
 from raftcore.recording import Recording
 from raftcore.vocabulary.actions import Submit
@@ -61,7 +60,7 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
 def test_a_recording_keeps_what_clients_did_before_a_cluster_was_reopened(tmp_path: Path):
     for written in ("1", "11"):
         with LiveCluster(size=1, data=tmp_path / "data") as cluster:
-            act_now(cluster, Submit(0.0, "C1", Append("x", "1")))
+            cluster.act_now(Submit(0.0, "C1", Append("x", "1")))
             wait_until(
                 lambda written=written: cluster.view.servers["S1"].kv_store.get("x") == written
             )

@@ -10,7 +10,6 @@ import pytest
 
 from raftcore import Cluster, Rules, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending
-from raftcore.cluster.internals import act_now
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds, explore
 from raftcore.statemachine.command_text import format_command
@@ -53,7 +52,7 @@ QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda c: why_pending(c.view, "x" * 10_000), "is not a pending operation"),
     (lambda _: why_no_leader(5), "is not a view"),
     (lambda _: Cluster(size=3, checks="all"), "must be True, False"),
-    (lambda c: act_now(c, "crash"), "'crash' is not an action"),
+    (lambda c: c.simulation.act_now("crash"), "'crash' is not an action"),
     (lambda _: Rulebook(everywhere=4), "everywhere=4 must be one table"),
     (lambda _: Rulebook(reference={"S1": Rules()}), "reference={'S1': Rules.* must be one table"),
     (lambda c: figures.log_grid(c, from_index=1.5), "from_index=1.5 is not an index of a log"),

@@ -14,7 +14,6 @@ from msgspec import Struct, ValidationError, convert
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.cluster.internals import act_now
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action, ChangeMembership, Submit
 from raftcore.vocabulary.basic_types import ClientId, ServerId
@@ -271,7 +270,7 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
         case AddServer():
             cluster.create_server()
         case SetMembership():
-            act_now(cluster, changed_membership(cluster.view.configuration, command))
+            cluster.simulation.act_now(changed_membership(cluster.view.configuration, command))
         case SubmitText():
             client = free_client(cluster.view, command.client)
             cluster.submit(client, command.text, through=command.through)
@@ -281,7 +280,7 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
                 if action.at_ms:
                     cluster.act(replace(action, at_ms=now_ms + action.at_ms))
                 else:
-                    act_now(cluster, action)
+                    cluster.simulation.act_now(action)
         case HoldMessages():
             cluster.run_for(0)  # after a step, some may still arrive at this very moment
             view = cluster.view
@@ -291,7 +290,7 @@ def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
             for message in sorted(cluster.view.held_ms):
                 cluster.release_message(message)
         case _:
-            act_now(cluster, command)
+            cluster.simulation.act_now(command)
 
 
 def free_client(view: ClusterView, preferred: ClientId) -> ClientId:

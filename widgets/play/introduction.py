@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.cluster.internals import requested_actions
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
@@ -37,7 +36,7 @@ class Introduction:
         self._head = head
         self._branch = head.main.branch
         self._cluster = cluster
-        self._given = len(requested_actions(cluster))
+        self._given = len(cluster.simulation.requested_actions)
         self.telling = Telling("Introduction", steps, "introduction")
 
     @property
@@ -61,7 +60,7 @@ class Introduction:
         return (
             head.main.branch is not self._branch
             or not head.is_live(head.main)
-            or len(requested_actions(self._cluster)) != self._given
+            or len(self._cluster.simulation.requested_actions) != self._given
             or (self._next is None and self._cluster.view.leader not in self.telling.step.servers)
         )
 
@@ -75,7 +74,7 @@ class Introduction:
         self.telling = replace(self.telling, index=self.telling.index + 1)
         if self.telling.index == WRITE_STEP:
             self._branch.execute(_write(following.servers[0]))
-            self._given = len(requested_actions(self._cluster))
+            self._given = len(self._cluster.simulation.requested_actions)
 
 
 def rehearse(cluster: Cluster) -> tuple[Step, ...]:

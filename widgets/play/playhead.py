@@ -8,7 +8,6 @@ from contextlib import suppress
 from itertools import count
 
 from raftcore import Cluster
-from raftcore.cluster.internals import requested_actions
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
@@ -216,7 +215,7 @@ class Playhead:
                 fork.cluster,
                 fork.origin,
                 fork.at_ms,
-                inherited=len(requested_actions(fork.cluster)),
+                inherited=len(fork.cluster.simulation.requested_actions),
             )
             self.branches.append(branch)
             self.select(fork.origin.number)
@@ -236,7 +235,7 @@ class Playhead:
             parent,
             fork.at_ms,
             title,
-            len(requested_actions(fork.cluster)),
+            len(fork.cluster.simulation.requested_actions),
         )
         branch.takes_back = True
         self.branches.append(branch)
@@ -255,7 +254,10 @@ class Playhead:
         with self.lock:
             before = self.main.branch
             branch = Branch(
-                next(self._numbers), cluster, title=name, inherited=len(requested_actions(cluster))
+                next(self._numbers),
+                cluster,
+                title=name,
+                inherited=len(cluster.simulation.requested_actions),
             )
             branch.recipe = name
             self.branches.append(branch)

@@ -14,21 +14,13 @@ from raftcore import Cluster, Rules
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import begin_fork, link_to
 from raftcore.cluster.codegen import as_code, as_test
-from raftcore.cluster.internals import (
-    TakesActions,
-    act_now,
-    begin_fork,
-    ending_error,
-    failure_of,
-    link_to,
-    requested_actions,
-)
 from raftcore.cluster.link import RunLink
 from raftcore.cluster.simulation import RequestedAction
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
-from raftcore.vocabulary.actions import Submit
+from raftcore.vocabulary.actions import Action, Submit
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
@@ -51,11 +43,13 @@ if TYPE_CHECKING:
 
 
 @runtime_checkable
-class LiveActor(TakesActions, Protocol):
+class LiveActor(Protocol):
     """A LiveCluster.
 
     Its package is not imported here, since Windows does not have what it needs.
     """
+
+    def act_now(self, action: Action) -> None: ...
 
     def is_running(self, server: str) -> bool: ...
 
@@ -110,12 +104,12 @@ class RunAdapter:
     @property
     def ending_error(self) -> str:
         """The error that has ended the run; "" if none has. A file does not keep it."""
-        return ending_error(self._source) if self._source else ""
+        return self._source.simulation.ending_error if self._source else ""
 
     @property
     def failure(self) -> Diagnosis | None:
         """The failure of a test or a hunt that the run repeats. A file does not keep it."""
-        return failure_of(self._source) if self._source else None
+        return self._source.simulation.replayed_failure if self._source else None
 
     def read_new_events(self) -> None:
         """Show what has happened in a live cluster up to now."""
@@ -128,7 +122,7 @@ class RunAdapter:
     @property
     def requested_actions(self) -> Sequence[RequestedAction]:
         """All actions in the order given, including scheduled ones, which a file lacks."""
-        return requested_actions(self._source) if self._source else self._recorded_actions
+        return self._source.simulation.requested_actions if self._source else self._recorded_actions
 
     @cached_property
     def _recorded_actions(self) -> Sequence[RequestedAction]:
@@ -289,21 +283,20 @@ class LiveClusterAdapter(LiveRecordingAdapter):
         match command:
             case SubmitText():
                 client = free_client(self.run.trace.view(), command.client)
-                act_now(
-                    self._actor,
+                self._actor.act_now(
                     Submit(0.0, client, parse_command(command.text), command.through),
                 )
             case TakeActions() if not any(action.at_ms for action in command.actions):
                 for action in command.actions:
-                    act_now(self._actor, action)
+                    self._actor.act_now(action)
             case SetMembership():
-                act_now(
-                    self._actor, changed_membership(self.run.trace.view().configuration, command)
+                self._actor.act_now(
+                    changed_membership(self.run.trace.view().configuration, command)
                 )
             case TakeActions() | AddServer() | HoldMessages() | ReleaseMessages():
                 raise ControlError(f"only a simulated cluster can {describe_command(command)}")
             case _:
-                act_now(self._actor, command)
+                self._actor.act_now(command)
         self.read_new_events()
 
 

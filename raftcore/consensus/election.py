@@ -21,21 +21,21 @@ def start_election(me: NodeState) -> None:
 def answer_request_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
     """RequestVote RPC, receiver (Figure 2). The step numbers are the paper's."""
     if request.term < me.current_term:  # 1
-        return deny_vote(me, Reason.STALE_TERM)
+        return refuse_vote(me, Reason.STALE_TERM)
 
     unspent = me.voted_for in (None, request.candidate_id)
     if not unspent:  # 2
-        return deny_vote(me, Reason.ALREADY_VOTED)
+        return refuse_vote(me, Reason.ALREADY_VOTED)
 
     up_to_date = not me.log.is_ahead_of(request.last_log_index, request.last_log_term)
     if not up_to_date:  # 2, §5.4.1
-        return deny_vote(me, Reason.LOG_BEHIND)
+        return refuse_vote(me, Reason.LOG_BEHIND)
 
     me.vote_for(request.candidate_id)
     return RequestVoteReply(me.current_term, me.id, vote_granted=True)
 
 
-def deny_vote(me: NodeState, reason: Reason) -> RequestVoteReply:
+def refuse_vote(me: NodeState, reason: Reason) -> RequestVoteReply:
     return RequestVoteReply(me.current_term, me.id, vote_granted=False, reason=reason)
 
 

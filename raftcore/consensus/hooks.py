@@ -3,7 +3,7 @@
 from typing import Protocol, assert_never
 
 from raftcore.consensus.extensions.membership import start_change
-from raftcore.consensus.extensions.pre_vote import deny_pre_vote
+from raftcore.consensus.extensions.pre_vote import refuse_pre_vote
 from raftcore.consensus.extensions.reads import confirm_rounds, start_early_reads, start_round
 from raftcore.consensus.extensions.transfer import (
     mark_as_transferred,
@@ -184,7 +184,7 @@ def _answer_pre_vote(node: HookedNode, request: PreVote) -> None:
     term = request.next_term
     reply: PreVoteReply | None
     if stays_with_leader(node, request, term):
-        reply = deny_pre_vote(me, request, Reason.LEADER_HEARD)
+        reply = refuse_pre_vote(me, request, Reason.LEADER_HEARD)
     else:
         reply = node.rules.answer_pre_vote(me, request)
     if reply:

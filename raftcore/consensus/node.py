@@ -11,7 +11,7 @@ nothing is sent or applied until everything saved so far is synced. `Saved` repo
 from collections.abc import Callable, Iterable
 
 from raftcore.consensus import hooks
-from raftcore.consensus.election import deny_vote
+from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.extensions.reads import confirm_rounds
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Ready, Saved, Stimulus
 from raftcore.consensus.ready_builder import ReadyBuilder
@@ -92,7 +92,7 @@ class RaftNode:
         me = self.state
         rules = self.rules
         if type(stimulus) is RequestVote and hooks.stays_with_leader(self, stimulus, stimulus.term):
-            self._answer_vote(stimulus, deny_vote(me, Reason.LEADER_HEARD))
+            self._answer_vote(stimulus, refuse_vote(me, Reason.LEADER_HEARD))
             return  # a server that hears a leader ignores the candidate's term (end of §6)
 
         term = getattr(stimulus, "term", 0)  # only RPCs carry a term

@@ -33,7 +33,7 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
     me.follow(request.leader_id, request.round)
     if not me.log.has(request.prev_log_index, request.prev_log_term):  # 2
         is_gap = request.prev_log_index > me.log.last_index
-        return reject_append(me, request, Reason.LOG_GAP if is_gap else Reason.LOG_CONFLICT)
+        return refuse_append(me, request, Reason.LOG_GAP if is_gap else Reason.LOG_CONFLICT)
 
     last_new_index = me.log.merge(request.prev_log_index, request.entries)  # 3, 4
     if request.leader_commit > me.commit_index:  # 5
@@ -41,7 +41,7 @@ def answer_append_entries(me: NodeState, request: AppendEntries) -> AppendEntrie
     return AppendEntriesReply(me.current_term, me.id, True, last_new_index, round=request.round)
 
 
-def reject_append(me: NodeState, request: AppendEntries, reason: Reason) -> AppendEntriesReply:
+def refuse_append(me: NodeState, request: AppendEntries, reason: Reason) -> AppendEntriesReply:
     """Refuse because of the log; name the conflicting term and its first index (end of §5.3)."""
     conflict_term, conflict_index = me.log.conflict_at(request.prev_log_index)
     return AppendEntriesReply(

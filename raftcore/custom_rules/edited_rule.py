@@ -10,6 +10,7 @@ from typing import Any
 
 from msgspec import Struct
 
+from raftcore.consensus import election, pre_vote, replication
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.errors import error_at, raised_error
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited
@@ -19,6 +20,13 @@ from raftcore.vocabulary.source_lines import line_of
 
 FILE = "the edited rule"
 """The text's name in error messages: "line 3 of the edited rule"."""
+
+_NAMES_OF_0_2_0 = {
+    "deny_vote": election.refuse_vote,
+    "deny_pre_vote": pre_vote.refuse_pre_vote,
+    "reject_append": replication.refuse_append,
+}
+"""A link contains the text of its edited rule, so links of 0.2.0 still call these names."""
 
 
 class EditedRule(Struct, frozen=True, forbid_unknown_fields=True):
@@ -43,7 +51,7 @@ class EditedRule(Struct, frozen=True, forbid_unknown_fields=True):
         """Execute the text, and return its function. Raises RuleError, which names the line."""
         own = getattr(Rules(), self.rule)
         # no module has this name, so nothing is ever imported in the place of the function
-        names = own.__globals__ | {"__name__": "<edited>", "__edited__": self}
+        names = _NAMES_OF_0_2_0 | own.__globals__ | {"__name__": "<edited>", "__edited__": self}
         try:
             code = compile(self.source, FILE, "exec")
         except SyntaxError as error:

@@ -4,6 +4,7 @@ A guess never works, so that each thing has one name. Its error says what to use
 """
 
 from collections.abc import Callable, Mapping
+from types import ModuleType
 from typing import NoReturn, TypeVar
 
 T = TypeVar("T", bound=type)
@@ -36,6 +37,9 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
         "RaftNode": "a Cluster creates its own servers; their class is raftcore.consensus.RaftNode",
         "RequestVoteArgs": "use RequestVote",
     },
+    "raftcore.consensus.election": {"deny_vote": "use refuse_vote"},
+    "raftcore.consensus.extensions.pre_vote": {"deny_pre_vote": "use refuse_pre_vote"},
+    "raftcore.consensus.replication": {"reject_append": "use refuse_append"},
     "widgets": {
         "Cluster": "import it from raftcore",
         "TransportBar": "use PlaybackBar",
@@ -148,6 +152,15 @@ def with_directions(module: str, find: Callable[[str], object]) -> Callable[[str
         return find(name)
 
     return find_or_direct
+
+
+def add_directions(module: ModuleType) -> None:
+    """Make guessed names give their directions, in a module that has no `__getattr__`."""
+
+    def not_found(name: str) -> NoReturn:
+        raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+
+    vars(module)["__getattr__"] = with_directions(module.__name__, not_found)
 
 
 def keyword_directions(function: str, keyword: str) -> str | None:

@@ -55,7 +55,7 @@ from raftcore.consensus import election
 from raftcore.vocabulary.reasons import Reason
 from widgets import Lab
 
-rules = Rules(answer_request_vote=lambda me, ask: election.deny_vote(me, Reason.ALREADY_VOTED))
+rules = Rules(answer_request_vote=lambda me, ask: election.refuse_vote(me, Reason.ALREADY_VOTED))
 cluster = Cluster(size=3, rules=rules, config=PRODUCTION)
 cluster.run_for(10_000)
 lab = Lab(cluster, playing=False)

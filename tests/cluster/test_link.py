@@ -187,3 +187,15 @@ def test_a_run_that_a_rule_has_ended_opens_at_its_end():
 def test_characters_that_could_hide_code_are_refused(sign: str):
     with pytest.raises(ConfigError, match=r"line 2 .* invisible character"):
         EditedRule("start_election", f"\nprint(){sign}# harmless")
+
+
+@pytest.mark.parametrize(
+    "rule, old, new",
+    [
+        ("answer_request_vote", "deny_vote", "refuse_vote"),
+        ("answer_pre_vote", "deny_pre_vote", "refuse_pre_vote"),
+        ("answer_append_entries", "reject_append", "refuse_append"),
+    ],
+)
+def test_an_edited_rule_of_0_2_0_finds_the_renamed_functions(rule: str, old: str, new: str):
+    assert EditedRule(rule, f"def {rule}(): return {old} is {new}").define()()

@@ -9,7 +9,7 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import FIGURE_2, Cluster, Reason, Rules
-from raftcore.consensus.election import answer_request_vote, deny_vote, start_election
+from raftcore.consensus.election import answer_request_vote, refuse_vote, start_election
 from raftcore.fuzz import hunt, silent
 from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.errors import RuleError
@@ -22,7 +22,7 @@ def moody():
 
     def moody(me, request):
         return (
-            deny_vote(me, Reason.LOG_BEHIND)
+            refuse_vote(me, Reason.LOG_BEHIND)
             if next(turn) % 5 == 0
             else answer_request_vote(me, request)
         )

@@ -193,7 +193,7 @@ def vote_again(me: NodeState, request: RequestVote) -> RequestVoteReply:
     if request.term < me.current_term or me.log.is_ahead_of(
         request.last_log_index, request.last_log_term
     ):
-        return election.deny_vote(me, Reason.STALE_TERM)
+        return election.refuse_vote(me, Reason.STALE_TERM)
     me.voted_for = request.candidate_id
     return RequestVoteReply(me.current_term, me.id, True)
 
@@ -298,10 +298,10 @@ def test_vote_event_precedes_the_reply() -> None:
 
 def step_5_word_for_word(me, request):
     if request.term < me.current_term:
-        return replication.reject_append(me, request, Reason.STALE_TERM)
+        return replication.refuse_append(me, request, Reason.STALE_TERM)
     me.follow(request.leader_id, request.round)
     if not me.log.has(request.prev_log_index, request.prev_log_term):
-        return replication.reject_append(me, request, Reason.LOG_CONFLICT)
+        return replication.refuse_append(me, request, Reason.LOG_CONFLICT)
     last_new_index = me.log.merge(request.prev_log_index, request.entries)
     if request.leader_commit > me.commit_index:
         me.commit_index = min(request.leader_commit, last_new_index)

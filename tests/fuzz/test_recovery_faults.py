@@ -34,7 +34,7 @@ def assume_old_progress(me: NodeState) -> None:
 
 def vote_only_as_voter(me: NodeState, request: RequestVote) -> RequestVoteReply:
     if not me.is_voter:
-        return election.deny_vote(me, Reason.ALREADY_VOTED)
+        return election.refuse_vote(me, Reason.ALREADY_VOTED)
     return election.answer_request_vote(me, request)
 
 

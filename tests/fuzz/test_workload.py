@@ -29,7 +29,7 @@ from raftcore.vocabulary.messages import (
 
 def vote_without_log_check(me: NodeState, request: RequestVote) -> RequestVoteReply:
     if request.term < me.current_term or me.voted_for not in (None, request.candidate_id):
-        return election.deny_vote(me, Reason.ALREADY_VOTED)
+        return election.refuse_vote(me, Reason.ALREADY_VOTED)
     me.vote_for(request.candidate_id)
     return RequestVoteReply(me.current_term, me.id, vote_granted=True)
 

@@ -19,7 +19,7 @@ def vote_twice(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 
 def deny_every_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
-    return election.deny_vote(me, Reason.ALREADY_VOTED)
+    return election.refuse_vote(me, Reason.ALREADY_VOTED)
 
 
 def read_at_once(me: NodeState, request: ClientRequest) -> ClientReply | None:

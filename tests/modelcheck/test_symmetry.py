@@ -49,7 +49,7 @@ def test_asymmetric_rule_is_searched_without_reduction() -> None:
         return (
             election.answer_request_vote(me, request)
             if request.candidate_id > me.id
-            else election.deny_vote(me, Reason.LOG_BEHIND)
+            else election.refuse_vote(me, Reason.LOG_BEHIND)
         )
 
     explored = explore(
@@ -110,7 +110,7 @@ def test_permutations_of_several_swaps_are_compared() -> None:
 
     def refuse_one(me: NodeState, request: RequestVote) -> RequestVoteReply:
         if (me.id, request.candidate_id) == ("S1", "S3"):
-            return election.deny_vote(me, Reason.LOG_BEHIND)
+            return election.refuse_vote(me, Reason.LOG_BEHIND)
         return election.answer_request_vote(me, request)
 
     transitions = SymmetricTransitions(

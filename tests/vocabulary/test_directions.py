@@ -50,6 +50,9 @@ GUESSES: list[tuple[str, type[Exception], str]] = [
     ("from raftcore import LogEntry", ImportError, "Entry"),
     ("from raftcore import LoopbackTransport", ImportError, "network … loopback_transport.py"),
     ("from raftcore import BASIC", ImportError, "Cluster() … PRODUCTION"),
+    ("from raftcore.consensus.election import deny_vote", ImportError, "refuse_vote"),
+    ("raftcore.consensus.pre_vote.deny_pre_vote", ImportError, "refuse_pre_vote"),
+    ("raftcore.consensus.replication.reject_append", ImportError, "refuse_append"),
     ("from widgets import TransportBar", ImportError, "PlaybackBar"),
 ]
 

@@ -47,7 +47,7 @@ def answer_pre_vote(me: NodeState, request: PreVote) -> PreVoteReply:
     )
 
 
-def deny_pre_vote(me: NodeState, request: PreVote, reason: Reason) -> PreVoteReply:
+def refuse_pre_vote(me: NodeState, request: PreVote, reason: Reason) -> PreVoteReply:
     return PreVoteReply(me.current_term, request.next_term, me.id, False, reason, request.asked_ms)
 
 

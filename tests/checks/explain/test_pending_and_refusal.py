@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Reason, Rules
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
-from raftcore.consensus.election import deny_vote
+from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.state import NodeState
 from raftcore.trace.view import ClusterView, OperationView
 from raftcore.vocabulary.errors import ClientNotFound, ConfigError
@@ -136,7 +136,7 @@ def test_a_server_that_has_just_started_refuses_to_vote() -> None:
 
 def test_a_custom_rule_may_refuse_for_an_unusual_reason() -> None:
     def never(me: NodeState, request: RequestVote) -> RequestVoteReply:
-        return deny_vote(me, Reason.LOG_GAP)
+        return refuse_vote(me, Reason.LOG_GAP)
 
     cluster = Cluster(
         size=3,

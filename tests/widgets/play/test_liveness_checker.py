@@ -25,7 +25,7 @@ WAIT_MS = convergence_limit_ms(PRODUCTION)
 
 
 def vote_for_nobody(me: NodeState, request: RequestVote) -> RequestVoteReply:
-    return election.deny_vote(me, Reason.ALREADY_VOTED)
+    return election.refuse_vote(me, Reason.ALREADY_VOTED)
 
 
 def commit_nothing(me: NodeState) -> None:

@@ -78,7 +78,7 @@ class RunFromEmptyLogs(GuidedRun):
 class RuleEditor(View):
     """An editor for the rules of Figure 2: change one, run it, and hunt for a counterexample.
 
-    All servers follow the one rule that is shown, in clusters with the configuration `FIGURE_2`.
+    All servers follow the one rule that is shown, in clusters with the settings of `FIGURE_2`.
 
     Args:
         lab: The lab in which the runs open.

@@ -34,7 +34,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         rules: The faulty rules.
         trigger: A function that exposes the bug in a new cluster.
         size: The number of servers that the trigger needs.
-        config: The configuration that the trigger needs.
+        config: The settings that the trigger needs.
         seed: The seed that the trigger needs.
 
     Examples:
@@ -67,7 +67,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         Args:
             size: The number of servers, by default `self.size`.
             seed: The seed of the run, by default `self.seed`.
-            config: The configuration, by default `self.config`.
+            config: The settings, by default `self.config`.
         """
         return Cluster(
             size or self.size,

@@ -205,7 +205,7 @@ def _data_directory(text: str) -> Path:
 
 
 def _config(settings: Sequence[str]) -> Config | None:
-    """The configuration of a new cluster with these settings, each NAME=VALUE; None if there are
+    """The Config of a new cluster with these settings, each NAME=VALUE; None if there are
     none. Raises ConfigError.
     """
     kinds = get_type_hints(Config)

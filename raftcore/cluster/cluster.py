@@ -425,7 +425,7 @@ class Cluster(ActionMethods):
 
     @property
     def scenario(self) -> Scenario:
-        """The configuration, seed and actions so far, from which `from_scenario` repeats a run."""
+        """The Config, seed and actions so far, from which `from_scenario` repeats a run."""
         with self._lock:
             return replace(
                 self._world.scenario, actions=self._world.rules.as_taken(self.simulation.actions)

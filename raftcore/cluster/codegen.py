@@ -78,7 +78,7 @@ def as_test(
 
 
 def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) -> Iterator[str]:
-    """The imports for these raftcore names and for the scenario's configuration and rules."""
+    """The imports for these raftcore names and for the scenario's Config and rules."""
     changed = _changes(scenario)
     swaps = [action for action in scenario.actions if isinstance(action, act.SwapRules)]
     custom = [

@@ -202,7 +202,7 @@ class Rulebook(Struct, frozen=True):
         )
 
     def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
-        """Return the configuration without the features that another Raft may not support.
+        """Return the Config without the features that another Raft may not support.
 
         A node accepts a snapshot only in one piece, of at most `snapshot_bytes`. It may vote while
         a leader holds a lease, and may not support pre-votes.

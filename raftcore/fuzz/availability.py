@@ -70,7 +70,7 @@ NOT_APPLICABLE = LivenessResult()
 def check_while_connected(cluster: Cluster) -> LivenessResult:
     """Check that clients are answered while some quorum stays connected.
 
-    Not applicable if no quorum stays connected for long enough, or if the configuration turns
+    Not applicable if no quorum stays connected for long enough, or if the Config turns
     off what guarantees a leader:
     pre-vote, check-quorum and the leader guard.
     """

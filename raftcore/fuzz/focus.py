@@ -147,7 +147,7 @@ def draw_focused(
 
 
 def _economical_config(random: Random, settings: Mapping[str, object]) -> Config:
-    """A configuration with these settings, in which few events are heartbeats.
+    """A Config with these settings, in which few events are heartbeats.
 
     Delays are mostly constant. A failure is then easier to shrink, since no message arrives at a
     different time when an action before it is left out.

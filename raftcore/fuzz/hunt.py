@@ -232,7 +232,7 @@ def hunt(
         on_progress: Called with each progress message, instead of showing it. The summary names the
             properties that no run exercised, and the situations that never occurred.
         size: The number of servers. By default, each seed draws its own.
-        config: The servers' configuration. By default, each seed draws its own. Progress while
+        config: The servers' settings. By default, each seed draws its own. Progress while
             some links are cut is checked only with the three extensions of `PRODUCTION`.
         node: Another Raft to test: a subclass of Node, or a Program.
         seconds: A wall-clock limit for the search, not counting shrinking. The number of runs then

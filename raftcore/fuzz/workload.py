@@ -1,4 +1,4 @@
-"""Random runs: each seed determines a cluster, its configuration, client commands and faults."""
+"""Random runs: each seed determines a cluster, its Config, client commands and faults."""
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
@@ -43,7 +43,7 @@ BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing", *RECOVERIE
 class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
 
-    If `faults`, `size` or `config` is None, the seed draws it. With a configuration that has no
+    If `faults`, `size` or `config` is None, the seed draws it. With a Config that has no
     extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft. A drawn size is
     raised to `min_size`.
 
@@ -85,7 +85,7 @@ class RandomRun(FaultInjector):
     def _draw(
         seed: int, random: Random, _rules: Rulebook, excluded: Collection[str], /
     ) -> tuple[int, Config, FaultMix]:
-        """The size, the configuration, and a mix without the excluded kinds."""
+        """The size, the Config, and a mix without the excluded kinds."""
         size = random.choice([1, 2, 3, 3, 4, 5, 5, 5, 7])
         config = random_config(random)
         mix = FaultMix.sampled(random, Random(f"random run {seed} rare kinds"))

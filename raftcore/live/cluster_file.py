@@ -64,7 +64,7 @@ A trace is less exact: a slow disk may delay the writing of an event.
 ONLY_WHOLE_RUNS = "and only a whole run can be recorded; create another cluster"
 
 DEFAULTS = replace(PRODUCTION, max_entries_per_message=1_000, snapshot_every=10_000)
-"""The configuration of a new cluster.
+"""The Config of a new cluster.
 
 Its messages and files are larger than in a simulation, where a person looks at each of them.
 """
@@ -354,7 +354,7 @@ def open_or_create(
 ) -> DataDirectory:
     """Open the cluster in this directory, or create one.
 
-    fitted: makes a configuration suit the cluster's nodes.
+    fitted: makes a Config suit the cluster's nodes.
 
     Raises ConfigError if an argument conflicts with the existing cluster, FileError and OSError.
     """

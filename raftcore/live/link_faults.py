@@ -22,7 +22,7 @@ HEALTHY = Link((0.0, 0.0))
 
 
 def with_real_links(config: Config) -> Config:
-    """The configuration without its simulated delays and losses, so that HEALTHY is healthy."""
+    """The Config without its simulated delays and losses, so that HEALTHY is healthy."""
     return replace(
         config,
         delay_ms=HEALTHY.delay_ms,

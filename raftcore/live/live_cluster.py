@@ -63,7 +63,7 @@ class LiveCluster(LiveRun):
     Args:
         size: The number of servers, 1 to 9. By default 3, or those already in `data`.
         data: The data directory, which is kept. By default, a temporary one.
-        config: The configuration, by default `PRODUCTION` with larger messages and rarer snapshots.
+        config: The settings, by default `PRODUCTION` with larger messages and rarer snapshots.
             Its simulated delays and losses don't apply; use `set_link`.
         trace: Whether to record the run, which takes time and disk space.
         voters: How many servers are members at first, by default all. `change_membership` can add

@@ -57,12 +57,12 @@ class LiveRun:
 
     @property
     def config(self) -> Config:
-        """The cluster's configuration, without simulated delays and losses."""
+        """The cluster's Config, without simulated delays and losses."""
         return self._config
 
     @property
     def scenario(self) -> Scenario:
-        """The first voters and the configuration.
+        """The first voters and the Config.
 
         A live run can't be repeated, so there is neither a seed nor an action in it.
         """

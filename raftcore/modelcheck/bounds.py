@@ -40,7 +40,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         duplications: The number of messages that are delivered a second time.
         slow_disks: Whether a sync is a separate step, so that a crash can come before it.
         rules: The rules of all servers. A Rulebook can also replace the server class.
-        config: The configuration of all servers.
+        config: The settings of all servers.
 
     Raises:
         ConfigError: A value is not valid, or needs a feature that models don't have.

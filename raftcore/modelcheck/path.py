@@ -173,7 +173,7 @@ class ModelPath:
 
     @property
     def config(self) -> Config:
-        """The configuration of all servers."""
+        """The settings of all servers."""
         return self.bounds.config
 
     @property

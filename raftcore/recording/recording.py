@@ -123,7 +123,7 @@ class Recording:
 
     @property
     def scenario(self) -> Scenario:
-        """The configuration, the seed and the actions so far, which reproduce the run."""
+        """The Config, the seed and the actions so far, which reproduce the run."""
         return self._run.scenario
 
     @property

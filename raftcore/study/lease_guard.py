@@ -111,7 +111,7 @@ METHODS: Mapping[str, tuple[Config, Rules]] = {
     "lease": (LONG_TIMEOUTS, Rules()),
     "LeaseGuard": (replace(PRODUCTION, reads=ReadMode.LEASE), LEASE_GUARD),
 }
-"""Ways to answer reads, as the configuration and the rules of a cluster.
+"""Ways to answer reads, as the Config and the rules of a cluster.
 
 Both leases last for LEASE_MS.
 """

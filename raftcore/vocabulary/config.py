@@ -1,4 +1,7 @@
-"""The configuration of a cluster."""
+"""The settings of a cluster: `Config`.
+
+As in the paper, a "configuration" is something else: the members of a cluster (membership.py).
+"""
 
 from itertools import pairwise
 

@@ -24,7 +24,7 @@ class ClientNotFound(RaftLabError, LookupError):
 
 
 class ConfigError(RaftLabError, ValueError):
-    """An invalid value in a configuration, a link, a scenario or an argument."""
+    """An invalid value in a Config, a link, a scenario or an argument."""
 
 
 class CommandError(RaftLabError, ValueError):

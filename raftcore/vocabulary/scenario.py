@@ -1,4 +1,4 @@
-"""A scenario: configuration, seed and actions.
+"""A scenario: Config, seed and actions.
 
 The same scenario produces the same trace, byte for byte.
 """
@@ -47,7 +47,7 @@ class Scenario(
     Attributes:
         size: The initial number of servers.
         seed: The integer from which all random choices follow.
-        config: The initial configuration.
+        config: The initial settings.
         rules: The names of the custom rules.
         logs: The terms of each server's initial entries, such as `{"S1": "1 1 4"}`. No server knows
             of a leader or of a committed entry.
@@ -125,7 +125,7 @@ class Scenario(
 
     @property
     def latest_config(self) -> Config:
-        """The configuration after all actions."""
+        """The Config after all actions."""
         changes = (
             given_fields(action, TIMING) for action in self.actions if isinstance(action, SetConfig)
         )

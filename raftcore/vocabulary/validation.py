@@ -300,7 +300,7 @@ def _config(action: act.SetConfig) -> dict[str, Any]:
 
 
 def changed_config(config: Config, action: act.SetConfig) -> Config:
-    """The configuration after this action. Raises ConfigError if it is inconsistent."""
+    """The Config after this action. Raises ConfigError if it is inconsistent."""
     return replace(config, **given_fields(action, TIMING))
 
 

@@ -90,7 +90,7 @@ class Exercise(Struct, frozen=True, kw_only=True):
         section: The relevant section of the paper or the thesis.
         given: The starter cell, with imports and a stub. The stub alone earns no points.
         criteria: What points are given for.
-        config: The configuration of the clusters in which a solution is tested.
+        config: The settings of the clusters in which a solution is tested.
         faults: The faults in those clusters.
         variations: Functions that each derive another test case from a recorded call's arguments.
     """

@@ -259,7 +259,7 @@ def _counterexample(
     exercise: Exercise, solution: Solution, comparison: Comparison, runs: ClusterRuns
 ) -> Counterexample | None:
     """The failed run, or else a run in which the function differs from Raft's own rule, with as few
-    actions as possible. It keeps the exercise's configuration, and if possible its faults.
+    actions as possible. It keeps the exercise's Config, and if possible its faults.
     """
     if runs.failed:
         return minimize(*runs.failed, solution.rules, usual=exercise.config)

@@ -8,7 +8,7 @@ import pytest
 from helpers.mentions import Mentions
 
 import raftcore
-import widgets
+import widgets.course
 from raftcore import Cluster, ConfigError, RaftLabError
 from raftcore.vocabulary.directions import DIRECTIONS
 

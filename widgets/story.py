@@ -17,9 +17,10 @@ from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box
 from widgets.lab import Lab
 from widgets.live_plot.plain_lines import lines_svg
-from widgets.models.samples import Sampler, commit_indexes, commit_title
+from widgets.models.samples import Sampler, commit_indexes
 from widgets.page.html_export import page_html
 from widgets.play.telling import Step, Telling, check_text
+from widgets.text.labels import commit_title
 from widgets.views.caption.caption import Caption, caption_state
 from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.ring_svg import ring_svg
@@ -168,7 +169,7 @@ def _steps_svg(run: Run, telling: Telling) -> str:
             beside.append(stores_svg(view))
         if "plot" in step.show:
             samples = sampler.up_to(view, run.trace, step.at_ms, None)
-            beside += [text_svg([commit_title(view)]), lines_svg(samples, step.at_ms)]
+            beside += [text_svg([commit_title(view.known)]), lines_svg(samples, step.at_ms)]
         ring = ring_svg(view) if "ring" in step.show else ""
         parts.append(side_by_side(ring, column(*beside)))
     return column(*parts)

@@ -26,6 +26,7 @@ from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.errors import RUNAWAY
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, PreVote
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -204,7 +205,8 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         return None
     events = trace[: trace.position_at(at_ms)]
     group = _largest_group(view)
-    if view.is_opaque:  # the lab can count its messages, but does not know what they mean
+    can_read_messages = Facts.MESSAGES in view.known
+    if not can_read_messages:  # the lab can still count them
         recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
         among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
         seen = repeated_exchange(recent, among) if kind != DEPOSED else ""
@@ -229,7 +231,7 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         return Cause(step.at_ms, sentence, (step.server,), str(step.rule))
     if kind in STUCK and (progress := _last_progress(events, view, group, kind)):
         return replace(progress, sentence=_joined(seen or "unknown", progress.sentence))
-    if kind == RUNAWAY and not view.is_opaque:  # its own sentence names the timer or the message
+    if kind == RUNAWAY and can_read_messages:  # its own sentence names the timer or the message
         return None
     return Cause(at_ms, seen) if seen else None
 

@@ -3,9 +3,10 @@ every event.
 """
 
 from collections.abc import Callable, Iterator
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, NamedTuple, TypeAlias, TypeVar
 
 from raftcore.checks.violation import Violation
+from raftcore.vocabulary.facts import Facts
 
 Handler: TypeAlias = Callable[[int, Any], Violation | None]
 """Takes a position in the trace and the event there; returns what the event violates,
@@ -14,27 +15,48 @@ if anything.
 
 Method = TypeVar("Method", bound=Callable[..., Violation | None])
 
-_EVENT_TYPES: dict[Callable[..., object], tuple[type, ...]] = {}
+
+class _Registration(NamedTuple):
+    """The arguments of `on`."""
+
+    event_types: tuple[type, ...]
+    needs: Facts
+    unless: Facts | None
+
+    def applies(self, known: Facts) -> bool:
+        is_superseded = self.unless is not None and self.unless in known
+        return self.needs in known and not is_superseded
 
 
-def on(*event_types: type) -> Callable[[Method], Method]:
+_REGISTRATIONS: dict[Callable[..., object], _Registration] = {}
+
+
+def on(
+    *event_types: type, needs: Facts = Facts.OUTCOMES, unless: Facts | None = None
+) -> Callable[[Method], Method]:
     """Mark a method as the handler of these event types.
 
     The type of a message stands for the MessageSent with such a message.
 
     MessageSent itself stands for copies, which the network may send long after their originals.
+
+    Args:
+        *event_types: Types of events or of messages.
+        needs: The handler is used only if these facts are known.
+        unless: The handler is a fallback, used only if these facts are not known.
     """
 
     def mark(method: Method) -> Method:
-        _EVENT_TYPES[method] = event_types
+        _REGISTRATIONS[method] = _Registration(event_types, needs, unless)
         return method
 
     return mark
 
 
-def handlers_of(subject: object) -> Iterator[tuple[type, Handler]]:
+def handlers_of(subject: object, known: Facts) -> Iterator[tuple[type, Handler]]:
     """The event types that an object handles, with their methods, in the order of definition."""
     for name, method in vars(type(subject)).items():
-        if callable(method):
-            for event_type in _EVENT_TYPES.get(method, ()):
+        registration = _REGISTRATIONS.get(method) if callable(method) else None
+        if registration and registration.applies(known):
+            for event_type in registration.event_types:
                 yield event_type, getattr(subject, name)

@@ -7,10 +7,9 @@ from collections.abc import Iterable
 
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
-from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS, Invariant
+from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.elections import OpaqueVoteOnce
 from raftcore.checks.run_state import RunState
-from raftcore.checks.vacuity import HIDDEN_IN_OPAQUE
 from raftcore.checks.violation import Violation
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
@@ -39,10 +38,13 @@ class Monitor:
         """The number of events so far."""
         self._counts: dict[str, int] = {}
         self._dispatch: dict[type, Handler] = {}
-        self._use(INVARIANTS)
+        self._invariants = [invariant(state) for invariant in (*INVARIANTS, OpaqueVoteOnce)]
+        self._select_handlers()
 
-    def _use(self, invariants: Iterable[type[Invariant]]) -> None:
+    def _select_handlers(self) -> None:
+        """Use the invariants and handlers whose needs are known."""
         state = self._state
+        invariants = [one for one in self._invariants if one.needs in state.known]
         self._handlers: dict[type, list[Handler]] = {
             ev.NodeStarted: [self._node_started],
             ev.EntriesAppended: [state.insert_appended],
@@ -50,8 +52,8 @@ class Monitor:
             ev.Started: [state.insert_initial],
             ev.UnsafeStep: [_violation_of_step],
         }
-        for subject in (*(invariant(state) for invariant in invariants), state):
-            for event_type, handler in handlers_of(subject):
+        for subject in (*invariants, state):
+            for event_type, handler in handlers_of(subject, state.known):
                 self._handlers.setdefault(event_type, []).append(handler)
         self._dispatch.clear()  # in place, since `absorb` may be using it
         self._dispatch |= {
@@ -60,10 +62,11 @@ class Monitor:
         }
 
     def _node_started(self, position: int, event: ev.NodeStarted) -> None:
-        if event.is_opaque and not self._state.is_opaque:
-            self._state.is_opaque = True
-            self._use((*OUTCOME_INVARIANTS, OpaqueVoteOnce))
-            self.coverage.ignore(HIDDEN_IN_OPAQUE)
+        known = self._state.known & event.known
+        if known != self._state.known:
+            self._state.known = known
+            self._select_handlers()
+            self.coverage.restrict_to(known)
 
     def absorb(self, events: Iterable[Event]) -> None:
         dispatch = self._dispatch

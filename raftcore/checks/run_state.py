@@ -22,6 +22,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -61,12 +62,12 @@ class RunState:
     clients, by client and sequence number. duplicates: the index of each further committed entry
     with the same command, with the index of the first. answered_index: the highest index of any
     answer to a client; answered_at:
-    its position in the trace. is_opaque: whether the servers run an opaque node.
+    its position in the trace. known: what the trace tells about every server.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
         self.config = config
-        self.is_opaque = False
+        self.known = Facts.ALL
         self.entry_tree = EntryTree()
         self.initial_configuration = Configuration(tuple(server_ids))
         self.servers = {

@@ -2,13 +2,15 @@
 neither holds nor fails.
 """
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Mapping
+from functools import cache
 
-from raftcore.checks.coverage import SITUATIONS, clients, elections, faults, log
-from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS
+from raftcore.checks.coverage import SITUATIONS, clients, elections, log
+from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.indexes import MonotonicMatch
 from raftcore.checks.state_invariants.base import StateInvariant
+from raftcore.vocabulary.facts import Facts
 
 LINEARIZABILITY_PREMISE = clients.read_completed
 """Linearizability is checked on whole histories (checks/linearizability).
@@ -16,7 +18,7 @@ LINEARIZABILITY_PREMISE = clients.read_completed
 Only reads and compare-and-sets reveal the store's contents.
 """
 
-HIDDEN_IN_NODES = frozenset(
+_MAY_BE_UNREPORTED = frozenset(
     situation.name
     for situation in (
         # a node gives no reasons
@@ -36,31 +38,27 @@ HIDDEN_IN_NODES = frozenset(
 )
 """The names of the situations that can occur in a node without the lab seeing them."""
 
-_SHOWN_BY_OPAQUE = {
-    elections.election_started,
-    elections.leader_elected,
-    elections.leader_elected_after_a_commit,
-    elections.two_leaders_at_once,
-    elections.leader_crashed,
-    log.entry_applied_again,
-    log.log_compacted,
-    clients.client_command_applied,
-    clients.read_completed,
-    clients.outcome_unknown,
-    clients.stale_read,
-    clients.duplicate_suppressed,
-    clients.session_expired,
-    *(one for one in SITUATIONS if one.occurs.__module__ == faults.__name__),
-} - {faults.unsynced_data_lost, faults.unsynced_data_survived}
+NOT_REPORTED = "An opaque node does not report what this check needs."
 
-HIDDEN_IN_OPAQUE = frozenset(one.name for one in SITUATIONS if one not in _SHOWN_BY_OPAQUE)
-"""The names of the situations that the lab can't recognise in an opaque node."""
 
-NOT_CHECKED_IN_NODES = (MonotonicMatch.name,)
-"""The names of the invariants that only the built-in Raft must keep."""
+def possibly_hidden(known: Facts) -> frozenset[str]:
+    """The names of the situations that can occur unseen if only these facts are known."""
+    hidden = frozenset(one.name for one in SITUATIONS if one.needs not in known)
+    return hidden if Facts.INTERNALS in known else hidden | _MAY_BE_UNREPORTED
 
-NOT_CHECKED_IN_OPAQUE = tuple(one.name for one in INVARIANTS if one not in OUTCOME_INVARIANTS)
-"""The names of the invariants that need more than an opaque node shows."""
+
+@cache
+def unchecked_invariants(known: Facts) -> Mapping[str, str]:
+    """The names of the trace's invariants that are not checked on every server, with reasons."""
+    reasons = {one.name: NOT_REPORTED for one in INVARIANTS if one.needs not in known}
+    if Facts.INTERNALS not in known:
+        reasons.setdefault(MonotonicMatch.name, "In another Raft, a lower one is harmless.")
+    return reasons
+
+
+def checks_all_step_rules(known: Facts) -> bool:
+    """Whether these facts are enough to check each step of a node against every SafetyRule."""
+    return Facts.FIGURE_2 in known
 
 
 def exercised(

@@ -7,6 +7,7 @@ from typing import NoReturn
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ServerNotFound
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.keywords import short_repr
 
 
@@ -23,7 +24,8 @@ class ServerTable(dict[ServerId, ServerView]):
 
 
 def _cells(server: ServerView) -> tuple[object, ...]:
-    indexes = ("unknown",) * 2 if server.is_opaque else (server.log.last_index, server.commit_index)
+    is_known = Facts.LOG in server.known
+    indexes = (server.log.last_index, server.commit_index) if is_known else ("unknown", "unknown")
     return server.id, server.status, server.current_term, *indexes, len(server.kv_store)
 
 

@@ -51,6 +51,7 @@ from raftcore.vocabulary.events import (
     Restarted,
     Started,
 )
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.initial_logs import log_of
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
@@ -121,7 +122,7 @@ class SimWorld:
         for name in (*rules.by_server, *filter(None, rules.nodes)):
             if name not in self.server_ids:
                 raise self.server_not_found(name)
-        if rules.is_opaque and (scenario.logs or scenario.term):
+        if Facts.DISK not in rules.known and (scenario.logs or scenario.term):
             raise ConfigError(
                 "an opaque node has its own format on disk, so the lab can't write a log or a term "
                 "for it; leave out logs=… and term=…"
@@ -389,7 +390,7 @@ class SimWorld:
             followers = {
                 state.id
                 for state in running
-                if (state.leader_id == leader.id or self.rules.is_opaque)
+                if (state.leader_id == leader.id or Facts.ELECTIONS not in self.rules.known)
                 and state.current_term == leader.current_term
             }
             if is_quorum(leader.configuration, followers):

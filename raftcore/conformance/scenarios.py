@@ -14,6 +14,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
 from raftcore.vocabulary.messages import AppendEntries, Opaque
 
@@ -470,7 +471,7 @@ def crashes_after_votes(script: Script) -> None:
     """Servers restart right after they have voted, while other candidates still ask."""
 
     def has_voted(server: ServerView, view: ClusterView) -> bool:
-        if not server.is_opaque:
+        if Facts.LOG in server.known:
             return server.voted_for not in (None, server.id)
         # a candidate sends to all the others, and a voter answers only one
         return (

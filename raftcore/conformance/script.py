@@ -36,6 +36,7 @@ from raftcore.vocabulary.commands import Append, Get, Set
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 
 NOT_DEPOSED = "Leader does not step down"
@@ -398,7 +399,7 @@ class Script:
             leader = view.latest_leader
             if leader is None:
                 state = "no server leads"
-            elif leader.is_opaque:
+            elif self.is_opaque:
                 state = f"leader {leader.id} has applied up to index {leader.last_applied}"
             else:
                 state = (
@@ -525,7 +526,7 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
     leader = view.servers[name]
     followers = view.followers_of(leader)
     for server in group:
-        if server not in followers and leader.is_opaque:
+        if server not in followers and Facts.ELECTIONS not in leader.known:
             return f"{server} is not in term {leader.current_term}, which {name} leads"
         if server not in followers:
             return f"{server} does not report {name} as the leader of term {leader.current_term}"
@@ -535,7 +536,8 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
 def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
     for server in map(view.servers.__getitem__, group):
         if server.last_applied < index:
-            log = "" if server.is_opaque else f"its log ends at {server.log.last_index}, and "
+            is_log_known = Facts.LOG in server.known
+            log = f"its log ends at {server.log.last_index}, and " if is_log_known else ""
             return (
                 f"{server.id} has not caught up: index {index} is committed, but {log}it has "
                 f"applied up to {server.last_applied}"

@@ -30,6 +30,7 @@ from raftcore.vocabulary.basic_types import ServerId, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT, Config
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS, CustomRule
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.reprs import changed_fields
 from raftcore.vocabulary.scalars import as_float
@@ -181,6 +182,11 @@ class Rulebook(Struct, frozen=True):
     def is_opaque(self) -> bool:
         """Whether the servers run an opaque node, of which the lab can judge only the outcomes."""
         return any(node.is_opaque for node in self.nodes.values())
+
+    @property
+    def known(self) -> Facts:
+        """What the lab will know about every server."""
+        return known_of_node(self.is_opaque) if self.nodes else Facts.ALL
 
     def node_of(self, name: ServerId) -> NodeType | None:
         """This server's Raft; None for the built-in one."""

@@ -275,7 +275,7 @@ def hunt(
         min_size=left_out.min_size,
     )
     note = single_core_note(work, workers)
-    counts = RunStatistics(bool(book.nodes), book.is_opaque)
+    counts = RunStatistics(book.known)
     with (
         hunt_progress(counts, on_progress) as show,
         closing(map_seeds(work, numbers, workers)) as runs,

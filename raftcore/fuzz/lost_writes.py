@@ -13,6 +13,7 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Committed, Crashed, DiskChanged, Halted, Restarted
+from raftcore.vocabulary.facts import Facts
 
 
 def may_lose_after(view: ClusterView, name: ServerId, kept_index: Index) -> bool:
@@ -111,7 +112,7 @@ class LostWrites:
         view = self._trace.view_after(position)
         before = view.servers[event.server]
         return (
-            not before.is_opaque  # the lab can't tell what it has lost
+            Facts.DISK in before.known  # otherwise the lab can't tell what it has lost
             and (event.current_term, event.voted_for) == (before.current_term, before.voted_for)
             and not event.entries
             and may_lose_after(view, event.server, event.kept_index)

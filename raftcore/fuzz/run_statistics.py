@@ -4,15 +4,11 @@ from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.checks.vacuity import (
-    HIDDEN_IN_NODES,
-    HIDDEN_IN_OPAQUE,
-    NOT_CHECKED_IN_NODES,
-    NOT_CHECKED_IN_OPAQUE,
-)
+from raftcore.checks.vacuity import checks_all_step_rules, possibly_hidden, unchecked_invariants
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule
 
 ALL_PROPERTIES = (
@@ -28,14 +24,13 @@ class RunStatistics:
 
     undecided: runs whose linearizability check ran out of steps. failed: the seeds that failed,
     with their failures. properties: in how many runs each was exercised. situations: in how many
-    runs each occurred. has_nodes: whether some servers run another Raft. states: the abstract
+    runs each occurred. known: what the lab knows about every server. states: the abstract
     states of all runs. growth: pairs of a number of runs and of the states until then, for each run
-    that has reached a new one. is_opaque: whether that Raft is an opaque node.
+    that has reached a new one.
     """
 
-    def __init__(self, has_nodes: bool = False, is_opaque: bool = False) -> None:
-        self.has_nodes = has_nodes
-        self.is_opaque = is_opaque
+    def __init__(self, known: Facts = Facts.ALL) -> None:
+        self.known = known
         self.runs = self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
         self.properties = dict.fromkeys(ALL_PROPERTIES, 0)
@@ -61,10 +56,8 @@ class RunStatistics:
     @property
     def not_checked(self) -> tuple[str, ...]:
         """The properties that are not checked in these nodes."""
-        if not self.has_nodes:
-            return ()
-        invariants = NOT_CHECKED_IN_OPAQUE if self.is_opaque else NOT_CHECKED_IN_NODES
-        return (*invariants, *(one.name for one in STATE_INVARIANTS))
+        of_state = (one.name for one in STATE_INVARIANTS if one.needs not in self.known)
+        return (*unchecked_invariants(self.known), *of_state)
 
     def summary(self, wanted: str | None) -> str:
         """The properties that were violated, or else what the runs have exercised and missed.
@@ -76,7 +69,8 @@ class RunStatistics:
         skipped = self.not_checked
         if self.failed:
             return "\n".join([f"{runs}{unknown}: {len(self.failed):,} failed", *self._violated()])
-        if wanted in skipped or (self.is_opaque and wanted in tuple(SafetyRule)):
+        is_step_rule = wanted in tuple(SafetyRule)
+        if wanted in skipped or (is_step_rule and not checks_all_step_rules(self.known)):
             return (
                 f"{runs}: {wanted} was not checked, because the nodes do not report the data it "
                 "needs"
@@ -89,8 +83,8 @@ class RunStatistics:
             name for name, count in self.properties.items() if not count and name not in skipped
         ]
         unseen = [name for name, count in self.situations.items() if not count]
-        may_hide = HIDDEN_IN_OPAQUE if self.is_opaque else HIDDEN_IN_NODES
-        hidden = [name for name in unseen if self.has_nodes and name in may_hide]
+        may_hide = possibly_hidden(self.known)
+        hidden = [name for name in unseen if name in may_hide]
         exercised = (
             f"exercised: {len(self.properties) - len({*idle, *skipped})} of "
             f"{len(self.properties)} properties, in {len(self.situations) - len(unseen)} of "

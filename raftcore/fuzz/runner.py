@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.causes import likely_cause, with_last_message
 from raftcore.checks.coverage import SITUATIONS
-from raftcore.checks.invariants import INVARIANTS, OUTCOME_INVARIANTS
+from raftcore.checks.invariants import INVARIANTS, Invariant
 from raftcore.checks.invariants.clients import ClientIntegrity
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.liveness.convergence import (
@@ -22,6 +22,7 @@ from raftcore.checks.liveness.convergence import (
     uncommitted_on_majority,
 )
 from raftcore.checks.state_invariants import STATE_INVARIANTS
+from raftcore.checks.state_invariants.base import StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, Cluster
@@ -37,8 +38,8 @@ from raftcore.fuzz.lost_writes import LostWrites
 from raftcore.fuzz.message_storm import check_message_storm
 from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.fuzz.workload import RandomRun
+from raftcore.trace.run import known_in
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound
 from raftcore.vocabulary.scenario import Scenario
 
@@ -303,12 +304,11 @@ def _result(
     cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None
 ) -> RunResult:
     seen = cluster.situations
-    has_nodes = any(rule.rule == NODE for rule in cluster.scenario.rules)
-    of_trace = OUTCOME_INVARIANTS if has_nodes and cluster.view.is_opaque else INVARIANTS
+    known = known_in(cluster)
+    all_invariants: list[type[Invariant | StateInvariant]] = [*INVARIANTS, *STATE_INVARIANTS]
+    applicable = [one for one in all_invariants if one.needs in known]
     invariants = (
-        name
-        for name in exercised((*of_trace, *(() if has_nodes else STATE_INVARIANTS)), seen)
-        if wanted or _counts(name, None, cluster)
+        name for name in exercised(applicable, seen) if wanted or _counts(name, None, cluster)
     )
     checked = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
     properties = tuple(name for name in checked if name not in final.ignored)

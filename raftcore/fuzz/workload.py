@@ -24,6 +24,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
+from raftcore.vocabulary.facts import Facts
 
 STEPS_PER_RUN = 60
 """Random actions in one run."""
@@ -71,7 +72,7 @@ class RandomRun(FaultInjector):
         drawn_size = max([drawn_size, min_size, *(int(name[1:]) for name in book.nodes if name)])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
-        has_logs = mix.initial_logs and not book.is_opaque
+        has_logs = mix.initial_logs and Facts.DISK in book.known
         logs, term = random_logs(Random(f"random run {seed} logs"), size) if has_logs else ({}, 0)
         super().__init__(
             Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),

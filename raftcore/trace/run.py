@@ -6,7 +6,9 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import Scenario
 
@@ -30,6 +32,13 @@ class Run(Protocol):
     def now_ms(self) -> float: ...
     @property
     def view(self) -> ClusterView: ...
+
+
+def known_in(run: Run) -> Facts:
+    """What the lab knows about every server of this run, even before they have started."""
+    if not any(custom.rule == NODE for custom in run.scenario.rules):
+        return Facts.ALL
+    return run.trace.view().known & Facts.FIGURE_2
 
 
 _ASKED = [name for name in vars(Run) if not name.startswith("_")]

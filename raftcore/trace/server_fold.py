@@ -237,7 +237,7 @@ def _read_served(server: ServerView, event: ev.ReadServed) -> ServerView:
 
 
 def _node_started(server: ServerView, event: ev.NodeStarted) -> ServerView:
-    return replace(server, node=event.node, is_opaque=event.is_opaque)
+    return replace(server, node=event.node, known=event.known)
 
 
 def _log_saved(server: ServerView, event: ev.LogSaved) -> ServerView:
@@ -267,7 +267,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
         disk=server.disk,
         damage=server.damage,
         node=server.node,
-        is_opaque=server.is_opaque,
+        known=server.known,
         lost_commit_index=server.known_committed,
     )
 
@@ -302,7 +302,7 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
         clock_rate=server.clock_rate,
         disk=server.disk,
         node=server.node,
-        is_opaque=server.is_opaque,
+        known=server.known,
     )
     if snapshot is None:
         return started

@@ -44,6 +44,7 @@ from raftcore.vocabulary.events import (
     TransferStarted,
 )
 from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
@@ -106,9 +107,9 @@ class ServerView(Struct, frozen=True, kw_only=True):
     Attributes:
         node: The name of its Raft, or "" for the built-in one. For another Raft, `progress` and
             `timer_ms` are empty if unknown, and `votes` are the votes delivered to it.
-        is_opaque: Whether its Raft reports only its term and whether it leads. If so, `log` is what
-            it has applied since it started, with 0 for unknown terms, and FOLLOWER means only that
-            it does not lead. Its vote, its leader and `synced_index` are unknown.
+        known: What its Raft reports. Without `Facts.LOG`, `log` is what it has applied since it
+            started. Without `Facts.ELECTIONS`, its vote and its leader are unknown, and FOLLOWER
+            means only that it does not lead. Without `Facts.DISK`, `synced_index` is unknown.
         saved_log: The log that an opaque node has saved, if the lab can read it.
         halted: Why the server stopped by itself, or "".
         lost_commit_index: The commit index at the time of its crash, or 0 while it runs.
@@ -139,7 +140,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
 
     id: ServerId
     node: str = ""
-    is_opaque: bool = False
+    known: Facts = Facts.ALL
     alive: bool = True
     paused: bool = False
     halted: str = ""
@@ -189,16 +190,18 @@ class ServerView(Struct, frozen=True, kw_only=True):
             return "halted" if self.halted else "crashed"
         if self.paused:
             return "paused"
-        return "not leader" if self.is_opaque and self.role is not LEADER else self.role.value
+        is_role_known = self.role is LEADER or Facts.ELECTIONS in self.known
+        return self.role.value if is_role_known else "not leader"
 
     @property
     def snapshot(self) -> SnapshotView | None:
         return self.snapshots[-1] if self.snapshots else None
 
     def follows(self, leader: "ServerView") -> bool:
-        """Whether it recognises this leader. For an opaque node, being in its term counts."""
-        is_named = self.leader == leader.id or self.is_opaque
-        return is_named and self.current_term == leader.current_term
+        """Whether it recognises this leader. If that is unknown, being in its term counts."""
+        if self.current_term != leader.current_term:
+            return False
+        return self.leader == leader.id or Facts.ELECTIONS not in self.known
 
     @property
     def known_committed(self) -> Index:
@@ -326,14 +329,20 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         return any(server.node for server in self.servers.values())
 
     @property
-    def is_opaque(self) -> bool:
-        """Whether the servers run an opaque node (see ServerView). Either all do, or none."""
-        return any(server.is_opaque for server in self.servers.values())
+    def known(self) -> Facts:
+        """What the lab knows about every server."""
+        known = Facts.ALL
+        for server in self.servers.values():
+            if server.known is not known:  # usually all are the same, and `&` is slow
+                known &= server.known
+        return known
 
     @property
     def has_saved_logs(self) -> bool:
-        """Whether the servers run an opaque node, and the lab can read the saved log of each."""
-        return self.is_opaque and all(it.saved_log is not None for it in self.servers.values())
+        """Whether the servers don't report their logs, but the lab can read each saved one."""
+        if Facts.LOG in self.known:
+            return False
+        return all(server.saved_log is not None for server in self.servers.values())
 
     @property
     def waiting(self) -> list[OperationView]:

@@ -22,6 +22,7 @@ from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import UnknownOutcomeError
+from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry, Message
@@ -298,6 +299,11 @@ class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True, omit_defaults=Tr
 
     node: str
     is_opaque: bool = False
+
+    @property
+    def known(self) -> Facts:
+        """What the trace tells about this server."""
+        return known_of_node(self.is_opaque)
 
 
 class Printed(ServerEvent, frozen=True, gc=False, tag=True):

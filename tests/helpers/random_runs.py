@@ -9,7 +9,7 @@ from raftcore.fuzz.runner import run_seed, with_long_timeout
 def random_runs(seeds: int, rules: AnyRules = None, node: AnyNode = None) -> RunStatistics:
     """The totals of the runs with the first `seeds` seeds."""
     book = with_long_timeout(Rulebook.of(rules, node))
-    counts = RunStatistics(bool(book.nodes))
+    counts = RunStatistics(book.known)
     for seed in range(seeds):
         counts.add(seed, run_seed(seed, book))
     return counts

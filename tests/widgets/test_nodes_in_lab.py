@@ -155,7 +155,7 @@ def frame_of(run) -> Frame:
 def all_texts(cluster: Cluster) -> str:
     """What the lab can say at any moment. The views are drawn too."""
     trace = cluster.trace
-    texts = {event_text(event, cluster.view.is_opaque) for event in trace}
+    texts = {event_text(event, cluster.view.known) for event in trace}
     texts |= {why_refused(it) for it in trace if isinstance(it, ev.VoteDenied | ev.AppendRefused)}
     for at_ms in sorted({event.at_ms for event in trace}):
         view = trace.view_at(at_ms)

@@ -31,10 +31,11 @@ from widgets.figures.panels import (
     static_figure,
 )
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
-from widgets.models.samples import commit_indexes, commit_title
+from widgets.models.samples import commit_indexes
 from widgets.models.series import FULL_BANDS, Retention, TimelineSeries
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
+from widgets.text.labels import commit_title
 
 LANE_PX = 16
 PADDING_PX = 8
@@ -108,7 +109,7 @@ class CommitIndexes(Lines):
             for band in lane
         ]
         restarts = restart_rings(sampled)
-        title = commit_title(frame.view)
+        title = commit_title(frame.view.known)
         return PanelDrawing(
             title=f"<b>{title}</b>" + "   ○ restart" * bool(restarts.data["x"]),
             height_px=lines_px + lane_px * len(lanes),

@@ -33,8 +33,10 @@ from widgets.figures.panels import (
 )
 from widgets.models.log_layout import Cell, LogColumn, fit_columns, row_cells
 from widgets.models.logs import (
+    LogSource,
     fate_sentence,
     holds,
+    log_source,
     marked_fates,
     overwritten_from,
     ranked_indexes,
@@ -136,7 +138,7 @@ class Logs(Panel):
 
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
         view = with_saved_logs(frame.view)
-        is_applied = view.is_opaque and not view.has_saved_logs
+        is_applied = log_source(view) is LogSource.APPLIED
         servers = list(view.servers.values())
         columns = self._columns = fit_columns(view, room.characters, self._first)
         cells = list(_placed(view, columns))

@@ -29,6 +29,7 @@ from widgets.figures.panels import pale
 from widgets.models.series import OperationSpan, ServerSeries, TimelineSeries, series_of
 from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 from widgets.palette import term_colours
+from widgets.text.labels import commit_title
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
 MARKERS = {
@@ -68,7 +69,7 @@ def timeline(run: Run) -> Figure:
     lanes_end = drawing.height - CLIENTS
     names, middles = zip(*(lane for lane in drawing.lanes if lane[1] < lanes_end), strict=True)
     panels = [
-        "last applied" if series.is_opaque else "commit index",
+        commit_title(series.known).lower(),
         *["client's wait, ms"] * bool(operations),
     ]
     height = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)

@@ -29,7 +29,6 @@ from widgets.models.samples import (
     Sample,
     Span,
     commit_indexes,
-    commit_title,
     measure_title,
 )
 from widgets.play.commands import UiCommand
@@ -37,6 +36,7 @@ from widgets.play.frame import Frame
 from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, paused_players, players_showing
 from widgets.text.error_text import error_text
+from widgets.text.labels import commit_title
 from widgets.views.base import View
 from widgets.views.log.log_svg import log_svg
 from widgets.views.stores.stores_svg import stores_svg
@@ -287,7 +287,7 @@ def _update_pictures(_result: object) -> None:
 def _subject(what: Part | Measure | None, view: ClusterView) -> str:
     """The title of the lines; "" for a function without a name."""
     if not callable(what):
-        return commit_title(view)
+        return commit_title(view.known)
     return measure_title(what)
 
 

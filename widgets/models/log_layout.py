@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Term
+from raftcore.vocabulary.facts import Facts
 from widgets.models.logs import extent, holds, ranked_indexes, term_spans
 from widgets.text.commands import command_lines
 from widgets.text.format import fit, text_width
@@ -105,7 +106,7 @@ def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[LogColumn]:
 def row_cells(server: ServerView, columns: list[LogColumn]) -> Iterator[Cell]:
     """The cells of a server, up to the end of its log."""
     log = server.log
-    spans = term_spans(log, is_opaque=server.is_opaque)
+    spans = term_spans(log, has_terms=Facts.LOG in server.known)
     for column in columns:
         first = max(column.first, log.base_index + 1)
         last = min(column.last, log.last_index)

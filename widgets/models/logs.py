@@ -6,6 +6,7 @@ diff does. Logs are searched by bisection, and never read whole.
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum, auto
 from functools import partial
 from itertools import chain, islice
 
@@ -16,11 +17,30 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.commands import OpenSession
+from raftcore.vocabulary.facts import Facts
 from widgets.text.cluster_status import can_commit
 
 MAX_ENTRIES = 16
 MAX_TERMS = 8
 RECENT_ENTRIES = 3
+
+
+class LogSource(Enum):
+    """What is drawn as the servers' logs: the first of these that the lab knows."""
+
+    REPORTED = auto()
+    """The logs that the servers report."""
+    SAVED = auto()
+    """The logs that the lab has read from their disks."""
+    APPLIED = auto()
+    """The entries that they have applied, which may lack terms."""
+
+
+def log_source(view: ClusterView) -> LogSource:
+    """Where the logs of `with_saved_logs(view)` come from."""
+    if Facts.LOG in view.known:
+        return LogSource.REPORTED
+    return LogSource.SAVED if view.has_saved_logs else LogSource.APPLIED
 
 
 def holds(log: LogView, index: Index) -> bool:
@@ -194,12 +214,12 @@ def _interest(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> t
     return is_bookkeeping, -index if fate in (Fate.SAFE, Fate.SKIPPED) else index
 
 
-def term_spans(log: LogView, *, is_opaque: bool) -> list[tuple[Index, Index, Term]]:
+def term_spans(log: LogView, *, has_terms: bool) -> list[tuple[Index, Index, Term]]:
     """The first and last index of the latest terms, which colour folds. The rest has term 0."""
     spans: list[tuple[Index, Index, Term]] = []
     rest = range(log.base_index + 1, log.last_index + 1)
     while rest:
-        term = 0 if is_opaque or len(spans) == MAX_TERMS else log.term_at(rest[-1])
+        term = log.term_at(rest[-1]) if has_terms and len(spans) < MAX_TERMS else 0
         count = 0 if log.term_at(rest[0]) >= term else bisect_left(rest, term, key=log.term_at)
         spans.insert(0, (rest[count], rest[-1], term))
         rest = rest[:count]

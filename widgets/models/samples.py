@@ -89,11 +89,6 @@ def commit_indexes(view: ClusterView) -> dict[str, int | None]:
     }
 
 
-def commit_title(view: ClusterView) -> str:
-    """The title of the lines of `commit_indexes`. An opaque node shows only what it has applied."""
-    return "Last applied" if view.is_opaque else "Commit index"
-
-
 def measure_title(measure: Measure) -> str:
     """The function's name in words; "" if it has none."""
     name: str = getattr(measure, "__name__", "")

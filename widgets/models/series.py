@@ -43,6 +43,7 @@ from raftcore.vocabulary.events import (
     Started,
     TransferStarted,
 )
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
 from widgets.models.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 from widgets.text.commands import command_text, outcome_text
@@ -273,7 +274,7 @@ class TimelineSeries:
     """The data of a run's timeline.
 
     It must absorb every event, in order. changes: how many of them changed the timeline.
-    is_opaque: whether the servers run an opaque node; its commit index is the last applied one.
+    known: what the lab knows about every server.
     """
 
     def __init__(
@@ -293,7 +294,7 @@ class TimelineSeries:
         self.markers: deque[TimelineMarker] = deque(maxlen=MAX_KEPT)
         self.begin_ms = self.latest_ms = begin_ms
         self.changes = 0
-        self.is_opaque = False
+        self.known = Facts.ALL
         self._fold: dict[type[Event], Callable[[Any], None]] = {
             RoleChanged: self._role_changed,
             Committed: self._committed,
@@ -346,7 +347,7 @@ class TimelineSeries:
         yield from self.pending.values()
 
     def _node_started(self, event: NodeStarted) -> None:
-        self.is_opaque = event.is_opaque
+        self.known &= event.known
 
     def _role_changed(self, event: RoleChanged) -> None:
         server = self.servers[event.server]

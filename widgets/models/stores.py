@@ -18,6 +18,7 @@ from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Delete, Set
+from raftcore.vocabulary.facts import Facts
 from widgets.models.logs import first_conflict, holds
 from widgets.text.commands import value_text
 from widgets.text.format import fit, text_width
@@ -277,8 +278,7 @@ def _unexplained(keys: Iterator[str], one: ServerView, other: ServerView) -> str
     gap = ahead.last_applied - applied
     if not gap:
         return first
-    # an opaque node's log may lack terms
-    conflict = None if one.is_opaque else first_conflict(behind.log, ahead.log)
+    conflict = first_conflict(behind.log, ahead.log) if Facts.LOG in one.known else None
     if conflict and conflict <= applied:
         return first
     is_in_log = holds(ahead.log, applied + 1) and holds(ahead.log, ahead.last_applied)

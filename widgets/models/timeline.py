@@ -14,9 +14,11 @@ from msgspec import Struct, to_builtins
 from raftcore.checks.format import describe_configuration
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
+from raftcore.vocabulary.facts import Facts
 from widgets.models.memberships import Membership
 from widgets.models.series import Band, Condition, OperationSpan, ServerSeries, TimelineSeries
 from widgets.text.commands import configuration_label
+from widgets.text.labels import role_name
 
 # Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
 # changed, the clients if they sent commands.
@@ -138,7 +140,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
         bars=[
             *fault_bars(series, len(rows) * lane, height),
             *(
-                role_bar(name, band, rows[name], lane, series.is_opaque)
+                role_bar(name, band, rows[name], lane, series.known)
                 for name, server in series.servers.items()
                 for band in server.bands
             ),
@@ -243,9 +245,9 @@ def fault_bars(series: TimelineSeries, lanes: float, height: float) -> Iterator[
         yield Bar("fault label", fault.begin_ms, label_end_ms, 0, FAULTS, title, (fault.label,))
 
 
-def role_bar(server: ServerId, band: Band, middle: float, lane: float, is_opaque: bool) -> Bar:
+def role_bar(server: ServerId, band: Band, middle: float, lane: float, known: Facts) -> Bar:
     """The bar of a server's role. Colour shows the term; height and outline show the role."""
-    role = "non-leader" if is_opaque and band.role is Role.FOLLOWER else band.role.value
+    role = role_name(band.role, known)
     state = "crashed" if band.condition is Condition.CRASHED else f"{role} · term {band.term}"
     look = band.role.value
     height = lane - 1

@@ -62,7 +62,7 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
     """A series that begins at this moment, before which `position` events had happened."""
     view = trace.view_after(position)
     series = TimelineSeries(view.servers, view.config, begin_ms=at_ms)
-    series.is_opaque = view.is_opaque
+    series.known = view.known
     if not position:
         return series
     for server in view.servers.values():

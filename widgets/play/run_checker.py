@@ -13,13 +13,13 @@ from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
 from raftcore.checks.linearizability.client_history import ClientHistory, Operation
 from raftcore.checks.liveness.convergence import NotConverged
-from raftcore.checks.vacuity import NOT_CHECKED_IN_NODES, NOT_CHECKED_IN_OPAQUE
+from raftcore.checks.vacuity import unchecked_invariants
 from raftcore.checks.violation import Violation
-from raftcore.trace.run import Run
+from raftcore.trace.run import Run, known_in
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.facts import Facts
 from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_adapter import adapt_run
 
@@ -75,9 +75,8 @@ class CheckReport(Struct, frozen=True):
     (raftcore.checks.coverage). overdue: what should have converged by now, and has not.
     operation_count, result: the length of the clients' history, and whether it is linearizable; 0
     and None while the run plays, and None for a history that is too long. A linearizable result may
-    be that of a later position. unchecked_lease_reads: those that are exempt. has_nodes: whether
-    some servers run another Raft. is_opaque: whether that is an opaque node. failure: that of the
-    test or hunt that the run repeats.
+    be that of a later position. unchecked_lease_reads: those that are exempt. known: what the
+    lab knows about every server. failure: that of the test or hunt that the run repeats.
     """
 
     has_invariants: bool = True
@@ -90,16 +89,18 @@ class CheckReport(Struct, frozen=True):
     unchecked_lease_reads: UncheckedLeaseReads | None = None
     situations: frozenset[str] = frozenset()
     overdue: NotConverged | None = None
-    has_nodes: bool = False
-    is_opaque: bool = False
+    known: Facts = Facts.ALL
     failure: Diagnosis | None = None
 
     @property
-    def not_checked(self) -> list[str]:
-        """The invariants that are not checked in these nodes."""
-        if self.is_opaque:
-            return list(NOT_CHECKED_IN_OPAQUE)
-        return list(NOT_CHECKED_IN_NODES) if self.has_nodes else []
+    def has_nodes(self) -> bool:
+        """Whether some servers run another Raft."""
+        return Facts.INTERNALS not in self.known
+
+    @property
+    def not_checked(self) -> Mapping[str, str]:
+        """The names of the invariants that are not checked in these nodes, with the reasons."""
+        return unchecked_invariants(self.known)
 
     @property
     def visible_violations(self) -> tuple[ViolationReport, ...]:
@@ -152,8 +153,7 @@ class RunChecker:
     def __init__(self, run: Run) -> None:
         self.run = run
         self._adapter = adapt_run(run)
-        self._has_nodes = any(custom.rule == NODE for custom in run.scenario.rules)
-        self._is_opaque = self._has_nodes and run.trace.view().is_opaque
+        self._known = known_in(run)
         self._violations: list[ViolationReport] = []  # of invariants
         self._first_violations: dict[str, ViolationReport] = {}  # by property
         self._situations: Mapping[str, int] = {}
@@ -215,8 +215,7 @@ class RunChecker:
                 name for name, first in self._situations.items() if first < position
             ),
             overdue=self._liveness.overdue_at(view) if view else None,
-            has_nodes=self._has_nodes,
-            is_opaque=self._is_opaque,
+            known=self._known,
             failure=self._adapter.failure,
         )
 

@@ -18,6 +18,7 @@ from raftcore.checks.explain.winners import can_win
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import is_quorum
 from widgets.text.quorums import quorums, tally, true_followers
 
@@ -149,7 +150,7 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
     following = true_followers(view, leader)
-    if leader.is_opaque:  # no server reports whom it follows
+    if Facts.ELECTIONS not in view.known:  # no server reports whom it follows
         return f"{leads}{_absent_text(view, leader, following)}."
     is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
     if is_new and not is_quorum(leader.configuration, following):
@@ -199,7 +200,7 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     ]
     return (
         f"{text} {join_with_and(unaware)} still follow{'s' * (len(unaware) == 1)} it."
-        if unaware and not leader.is_opaque
+        if unaware and Facts.ELECTIONS in view.known
         else text
     )
 

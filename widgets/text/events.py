@@ -8,6 +8,7 @@ from raftcore.checks.format import counted, describe_configuration
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
 from widgets.text.commands import (
     action_text,
@@ -293,7 +294,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
 }
 """For each type of event: its kind and its text."""
 
-OPAQUE_TEXTS: dict[type, EventText] = {
+OUTCOME_TEXTS: dict[type, EventText] = {
     events.RoleChanged: lambda e: (
         role_changed(e)
         if e.role is Role.LEADER
@@ -309,13 +310,13 @@ OPAQUE_TEXTS: dict[type, EventText] = {
         f"{e.server} loaded a snapshot up to entry {e.last_included_index}"
     ),
 }
-"""The texts that differ for an opaque node, of which the lab sees only what it applies."""
+"""Replacements for the texts that would claim too much if only `Facts.OUTCOMES` are known."""
 
 
-def event_text(event: AnyEvent, is_opaque: bool = False) -> str:
-    """An event as one line. is_opaque: whether the servers run an opaque node."""
-    if is_opaque and type(event) in OPAQUE_TEXTS:
-        return OPAQUE_TEXTS[type(event)](event)
+def event_text(event: AnyEvent, known: Facts = Facts.ALL) -> str:
+    """An event as one line, which claims no more than is known about the servers."""
+    if type(event) in OUTCOME_TEXTS and Facts.FIGURE_2 not in known:
+        return OUTCOME_TEXTS[type(event)](event)
     return EVENT_TEXTS[type(event)][1](event)
 
 

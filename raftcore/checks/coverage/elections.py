@@ -3,6 +3,7 @@
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -12,11 +13,12 @@ def timer_set(run: CoverageState, event: ev.TimerSet) -> bool:
     return True
 
 
-@situation(ev.RoleChanged)
+@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
 def election_started(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes a candidate in a new term (§5.2)."""
-    # an opaque node shows only that it has won
-    return event.role is (LEADER if run.state.is_opaque else CANDIDATE)
+    if Facts.ELECTIONS in run.state.known:
+        return event.role is CANDIDATE
+    return event.role is LEADER  # the only sign of an election is that a server has won it
 
 
 @situation(ev.VoteGranted)
@@ -25,13 +27,13 @@ def vote_granted(run: CoverageState, event: ev.VoteGranted) -> bool:
     return event.server != event.candidate
 
 
-@situation(ev.RoleChanged)
+@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
 def leader_elected(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes leader (§5.2)."""
     return event.role is LEADER
 
 
-@situation(ev.RoleChanged)
+@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
 def leader_elected_after_a_commit(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes leader after an entry was committed in an earlier term (§5.4)."""
     return event.role is LEADER and run.state.committed_before(event.term) > 0
@@ -101,7 +103,7 @@ def leader_stickiness(run: CoverageState, event: ev.VoteDenied) -> bool:
     return event.reason is Reason.LEADER_HEARD
 
 
-@situation(ev.RoleChanged)
+@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
 def two_leaders_at_once(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes leader while another running server still considers itself the leader
     (§5.2).
@@ -121,7 +123,7 @@ def step_down_by_check_quorum(run: CoverageState, event: ev.RoleChanged) -> bool
     return steps_down and event.server in server.configuration.all_voters
 
 
-@situation(ev.Crashed)
+@situation(ev.Crashed, needs=Facts.OUTCOMES)
 def leader_crashed(run: CoverageState, event: ev.Crashed) -> bool:
     """A leader crashes (§5.5)."""
     return run.servers[event.server].role is LEADER

@@ -5,16 +5,17 @@ from math import inf
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.reasons import Reason
 
 
-@situation(ev.Crashed)
+@situation(ev.Crashed, needs=Facts.OUTCOMES)
 def power_loss(run: CoverageState, event: ev.Crashed) -> bool:
     """A server loses power, and with it possibly data that was not synced."""
     return event.power_loss
 
 
-@situation(ev.Crashed)
+@situation(ev.Crashed, needs=Facts.OUTCOMES)
 def process_crash(run: CoverageState, event: ev.Crashed) -> bool:
     """A server's process crashes; its operating system keeps all written data."""
     return not event.power_loss
@@ -40,13 +41,13 @@ def _last_index(event: ev.Restarted) -> int:
     return max(event.kept_index, event.snapshot_index) + len(event.entries)
 
 
-@situation(ev.Paused)
+@situation(ev.Paused, needs=Facts.OUTCOMES)
 def server_paused(run: CoverageState, event: ev.Paused) -> bool:
     """A server is paused, like a process during a long garbage collection."""
     return True
 
 
-@situation(ev.LinkChanged)
+@situation(ev.LinkChanged, needs=Facts.OUTCOMES)
 def partition_healed(run: CoverageState, event: ev.LinkChanged) -> bool:
     """A cut link between two servers is restored."""
     pair = event.source, event.target
@@ -55,31 +56,31 @@ def partition_healed(run: CoverageState, event: ev.LinkChanged) -> bool:
     return event.link.up and pair in run.cut_links
 
 
-@situation(ev.LinkChanged)
+@situation(ev.LinkChanged, needs=Facts.OUTCOMES)
 def unreliable_link(run: CoverageState, event: ev.LinkChanged) -> bool:
     """A link loses, duplicates or reorders some messages."""
     return event.link.loss > 0 or event.link.duplication > 0 or event.link.reordering > 0
 
 
-@situation(ev.MessageRescheduled)
+@situation(ev.MessageRescheduled, needs=Facts.OUTCOMES)
 def message_held(run: CoverageState, event: ev.MessageRescheduled) -> bool:
     """A message is held until somebody releases it."""
     return event.deliver_at_ms == inf
 
 
-@situation(ev.MessageDropped)
+@situation(ev.MessageDropped, needs=Facts.OUTCOMES)
 def message_lost(run: CoverageState, event: ev.MessageDropped) -> bool:
     """A message is lost on a link that is not cut."""
     return event.reason is Reason.LOST
 
 
-@situation(ev.MessageSent)
+@situation(ev.MessageSent, needs=Facts.OUTCOMES)
 def message_duplicated(run: CoverageState, event: ev.MessageSent) -> bool:
     """The network duplicates a message."""
     return True  # MessageSent stands for copies here
 
 
-@situation(ev.MessageDelivered, requires=unreliable_link)
+@situation(ev.MessageDelivered, requires=unreliable_link, needs=Facts.OUTCOMES)
 def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     """A message arrives after a later one on the same link."""
     link = (event.source, event.target)
@@ -89,13 +90,13 @@ def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     return number < latest
 
 
-@situation(ev.ClockRateChanged)
+@situation(ev.ClockRateChanged, needs=Facts.OUTCOMES)
 def clock_rate_changed(run: CoverageState, event: ev.ClockRateChanged) -> bool:
     """The rate of a server's clock changes."""
     return True
 
 
-@situation(ev.ConfigChanged)
+@situation(ev.ConfigChanged, needs=Facts.OUTCOMES)
 def timing_changed(run: CoverageState, event: ev.ConfigChanged) -> bool:
     """The timeouts of all servers change, or the delay or loss of all links."""
     return True
@@ -109,21 +110,21 @@ def _disk_of_halted(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> Di
     return run.disks.get(event.server)
 
 
-@situation(ev.DiskChanged, ev.Halted)
+@situation(ev.DiskChanged, ev.Halted, needs=Facts.OUTCOMES)
 def sync_failed(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> bool:
     """A server halts, since its disk fails to sync."""
     disk = _disk_of_halted(run, event)
     return disk is not None and disk.sync_fails
 
 
-@situation(ev.DiskChanged, ev.Halted)
+@situation(ev.DiskChanged, ev.Halted, needs=Facts.OUTCOMES)
 def disk_full(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> bool:
     """A server halts, since its disk is full."""
     disk = _disk_of_halted(run, event)
     return disk is not None and disk.capacity_bytes is not None and not disk.sync_fails
 
 
-@situation(ev.DiskDamaged)
+@situation(ev.DiskDamaged, needs=Facts.OUTCOMES)
 def disk_damaged(run: CoverageState, event: ev.DiskDamaged) -> bool:
     """A bit flips on a server's disk."""
     return True

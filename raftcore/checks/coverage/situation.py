@@ -9,6 +9,7 @@ from raftcore.checks.entry_tree import EntryNode
 from raftcore.checks.run_state import RunState
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.facts import Facts
 
 
 class CoverageState:
@@ -43,7 +44,8 @@ class Situation(Struct, frozen=True, eq=False):
     """Something that can happen in a run and that tests of Raft should cover.
 
     about: its definition, a sentence. event_types: those that can bring it about; they are named as
-    in checks/dispatch.py. requires: another situation that must have occurred before.
+    in checks/dispatch.py. requires: another situation that must have occurred before. needs: the
+    facts without which the lab can't recognise it.
     """
 
     name: str
@@ -51,17 +53,21 @@ class Situation(Struct, frozen=True, eq=False):
     event_types: tuple[type, ...]
     occurs: Occurs
     requires: "Situation | None" = None
+    needs: Facts = Facts.FIGURE_2
 
 
 def situation(
-    *event_types: type, name: str = "", requires: Situation | None = None
+    *event_types: type,
+    name: str = "",
+    requires: Situation | None = None,
+    needs: Facts = Facts.FIGURE_2,
 ) -> Callable[[Occurs], Situation]:
     """Make a situation from a function. Its docstring becomes the definition."""
 
     def make(occurs: Occurs) -> Situation:
         about = " ".join((occurs.__doc__ or "").split())
         return Situation(
-            name or occurs.__name__.replace("_", " "), about, event_types, occurs, requires
+            name or occurs.__name__.replace("_", " "), about, event_types, occurs, requires, needs
         )
 
     return make

@@ -3,11 +3,12 @@
 A situation costs nothing once it has occurred.
 """
 
-from collections.abc import Container, Iterable
+from collections.abc import Iterable
 
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.coverage.situation import CoverageState, Situation
 from raftcore.checks.run_state import RunState
+from raftcore.vocabulary.facts import Facts
 
 
 class CoverageTracker:
@@ -35,10 +36,10 @@ class CoverageTracker:
                 del self.pending[event_type]
         self._add_pending(other for other in SITUATIONS if other.requires is situation)
 
-    def ignore(self, names: Container[str]) -> None:
-        """Stop looking for these situations."""
+    def restrict_to(self, known: Facts) -> None:
+        """Stop looking for the situations that need more than these facts."""
         for event_type, situations in self.pending.items():
-            self.pending[event_type] = tuple(one for one in situations if one.name not in names)
+            self.pending[event_type] = tuple(one for one in situations if one.needs in known)
 
     def _add_pending(self, situations: Iterable[Situation]) -> None:
         for situation in situations:

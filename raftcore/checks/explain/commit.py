@@ -19,6 +19,7 @@ from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import AppendRefused, MessageSent
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.quorum import groups_without_majority, has_majority
@@ -49,7 +50,7 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
 
 def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None) -> str:
     holder = _holder(view, index, server)
-    if holder.is_opaque:
+    if Facts.LOG not in holder.known:
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     fate = entry_fate(view, holder.id, index)
     skipped = f" {fate_text(view, holder.id, index)} Thesis 6.3" if fate is Fate.SKIPPED else ""
@@ -133,7 +134,7 @@ def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerV
     holders = [other for other in asked if index <= other.log.last_index]
     if not holders:
         longest = max(asked, key=lambda other: other.log.last_index)
-        what = "what is known of the log" if longest.is_opaque else "the log"
+        what = "the log" if Facts.LOG in longest.known else "what is known of the log"
         raise ConfigError(
             f"there is no entry {short_repr(index)}: {what} of {longest.id} ends at "
             f"{longest.log.last_index}"

@@ -23,6 +23,7 @@ from raftcore.checks.explain.winners import can_win
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.reasons import Reason
 
@@ -45,8 +46,8 @@ def why_no_leader(view: ClusterView) -> str:
         return f"{has_leader} {_who_can_win(view)}".rstrip()
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
-    if view.is_opaque:
-        unknown = f"{slow_parts(view)} {_no_opaque_leader(view)}".lstrip()
+    if Facts.ELECTIONS not in view.known:
+        unknown = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
         return _too_few_run(view) or _links_forbid(view) or unknown
     impossible = "" if somebody_can_win(view) else _too_few_run(view) or _links_forbid(view)
     if impossible:
@@ -87,7 +88,7 @@ def _why_cannot_win(view: ClusterView, name: ServerId) -> str:
     return f"can't, since {clause(ahead, 'has a more up-to-date log')}"
 
 
-def _no_opaque_leader(view: ClusterView) -> str:
+def _reported_leadership(view: ClusterView) -> str:
     if leader := view.latest_leader:
         return (
             f"{leader.id} reports that it leads term {leader.current_term}, but no majority of "
@@ -131,7 +132,8 @@ def _may_stand(view: ClusterView) -> list[ServerView]:
 
 
 def _has_leader(view: ClusterView, leader: ServerView) -> str:
-    follows = "is in that term" if leader.is_opaque else "follows it"
+    are_followers_known = Facts.ELECTIONS in view.known
+    follows = "follows it" if are_followers_known else "is in that term"
     if is_running(leader):
         followed = (
             f"There is a leader: {leader.id} leads term {leader.current_term}, "
@@ -140,7 +142,7 @@ def _has_leader(view: ClusterView, leader: ServerView) -> str:
         return f"{followed}{_unreachable_followers(view, leader)}. §5.2"
     return (
         f"{leader.id} leads term {leader.current_term} but is paused. "
-        f"A majority {'is still in that term' if leader.is_opaque else 'still follows it'}"
+        f"A majority {'still follows it' if are_followers_known else 'is still in that term'}"
         f"{_first_timeout(view)}. §5.2"
     )
 

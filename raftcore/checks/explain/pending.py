@@ -17,6 +17,7 @@ from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import OpenSession, ReadMode
 from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
 
@@ -228,7 +229,7 @@ def _unanswered(view: ClusterView, operation: OperationView) -> str:
 def _why_not_answered(server: ServerView) -> str:
     if why_stopped(server):
         return why_stopped(server)
-    if server.is_opaque:
+    if Facts.LOG not in server.known:
         return "has not answered; an opaque node does not show what it has not applied"
     return (
         "is waiting for its disk"

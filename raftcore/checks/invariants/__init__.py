@@ -50,7 +50,4 @@ INVARIANTS: tuple[type[Invariant], ...] = (
 )
 """In display order."""
 
-OUTCOME_INVARIANTS = ElectionSafety, StateMachineSafety, MonotonicTerm, ClientIntegrity
-"""Those that need only what an opaque node shows. The others are not checked for such a node."""
-
-__all__ = ["INVARIANTS", "OUTCOME_INVARIANTS", "Invariant"]
+__all__ = ["INVARIANTS", "Invariant"]

@@ -7,6 +7,7 @@ from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.facts import Facts
 
 
 class Invariant:
@@ -18,11 +19,13 @@ class Invariant:
 
     name, section: in the paper or the thesis. premise: the situation without which a run can't
     violate the property; until it has occurred, the property is not exercised (checks/vacuity.py).
+    needs: the facts without which it is not checked. A single handler may need more.
     """
 
     name: ClassVar[str]
     section: ClassVar[str]
     premise: ClassVar[Situation]
+    needs: ClassVar[Facts]
 
     def __init__(self, state: RunState) -> None:
         self.state = state

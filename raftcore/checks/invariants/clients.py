@@ -12,6 +12,7 @@ from raftcore.checks.run_state import Request, RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Append, Cas, Get, OpenSession, ReadMode, Set
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -28,6 +29,7 @@ class ClientIntegrity(Invariant):
     name = "Client Integrity"
     section = "§8"
     premise = client_command_applied
+    needs = Facts.OUTCOMES
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -38,7 +40,8 @@ class ClientIntegrity(Invariant):
         for node in self.state.new_nodes:
             if not is_requested(self.state, node.entry):
                 how = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
-                how = "applied" if self.state.is_opaque else how
+                if Facts.LOG not in self.state.known:
+                    how = "applied"
                 entry = describe_entry(node.entry)
                 instead = ""
                 if request := self.state.request(node.entry.client_id, node.entry.sequence_num):

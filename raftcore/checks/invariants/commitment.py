@@ -18,6 +18,7 @@ from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.quorum import has_majority
 
@@ -31,6 +32,7 @@ class CommitOnlyOwnTerm(Invariant):
     name = "Commit Only Own Term"
     section = "§5.4.2"
     premise = leader_with_uncommitted_entries
+    needs = Facts.LOG
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -62,6 +64,7 @@ class CommittedIsDurable(Invariant):
     name = "Committed Is Durable"
     section = "Figure 2"
     premise = entry_committed
+    needs = Facts.LOG | Facts.DISK
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -176,6 +179,7 @@ class LeaderCompleteness(Invariant):
     name = "Leader Completeness"
     section = "§5.4"
     premise = leader_elected_after_a_commit
+    needs = Facts.LOG
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -258,6 +262,7 @@ class JointQuorum(Invariant):
     name = "Joint Quorum"
     section = "§6"
     premise = joint_decision
+    needs = Facts.ELECTIONS | Facts.LOG | Facts.DISK
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:

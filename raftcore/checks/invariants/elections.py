@@ -12,6 +12,7 @@ from raftcore.checks.violation import Violation
 from raftcore.nodes.figure2.rpcs import read_reply
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, ServerId, Term
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Opaque, RequestVote, RequestVoteReply
 from raftcore.vocabulary.quorum import groups_without_majority
@@ -25,6 +26,7 @@ class ElectionSafety(Invariant):
     name = "Election Safety"
     section = "§5.2"
     premise = leader_elected
+    needs = Facts.OUTCOMES
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -54,6 +56,7 @@ class ElectedByMajority(Invariant):
     name = "Elected by Majority"
     section = "§5.2"
     premise = leader_elected
+    needs = Facts.ELECTIONS
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -75,6 +78,7 @@ class VoteOnce(Invariant):
     name = "Vote Once"
     section = "§5.2"
     premise = vote_granted
+    needs = Facts.ELECTIONS | Facts.DISK
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -182,6 +186,7 @@ class OpaqueVoteOnce(Invariant):
     name = VoteOnce.name
     section = VoteOnce.section
     premise = vote_granted
+    needs = Facts.OUTCOMES
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -213,6 +218,7 @@ class MonotonicTerm(Invariant):
     name = "Monotonic Term"
     section = "§5.1"
     premise = election_started
+    needs = Facts.OUTCOMES
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -223,11 +229,11 @@ class MonotonicTerm(Invariant):
             else None
         )
 
-    @on(ev.Synced)
+    @on(ev.Synced, needs=Facts.DISK)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server = self.servers[event.server]
         term = event.current_term
-        if term >= server.term or self.state.is_opaque:  # the lab can't read its bytes
+        if term >= server.term:
             return None
         sentence = (
             f"{event.server} is in term {server.term}, but has saved term {term}; a crash would "
@@ -265,6 +271,7 @@ class LegalTransitions(Invariant):
     name = "Legal Transitions"
     section = "Figure 4"
     premise = election_started
+    needs = Facts.ELECTIONS
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:

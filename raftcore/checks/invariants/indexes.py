@@ -11,6 +11,7 @@ from raftcore.checks.traced_server import TracedServer
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.facts import Facts
 
 _UNKNOWN: tuple[Index, int] = (0, NO_POSITION)
 
@@ -24,6 +25,7 @@ class MonotonicCommit(Invariant):
     name = "Monotonic Commit"
     section = "Figure 2"
     premise = entry_committed
+    needs = Facts.LOG
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -111,6 +113,7 @@ class MonotonicMatch(Invariant):
     name = "Monotonic Match"
     section = "Figure 2"
     premise = follower_matched
+    needs = Facts.LOG
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)

@@ -17,6 +17,7 @@ from raftcore.vocabulary.extension_messages import (
     PreVoteReply,
     TimeoutNow,
 )
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -32,6 +33,7 @@ class LeaderAppendOnly(Invariant):
     name = "Leader Append-Only"
     section = "Figure 3"
     premise = entry_appended_by_a_leader
+    needs = Facts.LOG
 
     @on(ev.LogTruncated)
     def truncated(self, position: int, event: ev.LogTruncated) -> Violation | None:
@@ -66,6 +68,7 @@ class LogMatching(Invariant):
     name = "Log Matching"
     section = "§5.3"
     premise = entry_replicated
+    needs = Facts.LOG
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
     def appended(
@@ -165,6 +168,7 @@ class TermsOrdered(Invariant):
     name = "Terms Ordered"
     section = "§5.3"
     premise = entry_appended_by_a_leader
+    needs = Facts.LOG
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
     def appended(
@@ -235,6 +239,7 @@ class ConfigurationFollowsLog(Invariant):
     name = "Configuration Follows Log"
     section = "§6"
     premise = membership_change
+    needs = Facts.LOG
 
     @on(ev.ConfigurationChanged)
     def configuration_changed(

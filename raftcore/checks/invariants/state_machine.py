@@ -18,6 +18,7 @@ from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import SnapshotData
 
@@ -33,12 +34,14 @@ class StateMachineSafety(Invariant):
     name = "State Machine Safety"
     section = "§5.4.3"
     premise = entry_applied_again
+    needs = Facts.OUTCOMES
 
-    @on(ev.EntriesAppended)
-    def applied_by_opaque_node(self, position: int, event: ev.EntriesAppended) -> Violation | None:
+    @on(ev.EntriesAppended, unless=Facts.LOG)
+    def given_to_store(self, position: int, event: ev.EntriesAppended) -> Violation | None:
+        """If logs are unknown, this event means that the server applies the entry."""
         state = self.state
         index = event.first_index
-        if not state.is_opaque or index > state.committed_index:
+        if index > state.committed_index:
             return None
         own = event.entries[0]
         other = state.committed[index].entry
@@ -52,12 +55,12 @@ class StateMachineSafety(Invariant):
         )
         return self.violation(position, event, sentence, (first.server, event.server), first.at)
 
-    @on(ev.Committed)
+    @on(ev.Committed, needs=Facts.LOG)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         state = self.state
         server = self.servers[event.server]
         known = min(event.index, state.committed_index, server.last.index)
-        if state.is_opaque or state.contains(server, state.committed[known]):
+        if state.contains(server, state.committed[known]):
             return None
         other = state.first_missing(server, known)
         own = server.node_at(other.index)
@@ -132,7 +135,7 @@ class StateMachineSafety(Invariant):
         node = state.committed[index]
         commitment = state.commitments[index]
         problem = ""
-        if node.term != event.last_included_term and not state.is_opaque:
+        if node.term != event.last_included_term and Facts.LOG in state.known:
             problem = (
                 f"of term {event.last_included_term}, but {commitment.server} committed an entry "
                 f"of term {node.term} there"
@@ -153,7 +156,7 @@ class StateMachineSafety(Invariant):
 
 
 def _contrast_commands(one: Entry, other: Entry) -> tuple[str, str]:
-    """Two entries of opaque nodes, each with its client and the time when a leader got it."""
+    """Two applied entries, each with its client and the time when a leader got it."""
     first, second = (
         f"{command} (from {entry.client_id}, given to a leader at {entry.at_ms:,.1f} ms)"
         if entry.command

@@ -14,6 +14,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import is_quorum
 
 CONVERGENCE = "Convergence"
@@ -157,7 +158,8 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
             )
         is_behind = server.last_applied < applicable or server.log.last_index < last_index
         if is_behind or (has_own_entry and server.log.last_index > last_index):
-            ends = f"{name} has applied index" if server.is_opaque else f"the log of {name} ends at"
+            is_log_known = Facts.LOG in leader.known
+            ends = f"the log of {name} ends at" if is_log_known else f"{name} has applied index"
             applied = f"{server.id} has applied index {server.last_applied}"
             return NotConverged("behind", f"{applied}, but {ends} {last_index}")
     return unfinished_change(leader)

@@ -126,5 +126,5 @@ def test_a_single_entry_is_never_folded():
 
 def test_folds_have_the_colours_of_the_latest_terms():
     servers = by_hand({"S1": "1 1 40 41 41", "S2": " ".join(map(str, range(2, 30)))}).view.servers
-    assert term_spans(servers["S1"].log, is_opaque=False) == [(1, 2, 1), (3, 3, 40), (4, 5, 41)]
-    assert term_spans(servers["S2"].log, is_opaque=False)[0] == (1, 28 - MAX_TERMS, 0)
+    assert term_spans(servers["S1"].log, has_terms=True) == [(1, 2, 1), (3, 3, 40), (4, 5, 41)]
+    assert term_spans(servers["S2"].log, has_terms=True)[0] == (1, 28 - MAX_TERMS, 0)

@@ -16,6 +16,7 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import Action, CreateServer, SetLink, Submit
+from raftcore.vocabulary.facts import Facts
 from widgets.text.commands import command_text, done_text
 from widgets.text.narration import clients, deliveries, elections, faults, opaque, replication
 from widgets.text.narration.moment import EventContext, Moment, Narration
@@ -72,10 +73,12 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
 
 def beginning(view: ClusterView) -> Narration:
     """What to tell while nothing has happened yet."""
+    if Facts.ELECTIONS not in view.known:
+        return Narration(
+            "These servers report only their term, whether they lead, and what they apply."
+        )
     return Narration(
-        "These servers report only their term, whether they lead, and what they apply."
-        if view.is_opaque
-        else "All servers start as followers. The first whose timer runs out asks for votes. §5.2"
+        "All servers start as followers. The first whose timer runs out asks for votes. §5.2"
     )
 
 
@@ -128,7 +131,9 @@ def _narrate_moment(moment: Moment) -> Narration | None:
     kinds = set(map(type, moment.events))
     for kind, usual in SENTENCES:
         if kind in kinds:
-            sentence_of = opaque.REPLACEMENTS.get(usual, usual) if moment.after.is_opaque else usual
+            sentence_of = usual
+            if usual in opaque.REPLACEMENTS and Facts.FIGURE_2 not in moment.after.known:
+                sentence_of = opaque.REPLACEMENTS[usual]
             for place in range(len(moment.events) - 1, -1, -1):
                 event = moment.events[place]
                 if (

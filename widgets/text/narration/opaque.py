@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from raftcore.vocabulary import events
+from raftcore.vocabulary.facts import Facts
 from widgets.text.events import event_text
 from widgets.text.narration import elections, faults, replication
 from widgets.text.narration.moment import EventContext, Narration, entries_text
@@ -27,7 +28,7 @@ def term_entered(event: events.RoleChanged, _: EventContext) -> Narration:
 
 def as_in_feed(event: Any, _: EventContext) -> Narration:
     """Use the event feed's text."""
-    return Narration(f"{event_text(event, is_opaque=True)}.", (event.server,))
+    return Narration(f"{event_text(event, Facts.OUTCOMES)}.", (event.server,))
 
 
 REPLACEMENTS: dict[object, Callable[[Any, EventContext], Narration | None]] = {

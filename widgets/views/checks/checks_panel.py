@@ -9,8 +9,9 @@ from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
-from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE
+from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, NOT_REPORTED, checks_all_step_rules
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
@@ -30,7 +31,6 @@ from widgets.views.checks.state import (
 
 MAX_SHOWN = 3
 
-NOT_REPORTED = "An opaque node does not report what this check needs."
 PARTLY_REPORTED = f"{NOT_REPORTED} If the lab recognises Figure 2 in it, it checks some of them."
 
 PRIVATE_STATE: InvariantState = {
@@ -61,7 +61,7 @@ class ChecksPanel(View):
             + ([steps_row(broken, checked), PRIVATE_STATE] if checked.has_nodes else []),
             "history": with_later_violation(linearizability_row(checked), ahead.get(LINEARIZABLE)),
             "broken": [
-                violation_state(visible, checked.is_opaque)
+                violation_state(visible, checked.known)
                 for visible in checked.visible_violations[:MAX_SHOWN]
             ],
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
@@ -88,7 +88,7 @@ def invariant_row(
     if invariant.name in broken:
         return {"name": invariant.name, "about": about, "state": "broken"}
     if invariant.name in checked.not_checked:
-        why = NOT_REPORTED if checked.is_opaque else "In another Raft, a lower one is harmless."
+        why = checked.not_checked[invariant.name]
         return {"name": invariant.name, "about": f"{about} {why}", "state": "skipped"}
     return with_premise(
         {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked
@@ -101,7 +101,7 @@ def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
     state: VerdictName = "holds" if broken.isdisjoint(SafetyRule) else "broken"
     later = [at_ms for name, at_ms in checked.later_violations.items() if name in set(SafetyRule)]
     row: InvariantState = {"name": "Figures 2 and 13", "about": about, "state": state}
-    if checked.is_opaque and state != "broken":
+    if not checks_all_step_rules(checked.known) and state != "broken":
         return {**row, "about": f"{about} {PARTLY_REPORTED}", "state": "skipped"}
     is_ahead = len(later) == len(broken.intersection(SafetyRule))
     return with_later_violation(row, min(later, default=None) if is_ahead else None)
@@ -160,23 +160,23 @@ def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
     )
 
 
-def violation_state(broken: ViolationReport, is_opaque: bool) -> ViolationState:
+def violation_state(broken: ViolationReport, known: Facts) -> ViolationState:
     violation = broken.violation
     return {
         "property": violation.property,
         "at_ms": violation.at_ms,
         "sentence": clip(violation.sentence, 400),
-        "events": evidence_events(broken, is_opaque),
+        "events": evidence_events(broken, known),
     }
 
 
-def evidence_events(broken: ViolationReport, is_opaque: bool = False) -> list[EvidenceState]:
+def evidence_events(broken: ViolationReport, known: Facts = Facts.ALL) -> list[EvidenceState]:
     # every event is one of AnyEvent
     return [
         {
             "position": position,
             "at_ms": event.at_ms,
-            "text": clip(event_text(event, is_opaque), 100),  # type: ignore[arg-type]
+            "text": clip(event_text(event, known), 100),  # type: ignore[arg-type]
         }
         for position, event in broken.events
     ]

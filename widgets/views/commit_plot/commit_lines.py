@@ -6,6 +6,7 @@ commit_plot.js paints it in the lab and in an exported page, and commit_svg.py a
 from bisect import bisect_left
 
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.facts import Facts
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.series import ServerSeries, TimelineSeries
 from widgets.models.timeline import ended
@@ -22,7 +23,7 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
     """The lines and the bars between two moments, in simulated milliseconds."""
     return {
         "span_ms": SPAN_MS,
-        "is_opaque": series.is_opaque,
+        "is_opaque": Facts.LOG not in series.known,
         "lines": [
             server_line(name, server, begin_ms, end_ms) for name, server in series.servers.items()
         ],

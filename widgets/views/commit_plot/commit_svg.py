@@ -7,6 +7,7 @@ from math import ceil, floor, log10
 from raftcore.trace.view import ClusterView
 from widgets.models.series import Step
 from widgets.palette import server_colour, term_colours
+from widgets.text.labels import commit_title
 from widgets.views.commit_plot.state import CommitBarState, CommitLinesState
 from widgets.views.svg import (
     BAD,
@@ -66,11 +67,10 @@ class StaticPlot:
         self._top = TOP + LANE_PX * len(self._lanes)
 
     def svg(self) -> str:
-        is_opaque = self._view.is_opaque
         title = text(
             8,
             18,
-            "Last applied" if is_opaque else "Commit index",
+            commit_title(self._view.known),
             size=13,
             bold=True,
             anchor="start",

@@ -16,6 +16,7 @@ from raftcore.vocabulary.events import (
     TimerSet,
     VoteDenied,
 )
+from raftcore.vocabulary.facts import Facts
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
@@ -73,13 +74,13 @@ class EventFeed(View):
             kind: deque(maxlen=MAX_LINES_PER_KIND) for kind in KINDS
         }
         hidden = hidden_events(frame.view)
-        is_opaque = frame.view.is_opaque
+        known = frame.view.known
         for number, event in enumerate(frame.events, start=frame.position - len(frame.events)):
             if type(event) not in hidden:
                 latest[self._kinds.of(event)].append((number, event))
         for kind, events in latest.items():
             self._lines[kind].extend(
-                event_line(number, event, kind, is_opaque) for number, event in events
+                event_line(number, event, kind, known) for number, event in events
             )
 
     def view_state(self, frame: Frame) -> EventFeedState:
@@ -113,12 +114,12 @@ def shown_kinds(view: ClusterView) -> list[str]:
 
 
 def hidden_events(view: ClusterView) -> tuple[type, ...]:
-    """The events without a line. An opaque node shows a commit only by applying the entry."""
-    return (*HIDDEN_EVENTS, Committed) if view.is_opaque else HIDDEN_EVENTS
+    """The events without a line. If commits are unknown, Committed only repeats Applied."""
+    return HIDDEN_EVENTS if Facts.LOG in view.known else (*HIDDEN_EVENTS, Committed)
 
 
-def event_line(number: int, event: AnyEvent, kind: str, is_opaque: bool) -> EventLine:
-    text = clip(event_text(event, is_opaque), 120)
+def event_line(number: int, event: AnyEvent, kind: str, known: Facts) -> EventLine:
+    text = clip(event_text(event, known), 120)
     refused = isinstance(event, REFUSALS)
     return {
         "position": number,

@@ -8,6 +8,7 @@ from typing import cast
 from raftcore.trace.diff import Difference
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.facts import Facts
 from widgets.assets import read_assets
 from widgets.play.frame import BranchInfo, Frame
 from widgets.text.events import event_text
@@ -40,7 +41,7 @@ class ForkTree(View):
             "compared": lab.compared_run,
             "branches": [branch_state(one) for one in tree_order(lab.branches, None)],
             "first_difference": difference_state(
-                lab.first_difference, lab.selected_run < lab.compared_run, frame.view.is_opaque
+                lab.first_difference, lab.selected_run < lab.compared_run, frame.view.known
             )
             if lab.compared_run
             else None,
@@ -69,7 +70,7 @@ def branch_state(one: BranchInfo) -> BranchState:
 
 
 def difference_state(
-    difference: Difference | None, is_selected_left: bool, is_opaque: bool
+    difference: Difference | None, is_selected_left: bool, known: Facts
 ) -> DifferenceState:
     if difference is None:
         return {
@@ -80,7 +81,7 @@ def difference_state(
     events = [cast("AnyEvent", difference.event_a), cast("AnyEvent", difference.event_b)]
     sides = zip(("Left", "Right"), events if is_selected_left else reversed(events), strict=True)
     texts = [
-        f"{side}, {event.at_ms:,.0f} ms: {clip(event_text(event, is_opaque), MAX_EVENT_LENGTH)}"
+        f"{side}, {event.at_ms:,.0f} ms: {clip(event_text(event, known), MAX_EVENT_LENGTH)}"
         for side, event in sides
     ]
     return {

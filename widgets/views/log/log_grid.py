@@ -24,9 +24,11 @@ from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.models.logs import (
     MAX_ENTRIES,
+    LogSource,
     extent,
     fate_sentence,
     holds,
+    log_source,
     marked_fates,
     overwritten_from,
     ranked_indexes,
@@ -37,11 +39,12 @@ from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
 from widgets.text.commands import command_lines, entry_text
+from widgets.text.labels import role_name
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
 from widgets.views.log.log_svg import log_svg
 from widgets.views.log.state import CopiesState, EntryState, LogRowState, LogState, SnapshotState
-from widgets.views.ring.servers import place, role_name
+from widgets.views.ring.servers import place
 
 FRAMES_PER_UPDATE = 2
 
@@ -123,7 +126,7 @@ def log_state(
         "leader": leader.id if leader else "",
         "fate": sentence[0].value if sentence else "",
         "fate_text": sentence[1] if sentence else "",
-        "is_opaque": view.is_opaque,
+        "is_opaque": log_source(view) is not LogSource.REPORTED,
         "has_saved_logs": view.has_saved_logs,
         "copies": copies(view, sorted(index for index in ranked if index > commit)),
         "servers": [
@@ -225,12 +228,13 @@ def row(
     """
     leader = view.latest_leader
     progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
+    source = log_source(view)
     sending = ""
     sent = ""
     if leader and progress:
         sending = progress.state.value
         sent = sent_text(leader.id, server.id, progress)
-    elif leader and leader.node and not leader.is_opaque and leader.id != server.id:
+    elif leader and leader.node and leader.id != server.id and source is LogSource.REPORTED:
         sending = FollowerState.UNKNOWN.value
         sent = f"{leader.id} does not report its matchIndex and nextIndex for {server.id}."
     return {
@@ -239,7 +243,7 @@ def row(
         "halted": server.halted,
         "paused": server.paused,
         "place": place(server.id, view.configuration),
-        "role": role_name(server),
+        "role": role_name(server.role, server.known),
         "commit": server.known_committed,
         "synced": server.synced_index,
         "snapshot": snapshot_state(server),
@@ -250,7 +254,7 @@ def row(
             else None
             for index in ranked
         ],
-        "terms": term_spans(server.log, is_opaque=server.is_opaque and not view.has_saved_logs),
+        "terms": term_spans(server.log, has_terms=source is not LogSource.APPLIED),
         "fates": [
             (index, fate.value) for (name, index), fate in fates.items() if name == server.id
         ],

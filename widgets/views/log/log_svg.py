@@ -5,9 +5,15 @@ from collections.abc import Iterator
 from raftcore.checks.fates import Fate
 from raftcore.trace.view import ClusterView, ServerView
 from widgets.models.log_layout import Cell, fit_columns, row_cells
-from widgets.models.logs import marked_fates, overwritten_from, with_saved_logs
+from widgets.models.logs import (
+    LogSource,
+    log_source,
+    marked_fates,
+    overwritten_from,
+    with_saved_logs,
+)
 from widgets.palette import term_colours
-from widgets.views.ring.servers import role_name
+from widgets.text.labels import role_name
 from widgets.views.svg import BAD, GOOD, INK, LINE, SOFT, box, faded, picture, text
 
 HEAD_PX = 20
@@ -19,7 +25,7 @@ CHARACTER_PX = 7
 def log_svg(view: ClusterView, width: int = 700) -> str:
     """The most important entries of every log, in `width` pixels."""
     view = with_saved_logs(view)
-    title = "Applied" if view.is_opaque and not view.has_saved_logs else "Logs"
+    title = "Applied" if log_source(view) is LogSource.APPLIED else "Logs"
     columns = fit_columns(view, (width - NAME_PX - 4) // CHARACTER_PX)
     overwritten = overwritten_from(view)
     fates = marked_fates(view, [column.first for column in columns if not column.is_fold])
@@ -49,7 +55,11 @@ def _x(characters: float) -> float:
 
 
 def _name(server: ServerView, y: float) -> Iterator[str]:
-    letter = "–" if role_name(server) == "non-leader" else server.role.value[0].upper()
+    letter = (
+        "–"
+        if role_name(server.role, server.known) == "non-leader"
+        else server.role.value[0].upper()
+    )
     role = letter if server.alive else "crashed"
     yield text(4, y + 16, server.id, bold=True, anchor="start")
     yield text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")

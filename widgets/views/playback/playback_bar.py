@@ -211,7 +211,7 @@ def overview_state(
                 (
                     fault.at_ms,
                     "fault",
-                    event_text(cast("AnyEvent", trace[fault.position]), checked.is_opaque),
+                    event_text(cast("AnyEvent", trace[fault.position]), checked.known),
                 )
                 for fault in faults
             ),

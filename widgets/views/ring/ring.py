@@ -19,6 +19,7 @@ from raftcore.vocabulary.extension_messages import (
     PreVoteReply,
     TimeoutNow,
 )
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -174,7 +175,7 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "pre_vote": config.pre_vote,
         "leader_guard": config.leader_guard,
         "has_snapshots": any(one.snapshots for one in view.servers.values()),
-        "is_opaque": view.is_opaque,
+        "is_opaque": Facts.FIGURE_2 not in view.known,
         "sides": sides(view),
         "chances": list(chances(view).items()),
         "servers": [

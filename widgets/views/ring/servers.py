@@ -8,6 +8,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets.text.cluster_status import can_commit
 from widgets.text.faults import disk_fault_texts
+from widgets.text.labels import role_name
 from widgets.text.quorums import Quorum, current_quorums, quorums, tally
 from widgets.views.ring.state import (
     DiskFaultsState,
@@ -16,7 +17,6 @@ from widgets.views.ring.state import (
     QuorumMember,
     QuorumName,
     QuorumState,
-    RoleName,
     ServerPlace,
     ServerState,
     VoteState,
@@ -40,7 +40,7 @@ def server_state(
         "alive": server.alive,
         "paused": server.paused,
         "halted": server.halted,
-        "role": role_name(server),
+        "role": role_name(server.role, server.known),
         "term": server.current_term,
         "leader": server.leader,
         "voted_for": server.voted_for,
@@ -60,13 +60,6 @@ def server_state(
         "disk": disk_state(server, healthy_sync_ms, syncs),
         "uncompacted": server.last_applied > server.log.base_index,
     }
-
-
-def role_name(server: ServerView) -> RoleName:
-    """An opaque node does not report whether it is a follower or a candidate."""
-    return (
-        "non-leader" if server.is_opaque and server.role is not Role.LEADER else server.role.value
-    )
 
 
 def is_asking(server: ServerView) -> bool:

@@ -102,7 +102,7 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
             )
         elif not isinstance(event, hidden) and len(points) < MAX_EVENT_POINTS:
             places = event_participants(cast("AnyEvent", event))[:1]
-            text = event_text(cast("AnyEvent", event), view.is_opaque)
+            text = event_text(cast("AnyEvent", event), view.known)
             points += [EventPoint(position, event.at_ms, place, text) for place in places]
     flights = tuple(
         flight_of(position, event, ended.get(number)) for number, (position, event) in sent.items()

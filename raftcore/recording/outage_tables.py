@@ -5,16 +5,13 @@ the paper's timing requirement (§5.6), a sync or a message that takes as long a
 is too slow, although entries may still be committed late.
 On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the
 leader, that begins an outage.
-A link that loses so much that most election timeouts pass without an answered heartbeat is too slow
-as well.
+`vocabulary/connection.py` decides which links are too slow, or lose too much.
 A follower that receives a snapshot can't append until it has all of it (§7).
 A full disk counts from the write that fails, since the trace does not say how much room is left.
 """
 
-import math
 from collections.abc import Mapping
 from operator import itemgetter
-from statistics import median
 from typing import Any
 
 import numpy as np
@@ -25,6 +22,7 @@ from raftcore.recording.event_rows import EventRows
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT, Address, Role, ServerId, Term
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.connection import link_problem
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
@@ -145,11 +143,6 @@ class _Cluster:
 
     def __init__(self, config: Config) -> None:
         self.config = config
-        # of the way from a link's shortest delay to its longest
-        self._median_share = median(config.delay_quantiles or (0.0, 1.0))
-        self._median_reply_ms = median(config.reply_delays_ms or (0.0,))
-        # a later reply overtakes a late one, and confirms its entries too
-        self._lateness_ms = min(config.late_replies_ms, default=0.0)
         self.servers: dict[ServerId, _Server] = {}
         self.links: dict[tuple[Address, Address], Link] = {}
 
@@ -241,42 +234,14 @@ class _Cluster:
         return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"
 
     def _connected(self, leader: ServerId, follower: ServerId) -> bool:
-        in_time = self._carries(leader, follower, is_reply=False) and self._carries(
-            follower, leader, is_reply=True
+        problem = link_problem(
+            self.config,
+            self.links.get((leader, follower)),
+            self.links.get((follower, leader)),
+            self._server(leader).clock_rate,
+            self._server(follower).clock_rate,
         )
-        return in_time and not self._loses_too_much(leader, follower)
-
-    def _loses_too_much(self, leader: ServerId, follower: ServerId) -> bool:
-        """Whether it is more likely than not that no heartbeat of an election timeout
-        is answered.
-        """
-        answered = (1 - self._link(leader, follower).loss) * (1 - self._link(follower, leader).loss)
-        heartbeats = self.config.election_timeout_ms[1] / self.config.heartbeat_ms
-        return math.pow(1 - answered, heartbeats) > 0.5
-
-    def _link(self, source: ServerId, target: ServerId) -> Link:
-        return self.links.get((source, target), self.config.healthy_link)
+        return problem is None
 
     def _server(self, name: ServerId) -> _Server:
         return self.servers.setdefault(name, _Server())
-
-    def _carries(self, source: ServerId, target: ServerId, is_reply: bool) -> bool:
-        """Whether most messages arrive in time.
-
-        The shortest delay says little, since a message waits for those before it.
-        """
-        link = self._link(source, target)
-        return (
-            link.carries
-            and self._delay_ms(link, is_reply) * self._server(target).clock_rate
-            < self.config.election_timeout_ms[1]
-        )
-
-    def _delay_ms(self, link: Link, is_reply: bool) -> float:
-        """How long a request or a reply typically takes on this link."""
-        config = self.config
-        shortest_ms, longest_ms = link.delay_ms
-        delay_ms = shortest_ms + (longest_ms - shortest_ms) * self._median_share
-        if is_reply and config.reply_delays_ms and link.delay_ms == config.delay_ms:
-            delay_ms = self._median_reply_ms
-        return delay_ms + (self._lateness_ms if is_reply else 0.0)

@@ -9,7 +9,10 @@ from msgspec import Struct
 
 from raftcore.checks.explain.connectivity import (
     clause,
+    faulty_links_text,
+    has_poor_links,
     is_running,
+    problem_between,
     reachable_voters,
     somebody_can_win,
 )
@@ -22,7 +25,6 @@ from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import is_quorum
 from widgets.text.quorums import quorums, tally, true_followers
 
-CANNOT = "can't commit"
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
 FEW_FOLLOW = {
     0: "It is the only voter",
@@ -51,13 +53,13 @@ def cluster_status(view: ClusterView) -> ClusterStatus:
     blocked = why_no_quorum(view)
     if not leaders:
         text = (
-            f"No leader is possible: {blocked}."
+            f"No leader {_is_possible_text(view)}: {blocked}."
             if blocked
             else f"No leader yet. {election_text(view)}".rstrip()
         )
         return ClusterStatus(text, "alarm" if blocked else "calm", unclear=True)
     able = [leader for leader in leaders if can_commit(view, leader)]
-    text = rivals_text(leaders, able) if len(leaders) > 1 else leader_text(view, leaders[0])
+    text = rivals_text(view, leaders, able) if len(leaders) > 1 else leader_text(view, leaders[0])
     is_transfer = leaders[0].transfer is not None
     tone: Tone = (
         "alarm"
@@ -105,8 +107,18 @@ def why_no_quorum(view: ClusterView) -> str:
         is_quorum(configuration, reachable_voters(view, view.servers[name], configuration))
         for name in running
     ):
-        return "cut links leave no connected majority"
+        return f"{faulty_links_text(view)} leave no connected majority"
     return ""
+
+
+def _is_possible_text(view: ClusterView) -> str:
+    """The predicate after "No leader". Over slow or lossy links, one may still be elected."""
+    return "can commit in time" if has_poor_links(view, view.servers.values()) else "is possible"
+
+
+def _in_time(view: ClusterView, leader: ServerView) -> str:
+    """The words to add to "can't commit" if the leader may still commit late."""
+    return " in time" if has_poor_links(view, [leader]) else ""
 
 
 def can_commit(view: ClusterView, leader: ServerView) -> bool:
@@ -124,12 +136,13 @@ def _is_later(view: ClusterView, name: ServerId, leader: ServerView) -> bool:
 # ---- leaders
 
 
-def rivals_text(leaders: list[ServerView], able: list[ServerView]) -> str:
+def rivals_text(view: ClusterView, leaders: list[ServerView], able: list[ServerView]) -> str:
     """Several leaders, the latest first, and which of them can commit."""
-    each = ", ".join(
-        f"{leader.id} (term {leader.current_term}) {'can commit' if leader in able else CANNOT}"
-        for leader in leaders
-    )
+    clauses = []
+    for leader in leaders:
+        ability = "can commit" if leader in able else f"can't commit{_in_time(view, leader)}"
+        clauses.append(f"{leader.id} (term {leader.current_term}) {ability}")
+    each = ", ".join(clauses)
     return f"{COUNT_WORDS.get(len(leaders), str(len(leaders)))} servers believe they lead: {each}."
 
 
@@ -143,7 +156,11 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     leads = f"{leader.id} leads term {leader.current_term}"
     if leader.paused:
         blocked = why_no_quorum(view)
-        other = f"No other leader is possible: {blocked}." if blocked else election_text(view)
+        other = (
+            f"No other leader {_is_possible_text(view)}: {blocked}."
+            if blocked
+            else election_text(view)
+        )
         return f"{leads}, but is paused. {other}".rstrip()
     if leader.transfer:
         return f"{leads}, and is transferring its leadership to {leader.transfer.target}."
@@ -184,10 +201,11 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     reached = [
         name for name in reachable_voters(view, leader, leader.configuration) if name != leader.id
     ]
+    in_time = _in_time(view, leader)
     if is_quorum(leader.configuration, [leader.id, *reached]):
-        return f"{leads}, but a majority is in a later term: it can't commit."
+        return f"{leads}, but a majority is in a later term: it can't commit{in_time}."
     whom = f"only {join_with_and(reached)}" if reached else "no other server"
-    text = f"{leads}, but {whom} can answer it: it can't commit."
+    text = f"{leads}, but {whom} can answer it{in_time}: it can't commit{in_time}."
     if any(
         is_running(server) and (server.role is Role.CANDIDATE or server.pre_votes)
         for server in view.servers.values()
@@ -231,7 +249,12 @@ def _why_absent(view: ClusterView, leader: ServerView, server: ServerView) -> st
         return "is paused"
     if not hears and not answers:
         return "is cut off"
-    return "can't answer it" if not answers else "" if hears else "does not hear it"
+    if not answers:
+        return "can't answer it"
+    if not hears:
+        return "does not hear it"
+    problem = problem_between(view, leader, server)
+    return f"has a {problem} link" if problem else ""
 
 
 # ---- elections

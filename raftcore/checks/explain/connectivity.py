@@ -6,6 +6,7 @@ from itertools import groupby
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.connection import LinkProblem, link_problem
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import groups_without_majority, is_quorum, majority
 
@@ -56,29 +57,81 @@ def paused_prefix(server: ServerView) -> str:
     return f"{server.id} is paused. " if server.paused else ""
 
 
-def why_unreachable(view: ClusterView, server: ServerView, peer: ServerId) -> str:
-    """Why `peer` can't reply to `server`, as a phrase to follow its name; "" if it can."""
-    request_cut_ms = view.cut_ms.get((server.id, peer))
-    reply_cut_ms = view.cut_ms.get((peer, server.id))
-    if why_stopped(view.servers[peer]):
-        return why_stopped(view.servers[peer])
-    if request_cut_ms is not None and reply_cut_ms is not None:
-        return (
-            f"has been cut off from {server.id} since {max(request_cut_ms, reply_cut_ms):,.0f} ms"
-        )
-    if request_cut_ms is not None:
-        return f"has received nothing from {server.id} since {request_cut_ms:,.0f} ms (cut link)"
-    return (
-        f"has been unable to reach {server.id} since {reply_cut_ms:,.0f} ms (cut link)"
-        if reply_cut_ms is not None
-        else ""
+def problem_between(view: ClusterView, server: ServerView, peer: ServerView) -> LinkProblem | None:
+    """Why `server` is not connected to `peer`; None if it is."""
+    return link_problem(
+        view.config,
+        view.links.get((server.id, peer.id)),
+        view.links.get((peer.id, server.id)),
+        server.clock_rate,
+        peer.clock_rate,
     )
+
+
+def link_problems(view: ClusterView, servers: Iterable[ServerView]) -> set[LinkProblem]:
+    """The problems of the links from those of `servers` that run to all other running servers."""
+    problems = set()
+    for server in filter(is_running, servers):
+        for peer in filter(is_running, view.servers.values()):
+            problem = problem_between(view, server, peer)
+            if problem and peer.id != server.id:
+                problems.add(problem)
+    return problems
+
+
+def has_poor_links(view: ClusterView, servers: Iterable[ServerView]) -> bool:
+    """Whether any of these servers has a slow or lossy link, over which it may succeed late."""
+    return any(problem is not LinkProblem.CUT for problem in link_problems(view, servers))
+
+
+def faulty_links_text(view: ClusterView) -> str:
+    """What disconnects running servers, such as "cut links" or "cut and slow links"."""
+    return f"{join_with_and(sorted(link_problems(view, view.servers.values())))} links"
+
+
+def why_unreachable(view: ClusterView, server: ServerView, peer: ServerId) -> str:
+    """Why `peer` can't reply to `server` in time, as a phrase to follow its name; "" if it can."""
+    stopped = why_stopped(view.servers[peer])
+    if stopped or peer == server.id:
+        return stopped
+    problem = problem_between(view, server, view.servers[peer])
+    if problem is None:
+        return ""
+    if problem is LinkProblem.CUT:
+        return _cut_text(view, server.id, peer)
+    return f"has a link to {server.id} that {_poor_link_text(view, server.id, peer, problem)}"
+
+
+def _poor_link_text(
+    view: ClusterView, server: ServerId, peer: ServerId, problem: LinkProblem
+) -> str:
+    """How slow or lossy a link is in its worse direction, as a predicate of the link."""
+    healthy = view.config.healthy_link
+    links = view.links.get((server, peer), healthy), view.links.get((peer, server), healthy)
+    if problem is LinkProblem.LOSSY:
+        return f"is too lossy ({100 * max(link.loss for link in links):g}% loss)"
+    if view.config.reply_delays_ms or view.config.late_replies_ms:  # replies have other delays
+        return "is too slow"
+    return f"is too slow (up to {max(link.delay_ms[1] for link in links):,.0f} ms)"
+
+
+def _cut_text(view: ClusterView, server: ServerId, peer: ServerId) -> str:
+    """Which directions of a link are cut and since when, as a phrase to follow the peer's name."""
+    request_cut_ms = view.cut_ms.get((server, peer))
+    reply_cut_ms = view.cut_ms.get((peer, server))
+    if request_cut_ms is not None and reply_cut_ms is not None:
+        return f"has been cut off from {server} since {max(request_cut_ms, reply_cut_ms):,.0f} ms"
+    if request_cut_ms is not None:
+        return f"has received nothing from {server} since {request_cut_ms:,.0f} ms (cut link)"
+    if reply_cut_ms is not None:
+        return f"has been unable to reach {server} since {reply_cut_ms:,.0f} ms (cut link)"
+    return f"has a link to {server} that loses every message"  # Config(loss=1)
 
 
 def reachable_voters(
     view: ClusterView, server: ServerView, configuration: Configuration
 ) -> list[ServerId]:
-    """The voters that can answer a server's requests, and the server itself."""
+    """The running voters that a server is connected to, and the server itself if it is a voter."""
     return [
         name
         for name in configuration.all_voters

@@ -5,7 +5,9 @@ from msgspec.structs import replace
 from raftcore.checks.explain.connectivity import (
     clause,
     clauses_by_server,
+    faulty_links_text,
     has_enough_support,
+    has_poor_links,
     is_running,
     majority_needed,
     missing_voters,
@@ -55,10 +57,15 @@ def why_no_leader(view: ClusterView) -> str:
     now = (
         _election(view) or _pre_vote_round(view) or _leader_without_majority(view) or _waiting(view)
     )
+    sentences = filter(None, [_timing_problems(view), now, _who_can_win(view)])
+    return " ".join(sentences) + recent_departure(view, ABOUT_ELECTIONS)
+
+
+def _timing_problems(view: ClusterView) -> str:
+    """Sentences about settings, disks, links and clocks that don't fit the election timeout."""
     # a node may ignore check_quorum
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
-    sentences = filter(None, [timing_problem(config), slow_parts(view), now, _who_can_win(view)])
-    return " ".join(sentences) + recent_departure(view, ABOUT_ELECTIONS)
+    return f"{timing_problem(config)} {slow_parts(view)}".strip()
 
 
 def _who_can_win(view: ClusterView) -> str:
@@ -189,10 +196,11 @@ def _links_forbid(view: ClusterView) -> str:
     if not all(groups_without_majority(view.configuration, side) for side in sides):
         return ""
     named = join_with_and(list(dict.fromkeys(f"({' '.join(side)})" for side in sides)))
-    return (
-        f"A leader needs votes from {majority_needed(view.configuration)}, "
-        f"but cut links leave only these groups: {named}. §5.2"
-    )
+    needs = f"A leader needs votes from {majority_needed(view.configuration)}"
+    groups = f"{faulty_links_text(view)} leave only these groups: {named}"
+    if has_poor_links(view, view.servers.values()):
+        return f"{_timing_problems(view)} {needs} in time, but {groups}. §5.6".lstrip()
+    return f"{needs}, but {groups}. §5.2"
 
 
 def _candidates(view: ClusterView) -> list[ServerView]:

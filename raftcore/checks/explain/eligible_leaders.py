@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from raftcore.checks.explain.connectivity import is_running
+from raftcore.checks.explain.connectivity import is_running, problem_between
 from raftcore.checks.explain.timing import broadcast_ms, timeouts_differ, timing_problem
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
@@ -37,7 +37,7 @@ def with_actual_delays(view: ClusterView, config: Config) -> Config:
     """
     links = [
         config.healthy_link,
-        *(link for link in view.links.values() if _carries_in_time(link, config)),
+        *(link for link in view.links.values() if _is_faultless(link, config)),
     ]
     shortest_ms = min(link.delay_ms[0] for link in links)
     longest_ms = max(link.delay_ms[1] * (2 if link.reordering else 1) for link in links)
@@ -79,13 +79,13 @@ def is_healthy(server: ServerView, config: Config) -> bool:
     return is_running(server) and disk_is_healthy and server.clock_rate == 1
 
 
-def can_communicate(view: ClusterView, config: Config, one: Address, other: Address) -> bool:
-    """Whether all messages between two servers, or a client and a server, arrive in time."""
+def has_faultless_link(view: ClusterView, config: Config, one: Address, other: Address) -> bool:
+    """Whether the link between two servers, or a client and a server, has no fault either way."""
     links = [link for pair in ((one, other), (other, one)) if (link := view.links.get(pair))]
-    return all(_carries_in_time(link, config) for link in links)
+    return all(_is_faultless(link, config) for link in links)
 
 
-def _carries_in_time(link: Link, config: Config) -> bool:
+def _is_faultless(link: Link, config: Config) -> bool:
     return link.up and link.loss == 0 and link.delay_ms[1] <= config.delay_ms[1]
 
 
@@ -98,7 +98,7 @@ def all_healthy(view: ClusterView, config: Config) -> bool:
     members = view.configuration.members
     servers = (server for server in view.servers.values() if server.alive or server.id in members)
     return all(is_healthy(server, config) for server in servers) and all(
-        _carries_in_time(link, config) for link in view.links.values()
+        _is_faultless(link, config) for link in view.links.values()
     )
 
 
@@ -154,7 +154,7 @@ def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> boo
     if not is_running(server) or not has_quorum_from(server, (other.id for other in reached)):
         return False
     return not is_healthy(server, config) or not has_quorum_from(
-        server, (other.id for other in reached if _is_reached(view, config, server, other))
+        server, (other.id for other in reached if _can_rely_on(view, config, server, other))
     )
 
 
@@ -181,11 +181,20 @@ def _would_follow(view: ClusterView, config: Config, server: ServerView) -> Iter
         voter = view.servers.get(name)
         if name == server.id or (
             voter
-            and _is_reached(view, config, server, voter)
+            and _can_rely_on(view, config, server, voter)
             and (leads or voter.log.end <= server.log.end)
         ):
             yield name
 
 
-def _is_reached(view: ClusterView, config: Config, server: ServerView, voter: ServerView) -> bool:
-    return is_healthy(voter, config) and can_communicate(view, config, server.id, voter.id)
+def _can_rely_on(view: ClusterView, config: Config, server: ServerView, voter: ServerView) -> bool:
+    """Whether the two are connected, and neither the voter nor the link has a fault.
+
+    Being connected is not enough for a guarantee, since even a small loss may hit any message.
+    """
+    is_connected = voter.id == server.id or problem_between(view, server, voter) is None
+    return (
+        is_connected
+        and is_healthy(voter, config)
+        and has_faultless_link(view, config, server.id, voter.id)
+    )

@@ -7,10 +7,10 @@ from msgspec.structs import replace
 
 from raftcore.checks.explain.eligible_leaders import (
     all_healthy,
-    can_communicate,
     eligible_leaders,
     guarantees_leader,
     has_disruptive_server,
+    has_faultless_link,
     has_reliable_network,
     is_healthy,
     may_lead_badly,
@@ -324,7 +324,7 @@ def _has_led_since(then: ClusterView, now: ClusterView) -> bool:
 
 def _reaches_all_servers(now: ClusterView, config: Config, client: ClientId) -> bool:
     """Whether a client can communicate with every server."""
-    return all(can_communicate(now, config, client, name) for name in now.servers)
+    return all(has_faultless_link(now, config, client, name) for name in now.servers)
 
 
 def _has_time_to_find_leader(now: ClusterView, config: Config) -> bool:

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from raftcore import PRODUCTION, Cluster
 from raftcore.checks.explain.eligible_leaders import (
     all_healthy,
-    can_communicate,
     eligible_leaders,
+    has_faultless_link,
     has_reliable_network,
     is_healthy,
     may_lead_badly,
@@ -52,7 +52,7 @@ def test_faulty_link_counts_in_both_directions(fault: dict[str, Any]) -> None:
     }
     view = cluster_view(*servers, links=links)
     assert [
-        can_communicate(view, CONFIG, *pair)
+        has_faultless_link(view, CONFIG, *pair)
         for pair in (("S1", "S2"), ("S2", "S1"), ("S2", "S3"), ("S1", "S3"))
     ] == [
         False,

@@ -27,6 +27,7 @@ from raftcore.vocabulary.events import (
     VoteDenied,
 )
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
+from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -177,7 +178,11 @@ def test_server_that_deleted_a_committed_entry_does_not_know_it() -> None:
 
 def test_cut_link_keeps_a_follower_from_learning_of_a_commit() -> None:
     view = cluster_view(
-        leader(commit_index=1), follower("S2", 1), follower("S3", 1), cut_ms={("S1", "S2"): 700.0}
+        leader(commit_index=1),
+        follower("S2", 1),
+        follower("S3", 1),
+        links={("S1", "S2"): Link((1, 1), up=False)},
+        cut_ms={("S1", "S2"): 700.0},
     )
     assert why_not_committed(view, 1, "S2") == Mentions(
         "learns … S2 … received nothing … S1 … 700 ms (cut … §5.3"

@@ -1,0 +1,87 @@
+"""The definition of "connected", for the status line, Why?, liveness and the table of outages.
+
+A server is connected to a peer if its requests and the peer's replies usually arrive within an
+election timeout (§5.6). Over a slow or lossy link some messages still arrive, so an entry may be
+committed late. Only a cut link makes that impossible.
+"""
+
+import math
+from enum import StrEnum
+from functools import lru_cache
+from statistics import median
+
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.link_state import Link
+
+
+class LinkProblem(StrEnum):
+    """Why two servers are not connected. The value is an adjective for their link."""
+
+    CUT = "cut"
+    SLOW = "slow"
+    LOSSY = "lossy"
+
+
+@lru_cache(maxsize=1024)  # every frame asks about each pair of servers
+def link_problem(
+    config: Config,
+    request_link: Link | None,
+    reply_link: Link | None,
+    server_clock_rate: float,
+    peer_clock_rate: float,
+) -> LinkProblem | None:
+    """Why a server is not connected to a peer; None if it is.
+
+    Args:
+        config: The current settings of the cluster.
+        request_link: The direction from the server to the peer, or None if it is as configured.
+        reply_link: The same for the opposite direction.
+        server_clock_rate: The speed of the server's clock.
+        peer_clock_rate: The speed of the peer's clock.
+
+    Examples:
+        >>> print(link_problem(Config(), None, Link((20_000, 20_000)), 1.0, 1.0))
+        slow
+    """
+    request_link = request_link or config.healthy_link
+    reply_link = reply_link or config.healthy_link
+    if not request_link.carries or not reply_link.carries:
+        return LinkProblem.CUT
+    if _is_late(config, _median_delay_ms(config, request_link), peer_clock_rate):
+        return LinkProblem.SLOW
+    if _is_late(config, _reply_delay_ms(config, reply_link), server_clock_rate):
+        return LinkProblem.SLOW
+    if _loses_too_much(config, request_link, reply_link):
+        return LinkProblem.LOSSY
+    return None
+
+
+def _is_late(config: Config, delay_ms: float, receiver_clock_rate: float) -> bool:
+    """Whether a message takes at least the longest election timeout of its receiver.
+
+    A slow clock lengthens that timeout. A fast clock is the server's fault, and not the link's.
+    """
+    return delay_ms * min(receiver_clock_rate, 1.0) >= config.election_timeout_ms[1]
+
+
+def _median_delay_ms(config: Config, link: Link) -> float:
+    """The typical delay. The shortest says little, since a message waits for those before it."""
+    shortest_ms, longest_ms = link.delay_ms
+    share = median(config.delay_quantiles or (0.0, 1.0))
+    return shortest_ms + (longest_ms - shortest_ms) * share
+
+
+def _reply_delay_ms(config: Config, link: Link) -> float:
+    """The typical delay of a reply, which the configuration may set apart from a request's."""
+    # a later reply overtakes a late one, and confirms its entries too
+    lateness_ms = min(config.late_replies_ms, default=0.0)
+    if config.reply_delays_ms and link.delay_ms == config.delay_ms:
+        return median(config.reply_delays_ms) + lateness_ms
+    return _median_delay_ms(config, link) + lateness_ms
+
+
+def _loses_too_much(config: Config, request_link: Link, reply_link: Link) -> bool:
+    """Whether most election timeouts pass without an answered heartbeat."""
+    answered = (1 - request_link.loss) * (1 - reply_link.loss)
+    heartbeats = config.election_timeout_ms[1] / config.heartbeat_ms
+    return math.pow(1 - answered, heartbeats) > 0.5

@@ -29,7 +29,6 @@ from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.mit import MitRaft
-from raftcore.nodes.steps import quoted
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
 from raftcore.vocabulary.commands import Append, Get, Set
@@ -38,6 +37,7 @@ from raftcore.vocabulary.events import MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
+from raftcore.vocabulary.node_format import quoted
 
 NOT_DEPOSED = "Leader does not step down"
 NOT_SAVED = "Term is not saved"

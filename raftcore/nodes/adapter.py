@@ -41,6 +41,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.node_format import ClientCommand
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.reasons import Reason
 
@@ -185,9 +186,9 @@ class NodeAdapter:
         )
         return protocol.Saved(me.current_term, me.voted_for, on_disk, entries_for_node(log.entries))
 
-    def _command(self, request: lab.ClientRequest) -> protocol.ClientCommand:
+    def _command(self, request: lab.ClientRequest) -> ClientCommand:
         sender = request.client_id, request.sequence_num, request.session_id
-        return protocol.ClientCommand(*sender, self.state.now_ms, request.command)
+        return ClientCommand(*sender, self.state.now_ms, request.command)
 
     def _receive(self, message: lab.Rpc) -> None:
         if received := message_for_node(message):

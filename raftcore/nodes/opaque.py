@@ -20,6 +20,7 @@ from raftcore.nodes.translation import entry_of_node
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
 from raftcore.vocabulary.messages import ClientRequest, Entry, Opaque, Rpc
+from raftcore.vocabulary.node_format import ClientCommand, CommandWithTerm
 from raftcore.vocabulary.persistent_state import Checkpoint, OpaqueDisk, Snapshot, is_snapshot_data
 
 
@@ -45,9 +46,9 @@ class OpaqueAdapter(NodeAdapter):
         saved = protocol.Bytes(self._disk.state, self._disk.snapshot) if self._disk else None
         return protocol.Saved(self.state.current_term, None, None, [], saved)
 
-    def _command(self, request: ClientRequest) -> protocol.ClientCommand:
+    def _command(self, request: ClientRequest) -> ClientCommand:
         plain = msgspec.structs.astuple(super()._command(request))
-        return protocol.CommandWithTerm(*plain, self.state.current_term)  # type: ignore[call-arg]
+        return CommandWithTerm(*plain, self.state.current_term)  # type: ignore[call-arg]
 
     def _dispatch(self, stimulus: Stimulus) -> None:
         me = self.state
@@ -143,7 +144,7 @@ class OpaqueAdapter(NodeAdapter):
         self._reported_commit = me.commit_index = me.last_applied = index
         me.emit(ev.SnapshotInstalled(me.now_ms, me.id, index, term, False, snapshot.data))
 
-    def _append(self, command: protocol.CommandWithTerm | None) -> None:
+    def _append(self, command: CommandWithTerm | None) -> None:
         me = self.state
         packed = cast(Any, command)
         entry = entry_of_node(Entry(command.term if command else 0, packed))

@@ -12,16 +12,13 @@ from typing import Annotated, Protocol, TypeAlias
 from msgspec import Meta, Struct
 from msgspec.structs import fields, replace
 
-from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
-from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.config import MAX_COUNT
+from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
     PreVote,
     PreVoteReply,
 )
-from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -30,11 +27,9 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
+from raftcore.vocabulary.node_format import NODE_FIELDS, ClientCommand, CommandWithTerm, Number
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.scalars import LONGEST_MS
-
-Number: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT)]
-"""A term or an index. Both start at 1; 0 means none."""
 
 ELECTION, HEARTBEAT = "election", "heartbeat"
 """The timers that the lab's views show: the first for followers and candidates, the second for
@@ -47,22 +42,6 @@ class _Value(Struct, frozen=True, forbid_unknown_fields=True, gc=False):
 
 
 # ---- log and disk
-
-
-class ClientCommand(_Value, frozen=True, array_like=True):
-    """The command of a node's entry: the client's request, which a node passes on unchanged."""
-
-    client_id: ClientId
-    sequence_num: int
-    session_id: int
-    at_ms: float
-    operation: Command | Configuration | None
-
-
-class CommandWithTerm(ClientCommand, frozen=True, array_like=True):
-    """The command that an opaque node gets and applies. term: the node's, when it got it."""
-
-    term: Number
 
 
 class Bytes(_Value, frozen=True):
@@ -103,40 +82,6 @@ Message: TypeAlias = (
     | PreVote
     | PreVoteReply
 )
-
-NODE_FIELDS: dict[type, list[str]] = {
-    Entry: ["term", "command"],
-    Snapshot: ["last_included_index", "last_included_term", "data"],
-    RequestVote: ["term", "candidate_id", "last_log_index", "last_log_term", "extra"],
-    RequestVoteReply: ["term", "voter_id", "vote_granted", "extra"],
-    AppendEntries: [
-        "term",
-        "leader_id",
-        "prev_log_index",
-        "prev_log_term",
-        "entries",
-        "leader_commit",
-        "round",
-        "extra",
-    ],
-    AppendEntriesReply: [
-        "term",
-        "follower_id",
-        "success",
-        "match_index",
-        "prev_log_index",
-        "conflict_term",
-        "conflict_index",
-        "round",
-        "extra",
-    ],
-    InstallSnapshot: ["term", "leader_id", "last_included_index", "last_included_term", "data"],
-    InstallSnapshotReply: ["term", "follower_id", "last_included_index"],
-    PreVote: ["next_term", "candidate_id", "last_log_index", "last_log_term"],
-    PreVoteReply: ["term", "next_term", "voter_id", "vote_granted"],
-    Opaque: ["label", "body", "term"],
-}
-"""The fields that a node reads and sets."""
 
 UNUSED_FIELDS: dict[type, dict[str, object]] = {
     kind: {field.name: field.default for field in fields(kind) if field.name not in names}

@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 
 from raftcore.nodes.node import Node
-from raftcore.nodes.protocol import ELECTION, HEARTBEAT, ClientCommand, Message, Saved, State
+from raftcore.nodes.protocol import ELECTION, HEARTBEAT, Message, Saved, State
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import (
@@ -26,6 +26,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
+from raftcore.vocabulary.node_format import ClientCommand
 
 _ROLES = FOLLOWER, CANDIDATE, LEADER
 """By the library's numbers."""

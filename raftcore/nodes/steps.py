@@ -17,21 +17,20 @@ from msgspec import Struct
 
 from raftcore.nodes import protocol
 from raftcore.nodes.mirror import Mirror
-from raftcore.nodes.protocol import ELECTION, HEARTBEAT, NODE_FIELDS, Input, Output
+from raftcore.nodes.protocol import ELECTION, HEARTBEAT, Input, Output
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, Role, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, PreVote
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
     Message,
-    Opaque,
     RequestVote,
     RequestVoteReply,
     Rpc,
 )
+from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 REPEAT_MS = 1_000.0
@@ -59,24 +58,6 @@ class Before(Struct, gc=False):
     leader_id: ServerId | None
     events: int
     sent: int
-
-
-def quoted(message: Message) -> str:
-    """A message with the fields that a node sees, leaving out optional ones that are 0."""
-    if type(message) is Opaque:
-        shown = ({"term": message.term} if message.term else {}) | message.fields
-        pairs = (f"{name}={short_repr(value)}" for name, value in shown.items())
-        return f"{message.label}({', '.join(pairs)})"
-    optional = ("conflict_term", "conflict_index", "round", "extra")
-    fields = (
-        f"{len(value)} {'entry' if len(value) == 1 else 'entries'}"
-        if name == "entries"
-        else f"{name}={value}"
-        for name in NODE_FIELDS[type(message)]
-        if name != "data" and not name.endswith("_id")
-        if (value := getattr(message, name)) or name not in optional
-    )
-    return f"{type(message).__name__}({', '.join(fields)})"
 
 
 class StepCheck:

@@ -5,7 +5,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore.nodes.protocol import NODE_FIELDS, UNUSED_FIELDS, ClientCommand, Message
+from raftcore.nodes.protocol import UNUSED_FIELDS, Message
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -16,6 +16,7 @@ from raftcore.vocabulary.extension_messages import (
 )
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, Rpc
+from raftcore.vocabulary.node_format import NODE_FIELDS, ClientCommand
 
 _SENDER_FIELDS = {
     kind: name for kind, names in NODE_FIELDS.items() for name in names if name.endswith("_id")

@@ -14,17 +14,9 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import asdict, fields
 
-from raftcore.nodes.protocol import (
-    NODE_FIELDS,
-    UNUSED_FIELDS,
-    AnyOutput,
-    ClientCommand,
-    Input,
-    Number,
-    OpaqueOutput,
-    Output,
-)
+from raftcore.nodes.protocol import UNUSED_FIELDS, AnyOutput, Input, OpaqueOutput, Output
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.node_format import NODE_FIELDS, ClientCommand, Number
 
 
 class _Conversion(NamedTuple):

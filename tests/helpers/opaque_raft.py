@@ -16,7 +16,7 @@ from raftcore.nodes import (
     Role,
     Saved,
 )
-from raftcore.nodes.protocol import NODE_FIELDS
+from raftcore.vocabulary.node_format import NODE_FIELDS
 
 
 class OpaqueRaft(PlainRaft):

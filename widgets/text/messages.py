@@ -5,7 +5,6 @@ from collections.abc import Mapping
 from typing import assert_never
 
 from raftcore.checks.format import counted
-from raftcore.nodes.figure2.rpcs import first_commands
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -24,6 +23,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
+from raftcore.vocabulary.opaque_notes import first_commands
 from widgets.text.commands import command_text, commands_text
 from widgets.text.format import clip, printable, shorten
 from widgets.text.reasons import reason_suffix, reason_text

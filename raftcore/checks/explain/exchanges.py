@@ -5,12 +5,12 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from raftcore.checks.explain.connectivity import clause
 from raftcore.checks.format import counted, join_with_and
-from raftcore.nodes.steps import quoted
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageSent, Restarted
 from raftcore.vocabulary.extension_messages import InstallSnapshot, PreVote
 from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Message, RequestVote
+from raftcore.vocabulary.node_format import quoted
 
 REQUESTS = RequestVote, PreVote, AppendEntries, InstallSnapshot
 

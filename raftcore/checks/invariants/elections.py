@@ -9,12 +9,12 @@ from raftcore.checks.format import join_with_and
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
-from raftcore.nodes.figure2.rpcs import read_reply
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, ServerId, Term
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Opaque, RequestVote, RequestVoteReply
+from raftcore.vocabulary.opaque_notes import read_reply
 from raftcore.vocabulary.quorum import groups_without_majority
 
 

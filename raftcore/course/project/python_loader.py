@@ -14,14 +14,14 @@ from typing import Any, NoReturn
 from raftcore.custom_rules.errors import raised_error, rule_wrapper
 from raftcore.nodes import protocol
 from raftcore.nodes.node import Node
-from raftcore.vocabulary import commands
+from raftcore.vocabulary import commands, node_format
 from raftcore.vocabulary.errors import RuleError
 
 NODE_MODULES = (
     *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "custom_rules/errors"),
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
     *("vocabulary/directions", "vocabulary/keywords"),
-    *("vocabulary/link_state", "vocabulary/membership"),
+    *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),
     *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/source_lines"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
     *("vocabulary/reprs", "course/project/python_loader", "course/submissions/project_runner"),
@@ -30,7 +30,9 @@ NODE_MODULES = (
 
 PUBLIC_NAMES = {
     name: value
-    for name, value in (vars(commands) | vars(protocol) | {"Node": Node}).items()
+    for name, value in (
+        vars(commands) | vars(node_format) | vars(protocol) | {"Node": Node}
+    ).items()
     if not name.startswith("_")
 }
 """What it can import from `raftcore.nodes`, and from `raftcore` as in the exercises."""

@@ -3,9 +3,8 @@
 from typing import cast
 
 from raftcore.nodes import protocol
-from raftcore.nodes.figure2.rpcs import Reply
 from raftcore.nodes.mirror import Mirror
-from raftcore.nodes.steps import StepCheck, quoted
+from raftcore.nodes.steps import StepCheck
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import (
@@ -15,6 +14,8 @@ from raftcore.vocabulary.messages import (
     Opaque,
     RequestVote,
 )
+from raftcore.vocabulary.node_format import quoted
+from raftcore.vocabulary.opaque_notes import Reply
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 VISIBLE_DEPARTURES = ProgressRule.LEAD, ProgressRule.ACCEPT_ENTRIES, ProgressRule.INSTALL_SNAPSHOT

@@ -11,15 +11,17 @@ from raftcore.nodes.figure2 import rpcs
 from raftcore.nodes.figure2.checks import ObservedStepCheck
 from raftcore.nodes.figure2.trial import Recognition
 from raftcore.nodes.mirror import Mirror
-from raftcore.nodes.protocol import CommandWithTerm, Input, LogChange, OpaqueOutput
+from raftcore.nodes.protocol import Input, LogChange, OpaqueOutput
 from raftcore.nodes.translation import entry_of_node
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, Entry, Opaque, RequestVote
+from raftcore.vocabulary.node_format import CommandWithTerm
+from raftcore.vocabulary.opaque_notes import Reply, is_heartbeat, read_reply
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 
-Known = rpcs.Request | rpcs.Reply
+Known = rpcs.Request | Reply
 Saves = list[protocol.SaveTermAndVote | protocol.SaveEntries | protocol.SaveSnapshot]
 
 
@@ -98,7 +100,8 @@ class Observer:
         return None
 
     def _read(self, message: Opaque, sender: ServerId) -> Known | None:
-        known = (rpcs.read_reply if message.is_reply else rpcs.read_request)(message, sender)
+        read = read_reply if message.is_reply else rpcs.read_request
+        known = read(message, sender)
         is_irrelevant = message.is_reply and "snap" in message.label.lower()  # it commits nothing
         if known is None and not is_irrelevant:
             self._stop_checks(f"{message.label} of {sender} is not recognised")
@@ -111,7 +114,7 @@ class Observer:
             (send.target, known)
             for send in output.send or ()
             # some leaders ignore the replies to their heartbeats
-            if not (send.message.is_reply and (may_repeat_vote or rpcs.is_heartbeat(send.message)))
+            if not (send.message.is_reply and (may_repeat_vote or is_heartbeat(send.message)))
             if (known := self._read(send.message, self._me.id))
         ]
 

@@ -8,22 +8,17 @@ import re
 from functools import lru_cache
 from typing import Any, TypeAlias
 
-import msgspec
-
-from raftcore.nodes.protocol import CommandWithTerm
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import (
     AppendEntries,
-    AppendEntriesReply,
     Entry,
     Opaque,
     RequestVote,
-    RequestVoteReply,
 )
 
 Request: TypeAlias = RequestVote | AppendEntries | InstallSnapshot
-Reply: TypeAlias = RequestVoteReply | AppendEntriesReply | InstallSnapshotReply
+
 
 _TERM = "(leader|candidate|current|cur)?term"
 _APPEND = "prev?(ious)?(log)?(index|idx)|indexbefore.*", "prev?(ious)?(log)?term|termbefore.*"
@@ -59,34 +54,6 @@ def note_reply(reply: Opaque, request: Request) -> None:
     elif type(success) is bool and isinstance(request, AppendEntries):
         index = request.prev_log_index
         reply.body["_reply"] = ["append", request.term, success, index, len(request.entries)]
-
-
-def read_reply(message: Opaque, sender: ServerId) -> Reply | None:
-    """The reply, with the term of its request; None if it is not recognised."""
-    match message.body.get("_reply"):
-        case ["append", term, success, index, count]:
-            return AppendEntriesReply(term, sender, success, index + count if success else 0, index)
-        case ["vote", term, is_granted]:
-            return RequestVoteReply(term, sender, is_granted)
-        case ["snapshot", term]:  # the course's reply does not say whether it was installed
-            return InstallSnapshotReply(term, sender, 0)
-    return None
-
-
-def is_heartbeat(message: Opaque) -> bool:
-    """Whether the message is a request without entries, or a successful reply to one."""
-    match message.body:
-        case {"_terms": []} | {"_reply": ["append", _, True, _, 0]}:
-            return True
-    return False
-
-
-def first_commands(message: Opaque) -> list[CommandWithTerm | None]:
-    """The commands of a message's first few entries."""
-    try:
-        return msgspec.convert(message.body.get("_commands", []), list[CommandWithTerm | None])
-    except msgspec.ValidationError:  # another opaque node has a key of that name
-        return []
 
 
 def _flat(message: Opaque) -> dict[str, Any]:

@@ -12,17 +12,13 @@ from math import inf
 from msgspec import Struct
 
 from raftcore.nodes import protocol
-from raftcore.nodes.figure2.rpcs import (
-    Request,
-    first_commands,
-    note_reply,
-    read_reply,
-    read_request,
-)
-from raftcore.nodes.protocol import CommandWithTerm, OpaqueOutput, RunningNode
+from raftcore.nodes.figure2.rpcs import Request, note_reply, read_request
+from raftcore.nodes.protocol import OpaqueOutput, RunningNode
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntries, Opaque, RequestVote
+from raftcore.vocabulary.node_format import CommandWithTerm
+from raftcore.vocabulary.opaque_notes import first_commands, read_reply
 from raftcore.vocabulary.persistent_state import Snapshot
 
 SERVERS = "S1", "S2", "S3"

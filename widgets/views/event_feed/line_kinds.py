@@ -1,9 +1,9 @@
 """The kinds by which the event feed filters its lines."""
 
-from raftcore.nodes.figure2.rpcs import is_heartbeat
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import AnyEvent, MessageDropped, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Opaque
+from raftcore.vocabulary.opaque_notes import is_heartbeat
 from widgets.text.events import PRINTED, STEPS, event_kind
 
 HEARTBEATS = "heartbeats"

@@ -1,0 +1,51 @@
+"""Reads the notes that say what an opaque message means.
+
+The adapter of a node may add these keys to the body of a message that it recognises:
+
+- `_terms`: the term of each entry in a request.
+- `_commands`: the commands of its first few entries.
+- `_reply`: what kind of request a reply answers, the term of that request, and the result.
+"""
+
+from typing import TypeAlias
+
+import msgspec
+
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    Opaque,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.node_format import CommandWithTerm
+
+Reply: TypeAlias = RequestVoteReply | AppendEntriesReply | InstallSnapshotReply
+
+
+def read_reply(message: Opaque, sender: ServerId) -> Reply | None:
+    """The reply, with the term of its request; None if it is not recognised."""
+    match message.body.get("_reply"):
+        case ["append", term, success, index, count]:
+            return AppendEntriesReply(term, sender, success, index + count if success else 0, index)
+        case ["vote", term, is_granted]:
+            return RequestVoteReply(term, sender, is_granted)
+        case ["snapshot", term]:  # the course's reply does not say whether it was installed
+            return InstallSnapshotReply(term, sender, 0)
+    return None
+
+
+def is_heartbeat(message: Opaque) -> bool:
+    """Whether the message is a request without entries, or a successful reply to one."""
+    match message.body:
+        case {"_terms": []} | {"_reply": ["append", _, True, _, 0]}:
+            return True
+    return False
+
+
+def first_commands(message: Opaque) -> list[CommandWithTerm | None]:
+    """The commands of a message's first few entries."""
+    try:
+        return msgspec.convert(message.body.get("_commands", []), list[CommandWithTerm | None])
+    except msgspec.ValidationError:  # another opaque node has a key of that name
+        return []

@@ -13,7 +13,7 @@ from raftcore._support.progress_line import ProgressLine
 from raftcore.cluster.viewers import viewer
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
-from raftcore.custom_rules.python_node import NodeType, is_node_type
+from raftcore.custom_rules.node_plugin import NodeType, is_node_type
 from raftcore.nodes import MitRaft, Program
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 

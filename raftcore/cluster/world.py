@@ -9,6 +9,7 @@ its name. apply_action.py applies actions.
 from collections.abc import Callable
 from operator import call
 from random import Random
+from typing import cast
 
 from msgspec import Struct
 
@@ -17,8 +18,8 @@ from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import RuleComparison
+from raftcore.custom_rules.node_plugin import Adapter
 from raftcore.custom_rules.rulebook import CORRECT, Rulebook
-from raftcore.nodes.adapter import NodeAdapter
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.trace.trace import Trace
@@ -139,8 +140,8 @@ class SimWorld:
     def close(self) -> None:
         """End the nodes of all servers."""
         for server in self.servers.values():
-            if isinstance(server.node, NodeAdapter):
-                server.node.finish()
+            if self.rules.node_of(server.id):
+                cast(Adapter, server.node).finish()
 
     def require_built_in(self, what: str) -> None:
         """Raise ControlError if a server runs another Raft, for which this is not defined."""

@@ -18,7 +18,7 @@ from raftcore.conformance.premises import premises_in
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
-from raftcore.custom_rules.python_node import NodeType, is_node_type
+from raftcore.custom_rules.node_plugin import NodeType, is_node_type
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.exclusions import Exclusions
 from raftcore.fuzz.failure import Failure

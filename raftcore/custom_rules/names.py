@@ -15,8 +15,6 @@ from raftcore.custom_rules.rule_code import (
     resolve_rule,
     rules_code,
 )
-from raftcore.nodes.go_program import GoLibrary
-from raftcore.nodes.program import Program
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import COLON, NODE, SERVER_CLASS, CustomRule, is_dotted_name
@@ -25,14 +23,10 @@ from raftcore.vocabulary.keywords import short_repr
 
 
 def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) -> CustomRule:
-    """The name of a custom rule, node or server class.
+    """The name of a custom rule or class.
 
     It is importable if the import returns this very function.
     """
-    if isinstance(function, GoLibrary):
-        return CustomRule(server, rule, f"raftcore.nodes{COLON}{function.title}", importable=True)
-    if isinstance(function, Program):
-        return CustomRule(server, rule, repr(function), importable=False)
     module = getattr(function, "__module__", None)
     called = getattr(function, "__qualname__", None)
     if is_dotted_name(module) and is_dotted_name(called) and module != "__main__":

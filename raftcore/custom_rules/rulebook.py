@@ -1,7 +1,6 @@
 """The rules of a cluster's servers, and the class of those servers."""
 
 from collections.abc import Callable, Iterable, Mapping
-from functools import partial
 from itertools import chain, count
 from typing import Any, TypeAlias
 
@@ -18,17 +17,22 @@ from raftcore.custom_rules.names import (
     refuse_foreign,
     refuse_nodes,
 )
-from raftcore.custom_rules.python_node import NodeType, PythonNode, is_node_type, node_title
+from raftcore.custom_rules.node_plugin import (
+    Adapter,
+    Emit,
+    NodeOptions,
+    NodeStep,
+    NodeType,
+    is_node_type,
+    plugin_of,
+)
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited, with_timeout
 from raftcore.custom_rules.timer_check import with_timer_check
-from raftcore.nodes.adapter import Attachment, Emit, NodeAdapter, NodeStep, OutputFilter
-from raftcore.nodes.opaque import OpaqueAdapter
-from raftcore.nodes.program import Program
 from raftcore.server import Server
 from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.basic_types import ServerId, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT, Config
-from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS, CustomRule
+from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.keywords import short_repr
@@ -103,7 +107,7 @@ class Rulebook(Struct, frozen=True):
     node: AnyNode = None
     node_steps: list[NodeStep] | None = None
     max_node_steps: int = 0
-    node_filter: OutputFilter | None = None
+    node_filter: Callable[..., Any] | None = None
 
     def __post_init__(self) -> None:
         for name, (is_valid, wanted) in _FIELDS.items():
@@ -192,20 +196,15 @@ class Rulebook(Struct, frozen=True):
         """This server's Raft; None for the built-in one."""
         return self.nodes.get(name) or self.nodes.get(None)
 
-    def adapter_factory(self, name: ServerId, emit: Emit) -> Callable[..., NodeAdapter] | None:
+    def adapter_factory(self, name: ServerId, emit: Emit) -> Callable[..., Adapter] | None:
         """The factory for this server's node, or None for the built-in Raft."""
         node = self.node_of(name)
         if node is None:
             return None
-        launch = node if isinstance(node, Program) else partial(PythonNode, node, self.timeout_s)
-        adapter = OpaqueAdapter if node.is_opaque else NodeAdapter
-        return partial(
-            adapter,
-            Attachment(
-                node_title(node), launch, self.node_steps, self.max_node_steps, self.node_filter
-            ),
-            emit,
+        options = NodeOptions(
+            self.timeout_s, self.node_steps, self.max_node_steps, self.node_filter
         )
+        return plugin_of(node).adapter_factory(options, emit)
 
     def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
         """Return the Config without the features that another Raft may not support.
@@ -254,8 +253,8 @@ class Rulebook(Struct, frozen=True):
             for server, table in tables
             for rule in self._listed(server, table)
         ]
-        listed += [(server, NODE, node) for server, node in self.nodes.items()]
-        return kind + tuple(name_rule(*rule) for rule in listed)
+        nodes = [plugin_of(node).name_in_scenario(server) for server, node in self.nodes.items()]
+        return kind + tuple(name_rule(*rule) for rule in listed) + tuple(nodes)
 
     def _listed(self, server: ServerId | None, table: Rules) -> list[str]:
         """The custom rules of a table.
@@ -275,7 +274,7 @@ class Rulebook(Struct, frozen=True):
             rule_title(name, getattr(table, name)): getattr(table, name)
             for table in tables
             for name in table.custom
-        } | {node_title(node): node for node in self.nodes.values()}
+        } | {plugin_of(node).title: node for node in self.nodes.values()}
         return rules if self.server is Server else rules | {self.server_title: self.server}
 
     @property

@@ -19,6 +19,7 @@ from raftcore.consensus.node_io import (
     Stimulus,
 )
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.node_plugin import MAX_QUOTED, Emit, NodeStep
 from raftcore.nodes import protocol
 from raftcore.nodes.budget import CLOCK, StepBudget
 from raftcore.nodes.errors import MAX_PRINTED, node_error
@@ -45,16 +46,6 @@ from raftcore.vocabulary.node_format import ClientCommand
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.reasons import Reason
 
-
-class NodeStep(NamedTuple):
-    """One input of a node and its output, in the notation that the node's author uses."""
-
-    server: ServerId
-    title: str
-    given: str
-    output: str
-
-
 OutputFilter: TypeAlias = Callable[[Mirror, Input, Output], Output]
 
 
@@ -70,12 +61,6 @@ class Attachment(NamedTuple):
     steps: list[NodeStep] | None = None
     max_steps: int = 0
     filter: OutputFilter | None = None
-
-
-Emit: TypeAlias = Callable[[ev.Event], None] | None
-
-MAX_QUOTED = 500
-"""The characters of an input that an error shows."""
 
 
 class NodeAdapter:

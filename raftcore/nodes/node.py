@@ -57,6 +57,8 @@ class Node(ABC):
         random: A random number generator that is seeded by the run.
     """
 
+    __raft_plugin__: ClassVar[str] = "raftcore.nodes.plugin:plugin_for"
+
     has_pre_vote: ClassVar[bool] = False
     """Whether it supports PreVote (thesis 9.6). Otherwise the cluster has `pre_vote` off."""
 

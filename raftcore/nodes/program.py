@@ -66,6 +66,8 @@ class Program:
         ConfigError: The command or the timeout is not valid.
     """
 
+    __raft_plugin__ = "raftcore.nodes.plugin:plugin_for"
+
     is_opaque = False
 
     def __init__(

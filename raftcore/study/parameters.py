@@ -7,7 +7,7 @@ from math import isnan
 from random import Random
 from typing import Any, TypeAlias
 
-from raftcore.custom_rules.python_node import is_node_type, node_title
+from raftcore.custom_rules.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
@@ -117,7 +117,7 @@ def _label(name: str, value: Any) -> Value:
     if isinstance(value, Named):
         return value.name
     if is_node_type(value):
-        return node_title(value)
+        return plugin_of(value).title
     if name == "node" and value is None:
         return "built-in"
     if isinstance(value, tuple) and all(as_float(one) is not None for one in value):

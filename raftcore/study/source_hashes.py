@@ -14,7 +14,7 @@ from types import CodeType
 from msgspec import Struct
 from msgspec.structs import asdict
 
-from raftcore.custom_rules.python_node import is_node_type
+from raftcore.custom_rules.node_plugin import is_node_type
 from raftcore.study.parameters import Named, Point, arguments, labels
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.source_lines import code_of, is_user_code

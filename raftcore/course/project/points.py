@@ -17,7 +17,7 @@ from raftcore.conformance.suite import rules_of, run_scenarios
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.project.output_filters import add_missing_save, hide_progress
 from raftcore.course.project.parts import PARTS, SAFETY, weights_of
-from raftcore.custom_rules.python_node import NodeType
+from raftcore.custom_rules.node_plugin import NodeType
 from raftcore.fuzz import Counterexample, silent
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES

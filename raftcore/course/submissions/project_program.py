@@ -13,10 +13,10 @@ import msgspec
 
 from raftcore.course.submissions.project_runner import Loaded, Mistake
 from raftcore.course.submissions.sandbox_process import SandboxGroup, SandboxProcess
-from raftcore.custom_rules.python_node import PythonNode
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import AnyOutput, Input
+from raftcore.nodes.python_node import PythonNode
 from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, RuleError
 
 OUTPUT_BYTES = 32 << 20

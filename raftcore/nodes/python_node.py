@@ -3,31 +3,18 @@
 import sys
 from collections.abc import Callable
 from threading import RLock, get_ident
-from typing import Any, TextIO, TypeAlias
+from typing import Any, TextIO
 
 from raftcore.custom_rules.errors import raised_error, rule_wrapper, safe_repr
 from raftcore.custom_rules.timeout import limited
 from raftcore.nodes import protocol
 from raftcore.nodes.errors import MAX_PRINTED, checked_output
 from raftcore.nodes.node import Node, new_node, step_node
-from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.vocabulary.errors import RuleError
 
-NodeType: TypeAlias = type[Node] | Program
-"""A whole Raft."""
-
 _STREAMS_LOCK = RLock()
 """sys.stdout belongs to all threads, so one node at a time may replace it."""
-
-
-def is_node_type(value: object) -> bool:
-    return isinstance(value, Program) or (isinstance(value, type) and issubclass(value, Node))
-
-
-def node_title(node: NodeType) -> str:
-    """The node's name in views and error messages."""
-    return node.title if isinstance(node, Program) else node.__name__
 
 
 class _Capture:
@@ -57,7 +44,7 @@ class PythonNode:
     """One Node instance, from start to crash. `thread` is running its current step, or is 0."""
 
     def __init__(self, kind: type[Node], timeout_s: float) -> None:
-        self.title = node_title(kind)
+        self.title = kind.__name__
         self._kind = kind
         self.thread = 0
         self.printed = ""

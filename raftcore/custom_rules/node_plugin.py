@@ -1,0 +1,101 @@
+"""The interface through which another Raft, called a node, plugs into a cluster.
+
+The user passes a `NodeType` as `node=…`. It leads to a `NodePlugin`, which makes an `Adapter` for
+each server. The optional package `raftcore.nodes` implements all three.
+"""
+
+from collections.abc import Callable
+from inspect import getattr_static
+from pkgutil import resolve_name
+from typing import Any, NamedTuple, Protocol, TypeAlias
+
+from raftcore.server import Raft
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.custom_rule import CustomRule
+from raftcore.vocabulary.events import Event
+
+Emit: TypeAlias = Callable[[Event], None] | None
+
+MAX_QUOTED = 500
+"""The characters of an input that an error shows."""
+
+
+class NodeType(Protocol):
+    """A whole Raft, such as a subclass of `raftcore.nodes.Node`, or a `Program`."""
+
+    @property
+    def __raft_plugin__(self) -> str:
+        """The "module:function" that returns this value's NodePlugin, or None if it can't run.
+
+        It is a name, so that a process which only runs the node need not import the built-in Raft.
+        """
+
+    @property
+    def has_pre_vote(self) -> bool:
+        """Whether it supports PreVote."""
+
+    @property
+    def is_opaque(self) -> bool:
+        """Whether it has its own formats for messages and saved state."""
+
+    def __call__(self) -> object:
+        """Create one instance. Only its plugin knows how to use that."""
+
+
+class Adapter(Raft, Protocol):
+    """One running node, which a server steps like the built-in Raft."""
+
+    def finish(self) -> None:
+        """Stop the node at the end of the run. Unlike in a crash, it may clean up first."""
+
+
+class NodeStep(NamedTuple):
+    """One input of a node and its output, in the notation that the node's author uses."""
+
+    server: ServerId
+    title: str
+    given: str
+    output: str
+
+
+class NodeOptions(NamedTuple):
+    """How a node is run. `Rulebook` describes the fields."""
+
+    timeout_s: float
+    node_steps: list[NodeStep] | None
+    max_node_steps: int
+    node_filter: Callable[..., Any] | None
+
+
+class NodePlugin(Protocol):
+    """Names and starts the nodes of one type."""
+
+    @property
+    def title(self) -> str:
+        """The node's name in views and error messages."""
+
+    def name_in_scenario(self, server: ServerId | None) -> CustomRule:
+        """How a scenario records that this server runs the node; None stands for every server."""
+
+    def adapter_factory(self, options: NodeOptions, emit: Emit) -> Callable[..., Adapter]:
+        """A function that makes an adapter from the arguments of `RaftNode`."""
+
+
+def is_node_type(value: object) -> bool:
+    """Whether a server can run this value as its Raft."""
+    return _find_plugin(value) is not None
+
+
+def plugin_of(node: NodeType) -> NodePlugin:
+    """The plugin of a value that `is_node_type` accepts."""
+    plugin = _find_plugin(node)
+    assert plugin is not None
+    return plugin
+
+
+def _find_plugin(value: object) -> NodePlugin | None:
+    name = getattr_static(value, "__raft_plugin__", None)
+    if name is None:
+        return None
+    plugin: NodePlugin | None = resolve_name(name)(value)
+    return plugin

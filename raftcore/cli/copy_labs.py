@@ -12,7 +12,7 @@ from pathlib import Path
 import msgspec
 
 from raftcore._support.atomic_files import save_atomically
-from raftcore.course.lab_files import LABS, TOUR, lab_files
+from raftcore._support.lab_files import LABS, TOUR, lab_files
 from raftcore.vocabulary.errors import FileError
 
 CHECKSUMS = ".originals.json"

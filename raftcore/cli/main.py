@@ -5,6 +5,7 @@ import os
 import sys
 from collections.abc import Sequence
 from importlib import import_module
+from importlib.util import find_spec
 from io import TextIOWrapper
 
 from raftcore import __version__
@@ -85,7 +86,9 @@ def _lab_parser(command: str) -> argparse.ArgumentParser:
     )
     parser.add_argument("--version", action="version", version=f"raft-lab {__version__}")
     commands = parser.add_subparsers(title="commands", required=True, metavar="COMMAND")
-    for module in [module for module, names in COMMANDS.items() if command in names] or COMMANDS:
+    installed = [module for module in COMMANDS if find_spec(module)]  # some are optional
+    with_command = [module for module in installed if command in COMMANDS[module]]
+    for module in with_command or installed:
         import_module(module).add_commands(commands)
     commands.add_parser("live", help="run servers as real processes, and send them commands")
     return parser

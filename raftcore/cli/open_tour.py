@@ -11,8 +11,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from urllib.parse import quote
 
+from raftcore._support.lab_files import TOUR, lab_files
 from raftcore.cli.copy_labs import has_originals, update_copy
-from raftcore.course.lab_files import TOUR, lab_files
 from raftcore.vocabulary.errors import ConfigError, FileError
 
 WORKSPACE = Path(__file__).with_name("jupyterlab_workspace.json")

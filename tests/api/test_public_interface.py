@@ -16,7 +16,7 @@ from helpers.needs import needs_posix
 from helpers.paths import ROOT
 from helpers.public_modules import PUBLIC
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 
 IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
 PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)

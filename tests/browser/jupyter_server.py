@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from playwright.sync_api import ViewportSize
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 
 SETTINGS = {
     "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},

@@ -14,7 +14,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import WINDOW, free_port
 from browser.notebook_page import CONNECTED, LIMIT_MS, run_cell
-from raftcore.course.lab_files import lab_files
+from raftcore._support.lab_files import lab_files
 from tools.dist import build
 
 

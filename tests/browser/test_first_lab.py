@@ -5,7 +5,7 @@ from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, leader, server
 from browser.notebook_page import CONNECTED, PUT_CELLS
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 
 CELLS = [
     cell.source

@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 import widgets.course
 from browser.lab_page import LIMIT_MS, leader, wait_until
 from browser.notebook_page import EXECUTE, put
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 
 SPECIAL = {
     "Challenge": 'Challenge("Three split votes")',

@@ -7,10 +7,10 @@ import pytest
 from helpers.links import dead_links
 from helpers.notebooks import code_cells
 
+from raftcore._support import lab_files
+from raftcore._support.lab_files import LABS, TOUR
 from raftcore.cli.copy_labs import CHECKSUMS
 from raftcore.cli.main import main
-from raftcore.course import lab_files
-from raftcore.course.lab_files import LABS, TOUR
 
 COPY = ["labs", "mine"]
 

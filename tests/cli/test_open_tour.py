@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from raftcore._support.lab_files import TOUR, lab_files
 from raftcore.cli import open_tour
 from raftcore.cli.main import main
-from raftcore.course.lab_files import TOUR, lab_files
 
 
 @pytest.fixture(autouse=True)

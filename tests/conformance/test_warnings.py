@@ -8,9 +8,9 @@ from helpers import rare_mistakes as rare
 from helpers.node_variants import PipeliningRaft
 from solutions.plain_raft import PlainRaft
 
+from raftcore._support.lab_files import LABS
 from raftcore.conformance import check_node, script
 from raftcore.conformance.scenarios import SCENARIOS
-from raftcore.course.lab_files import LABS
 from raftcore.course.project import PARTS
 from raftcore.fuzz import silent
 from raftcore.nodes import AppendEntries, InstallSnapshotReply, Role

@@ -16,7 +16,7 @@ from zipfile import ZipFile
 import pytest
 from helpers.paths import ROOT
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 
 TOOLS = os.environ.get("COURSE_TOOLS", "")
 pytestmark = pytest.mark.skipif(not TOOLS, reason="make course-check runs this")

@@ -41,7 +41,7 @@ def test_they_have_what_git_tracks_and_the_archive_builds_the_same_wheel(tmp_pat
             (tmp_path / name).write_bytes(archive.extractfile(name).read())
     wheel = wheel_in(tmp_path / "first")
     assert {name for name in wheel if not name.startswith(f"{NAME}.dist-info/")} == {
-        f"raftcore/course/{name}" if name.startswith(("labs/", "docs/")) else name
+        f"raftcore/{name}" if name.startswith(("labs/", "docs/")) else name
         for name in names
         if name.startswith(("raftcore/", "widgets/", "labs/", "docs/"))
         and is_read_at_run_time(name)

@@ -8,9 +8,9 @@ from helpers.paths import ROOT
 from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster
+from raftcore._support.lab_files import LABS
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.challenges.catalogue import BY_LAB
-from raftcore.course.lab_files import LABS
 from raftcore.staging import cluster_with_leader
 from raftcore.study import LocalProcesses
 

@@ -3,8 +3,8 @@
 import shutil
 from pathlib import Path
 
+from raftcore._support.lab_files import LABS
 from raftcore.course import load_raft
-from raftcore.course.lab_files import LABS
 from raftcore.nodes import Program
 
 ROOT = Path(__file__).parents[2]

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from raftcore import Cluster
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 from widgets.jupyter.dock_pane import dock_pane
 
 

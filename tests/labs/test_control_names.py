@@ -6,7 +6,7 @@ from pathlib import Path
 
 from helpers.paths import ROOT
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 
 NO_TEXT = {"Shift + Enter", "‹", "›", "×", "←"}
 """A key of the keyboard, and buttons with icons."""

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from helpers.paths import ROOT
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 from tools.site.lite import runs_in_browser
 
 # The other exercises and parts of the project call the same functions, and grading takes long.

@@ -11,7 +11,7 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 
 # Grading takes long, so `make course-check` runs the other exercises.
 EXERCISES = "exercises/*.ipynb" if "COURSE_TOOLS" in os.environ else "exercises/0[14]*.ipynb"

@@ -9,8 +9,8 @@ import pytest
 from helpers.needs import needs
 from helpers.notebooks import code_cells, names_after
 
+from raftcore._support.lab_files import LABS
 from raftcore.course import Tutorial
-from raftcore.course.lab_files import LABS
 from raftcore.fuzz import hunt
 from raftcore.nodes import Etcd, Hashicorp, InstallSnapshot
 from raftcore.vocabulary import events as ev

@@ -3,7 +3,7 @@
 from helpers.notebooks import cluster_of
 
 from raftcore import Cluster
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 from raftcore.vocabulary.events import Applied, Completed, EntriesAppended
 
 LAB = "02_replication.ipynb"

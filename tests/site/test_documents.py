@@ -12,7 +12,7 @@ from helpers.public_modules import PUBLIC
 from playwright.sync_api import Page, expect
 
 from raftcore import Cluster
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 from tools.site.paths import ROOT, SITE
 
 PATIENT = {"timeout": 60_000}

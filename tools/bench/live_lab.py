@@ -23,7 +23,7 @@ from statistics import quantiles
 
 import nbformat
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 from tools.bench.measurement import Measurement, at_most, beside
 
 sys.path.append(str(Path(__file__).parents[2] / "tests"))

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from raftcore._support.lab_files import lab_files, rewrite_links
 from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.pages import slug
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
-from raftcore.course.lab_files import lab_files, rewrite_links
 from raftcore.course.predictions.saved_answers import FILE_NAME
 from raftcore.course.project import PARTS
 from raftcore.vocabulary.errors import ConfigError

@@ -7,7 +7,7 @@ from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile
 
 from raftcore._support.hidden_files import is_hidden
-from raftcore.course.lab_files import PARENTS, is_for_students, original, originals, rewrite_links
+from raftcore._support.lab_files import PARENTS, is_for_students, original, originals, rewrite_links
 
 ROOT = PARENTS["raftcore"]
 SOLVE_THE_PROJECT = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from raftcore._support.lab_files import LABS
 from raftcore._support.printable import printable
-from raftcore.course.lab_files import LABS
 
 STARTERS = LABS / "project"
 GO_PROTOCOL = STARTERS / "protocol.go"

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
+from raftcore._support.lab_files import LABS
 from raftcore.course.classroom.assignment_notebooks import nbgrader_notebook, otter_notebook
-from raftcore.course.lab_files import LABS
 from raftcore.course.project import PARTS
 from raftcore.course.project.parts import weights_of
 from raftcore.vocabulary.errors import ConfigError

@@ -18,11 +18,11 @@ from helpers.needs import needs_posix
 from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 
+from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.consensus import election
 from raftcore.course.classroom.course_file import load_course
 from raftcore.course.classroom.tasks import ExerciseTask
-from raftcore.course.lab_files import LABS
 
 PAGES = "docs/teach/grade_a_class.md", "docs/teach/reference/grading.md"
 GUIDE = "".join((ROOT / page).read_text(encoding="utf-8") for page in PAGES)

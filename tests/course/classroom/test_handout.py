@@ -13,10 +13,10 @@ from helpers.notebooks import code_cells, names_after
 from helpers.paths import ROOT
 
 from raftcore import Recording
+from raftcore._support.lab_files import LABS
 from raftcore.cli.main import main
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.handout import homework_cells, write_handout
-from raftcore.course.lab_files import LABS
 from raftcore.course.project import PARTS
 from raftcore.vocabulary.student_seed import student_seed
 from tools.dist import build

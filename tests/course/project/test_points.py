@@ -15,10 +15,10 @@ from msgspec.structs import replace
 from solutions import project_part_1
 from solutions.plain_raft import PlainRaft
 
+from raftcore._support.lab_files import LABS
 from raftcore.conformance import check_node
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.course import grade_project, load_raft
-from raftcore.course.lab_files import LABS
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.course.project.parts import weights_of
 from raftcore.custom_rules.rulebook import Rulebook

@@ -11,8 +11,8 @@ from helpers.needs import needs_go
 from solutions import project_part_1
 
 from raftcore import PRODUCTION, Cluster
+from raftcore._support.lab_files import LABS
 from raftcore.course import grade_project, load_raft
-from raftcore.course.lab_files import LABS
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.workers import pack
 

@@ -8,8 +8,8 @@ from helpers.paths import ROOT
 from helpers.sandboxes import real_sandbox
 from solutions.exercises import sources
 
+from raftcore._support.lab_files import LABS
 from raftcore.course.grading import EXERCISES
-from raftcore.course.lab_files import LABS
 from raftcore.course.submissions import exercise_sources
 from raftcore.course.submissions.definitions import find_definition
 from raftcore.course.submissions.project_grading import grade_project_part

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import nbformat
 
-from raftcore.course.lab_files import LABS
+from raftcore._support.lab_files import LABS
 from tools.site.docs import outputs
 from tools.site.docs.documents import download_link, save
 from tools.site.docs.execution import execute

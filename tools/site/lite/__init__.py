@@ -7,8 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from raftcore._support.lab_files import lab_files
 from raftcore.cli.open_tour import WORKSPACE
-from raftcore.course.lab_files import lab_files
 from tools.site.lite.kernel import write_kernel
 from tools.site.paths import WORK
 

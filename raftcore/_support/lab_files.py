@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 
 _PACKAGES = Path(__file__).parents[2]
-_IN_A_WHEEL = Path(__file__).with_name("labs")
+_IN_A_WHEEL = _PACKAGES / "raftcore" / "labs"
 LABS = _IN_A_WHEEL if _IN_A_WHEEL.is_dir() else _PACKAGES / "labs"
 """The originals. The folder `docs` is beside them."""
 

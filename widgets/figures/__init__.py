@@ -8,7 +8,9 @@ The lab changes none of plotly's settings. So before you export a notebook as HT
 `plotly.io.renderers.default = "plotly_mimetype+notebook"`.
 """
 
-from widgets.figures.campaigns import distributions, sweep
+from typing import TYPE_CHECKING
+
+from raftcore._support.lazy_names import lazy_names
 from widgets.figures.canvas import TEMPLATE
 from widgets.figures.commit_index import commit_index
 from widgets.figures.history import history_figure
@@ -19,6 +21,14 @@ from widgets.figures.message_matrix import message_matrix
 from widgets.figures.space_time import space_time
 from widgets.figures.throughput import throughput
 from widgets.figures.timeline import timeline
+
+if TYPE_CHECKING:
+    from widgets.figures.campaigns import distributions, sweep
+else:  # these need raftcore.study, which is optional
+    __getattr__ = lazy_names(
+        __name__,
+        {"distributions": "widgets.figures.campaigns", "sweep": "widgets.figures.campaigns"},
+    )
 
 __all__ = [
     "TEMPLATE",
@@ -34,3 +44,7 @@ __all__ = [
     "throughput",
     "timeline",
 ]
+
+
+def __dir__() -> set[str]:
+    return {*globals(), *__all__}

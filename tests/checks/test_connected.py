@@ -23,7 +23,7 @@ def with_links(**fault: Any) -> Cluster:
 
 
 def causes_of_outages(cluster: Cluster) -> list[str]:
-    return [cause for cause in cluster.recording().outages["cause"] if cause != "start"]
+    return [cause for cause in cluster.recording.outages["cause"] if cause != "start"]
 
 
 @pytest.mark.parametrize("wait_ms", [1, 12_000])

@@ -1,5 +1,7 @@
-"""The base class of all views: sends its state to the browser for each frame, and passes on the
-commands that come back.
+"""The base class of all views.
+
+A view sends its state to the browser for each frame, and passes on the commands that come back.
+It is either part of a lab, or standalone: created with a run, and shown in a cell by itself.
 """
 
 from abc import abstractmethod
@@ -68,26 +70,28 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """Show a run. Without one, the view waits for the frames of the lab that contains it."""
-        shared = heartbeat()  # before the code, whose styles may change those of all views
+        # The shared styles come first, so that a view's own styles can override them.
+        shared = heartbeat()
         code = view_code(type(self))
         self._sending = RLock()
         self.add_traits(
             _esm=traitlets.Unicode(LOADER).tag(sync=True), _css=traitlets.Unicode("").tag(sync=True)
         )
         super().__init__(code=code, heartbeat=shared)
-        # a command of the browser and the player may show frames at once, and views keep data from
-        # frame to frame
         self._lock = RLock()
+        """Held while showing a frame, which the player and a browser command may do at once."""
         self._latest_frame: Frame | None = None
         self._static_output = StaticOutput(self.static_svg, type(self).__name__)
         self._callbacks: list[Callable[[UiCommand], None]] = []
         self._watchers: list[Callable[[bool], None]] = []
-        self._inputs: object = None  # those of the latest state
-        # how often it is open in browsers; None before the first time
+        self._inputs: object = None
+        """What `inputs` returned for the latest state. None makes `show` compute a new state."""
         self._open_count: int | None = None
-        # the run of a view that is alone in a cell
+        """How many copies of the view are open in browsers; None until that is known."""
         self._run: Callable[[], Run | None] = lambda: None
-        self.cells: set[str | None] = set()  # that have displayed it
+        """Returns the run of a standalone view while that run exists, and otherwise None."""
+        self.cells: set[str | None] = set()
+        """The ids of the cells that have displayed the view."""
         self.on_msg(self._on_message)
         # A comm fires IPython's hooks for cells around each message. With them, matplotlib closes
         # the figure that a cell is drawing.
@@ -99,7 +103,7 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
                 with LIFECYCLE_LOCK:
                     self.follow(self.player_of(run))
                     self._register_output()
-            except BaseException:  # nobody has this view, so nobody could close it
+            except BaseException:  # the caller never gets this view, and so can't close it
                 self.close()
                 raise
 
@@ -114,8 +118,10 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
             super().send_state(key)
 
     def _register_output(self) -> None:
-        """Release the views of an earlier execution of this cell; outside a notebook, those of any
-        other run.
+        """Release the views that this one replaces.
+
+        In a notebook, those come from an earlier execution of this cell. Elsewhere, they are the
+        standalone views of any other run.
         """
         cell, execution = cell_outputs.current_execution()
         if not cell_outputs.has_kernel():
@@ -152,8 +158,8 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
 
     def close(self) -> None:
         """Remove the view from the browser."""
-        # closed already; the garbage collector calls this in any thread, which must not wait for
-        # the lock
+        # Check whether it is closed before taking the lock: the garbage collector calls this in any
+        # thread, and must not wait.
         if self.comm is None:
             return
         with LIFECYCLE_LOCK:
@@ -171,8 +177,9 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
         """An SVG for notebooks without a kernel; "" for none."""
 
     def inputs(self, frame: Frame) -> object:
-        """What `view_state` depends on, if that is little: while it stays equal, the state is not
-        computed again. None: the whole frame.
+        """A cache key for `view_state`, which is not called again while the key stays equal.
+
+        None, the default, means that the state is computed for every frame.
         """
         return None
 
@@ -198,8 +205,11 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     def is_due(self, frame: Frame, frames_per_update: int, turn: int = 0) -> bool:
         """Whether to show this frame, for a view that is updated more slowly while the run plays.
 
-        turn: which of these frames it shows. Views that are slow to draw take turns,
-        so that messages move smoothly.
+        Args:
+            frame: The new frame.
+            frames_per_update: The view shows one frame out of this many.
+            turn: Which of them it shows, counted from 0. Views that are slow to draw take turns,
+                so that messages move smoothly.
         """
         return (
             frame.number % frames_per_update == turn
@@ -226,9 +236,7 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
         self._callbacks.append(callback)
 
     def on_watch(self, callback: Callable[[bool], None]) -> None:
-        """Call this with True when the view is opened in a browser, and with False when it is open
-        in none.
-        """
+        """Call `callback(True)` when a browser opens the view, and with False once none has it."""
         self._watchers.append(callback)
 
     @property
@@ -243,7 +251,8 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     def handle_locally(self, command: UiCommand) -> bool:
         """Handle a command that concerns only this view, such as scrolling.
 
-        False if the command is another one.
+        Returns:
+            Whether the command was handled. If not, it goes to the player.
         """
         return False
 
@@ -261,12 +270,17 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
             self.handled += 1
 
     def _handle(self, command: UiCommand) -> None:
-        if not self.handle_locally(command):
-            if (player := self._player) is not None:
-                handle_command(player, command)
-            for callback in self._callbacks:
-                callback(command)
+        was_handled = self.handle_locally(command)
+        if was_handled:
+            self._show_again()
             return
+        player = self._player
+        if player is not None:
+            handle_command(player, command)
+        for callback in self._callbacks:
+            callback(command)
+
+    def _show_again(self) -> None:
         with self._lock:
             self._inputs = None
             if self._latest_frame is not None:
@@ -281,9 +295,7 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
                 callback(self._open_count > 0)
 
     def _follow_while_open(self) -> None:
-        """A view that is alone in a cell follows its run only while it is open, so that a closed
-        one needs no thread.
-        """
+        """Let a standalone view follow its run only while open, so a closed one needs no thread."""
         run = self._run()
         if run is None:
             return
@@ -299,9 +311,7 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
         return {**bundle[0], "text/plain": NO_KERNEL_TEXT}
 
     def _ipython_display_(self) -> None:
-        """Display the view and then a static picture, which the view's style hides while a kernel
-        runs.
-        """
+        """Display the view, and then a static picture that is hidden while a kernel runs."""
         self.cells.add(cell_outputs.current_execution()[0])
         display(self.output_data(), raw=True)
         if self._latest_frame is not None and self.static_svg(self._latest_frame.view):
@@ -331,12 +341,15 @@ class _ViewInCell:
 
     def close(self) -> None:
         is_replaced = self._view.cells <= {self._cell} and cell_outputs.current_page() == self._page
-        (self._view.close if is_replaced else self._view.release)()
+        if is_replaced:
+            self._view.close()
+        else:
+            self._view.release()
 
 
 def _reference(run: Run) -> Callable[[], Run | None]:
-    """Returns the run while something else refers to it, then None."""
+    """A weak reference to the run, or a strong one if its class does not support that."""
     try:
         return ref(run)
-    except TypeError:  # a run without weak references
+    except TypeError:
         return lambda: run

@@ -9,15 +9,16 @@ INTERVAL_S = 1.0
 
 
 class KernelHeartbeat:
-    """Lets these views know once a second that the kernel is alive, while the first of them is open
-    in a browser.
-    """
+    """Tells views once a second that the kernel is alive, while a browser shows the first one."""
 
     def __init__(self, *views: View) -> None:
         self._views = views
         self._count = 0
-        # another object each time that a browser opens the view; None while it is open in none
         self._watching: object = None
+        """A token for the current pacer; None while no browser shows the view.
+
+        A pacer stops when its token has been replaced, so reopening the view never leaves two.
+        """
         views[0].on_watch(self._watch)
 
     def _watch(self, watched: bool) -> None:
@@ -26,6 +27,7 @@ class KernelHeartbeat:
             start_pacer(partial(self._beat, self._watching))
 
     def _beat(self, watching: object, _woken: bool) -> float | None:
+        """Send one heartbeat. Returns the seconds until the next one, or None to stop."""
         if watching is not self._watching:
             return None
         self._count += 1

@@ -11,9 +11,7 @@ SMALL_LOG_PX = 390
 
 
 def lab_svg(view: ClusterView, plot: str = "") -> str:
-    """The ring, beside it the SVG of the commit plot if there is one, and below them each server's
-    log and store.
-    """
+    """The ring and `plot`, the commit plot's SVG if any, above each server's log and store."""
     placed = [
         (0, 0, ring_svg(view)),
         (410, 6, plot),

@@ -1,5 +1,6 @@
-"""What all views have in common in the browser: one heartbeat for the kernel, one basic style
-sheet, and one script for each kind of view.
+"""The widget models that views share in the browser.
+
+There is one for the kernel's heartbeat and the basic styles, and one for each view class's script.
 
 The browser keeps the script of each view that ever was in the page, so a view's own script must be
 small.
@@ -35,13 +36,14 @@ _models: dict[type[AnyWidget], AnyWidget] = {}
 
 
 def heartbeat() -> Heartbeat:
+    """The shared heartbeat model, which is created on first use."""
     if not _is_open(Heartbeat):
         _models[Heartbeat] = Heartbeat()
     return _models[Heartbeat]
 
 
 def view_code(kind: type[AnyWidget]) -> AnyWidget:
-    """The model with the script and the styles of this class of views."""
+    """The model with the script and the styles of a view class, created on first use."""
     if not _is_open(kind):
         assets = {name: getattr(kind, name) for name in ("_esm", "_css", "__module__")}
         _models[kind] = type(kind.__name__, (AnyWidget,), assets)()

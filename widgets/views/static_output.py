@@ -27,9 +27,7 @@ NO_KERNEL_TEXT = (
     "A live view of a Raft run. It needs a kernel; the picture below, if there is one, "
     "shows the moment that was on display."
 )
-"""Replaces a widget whose output is collapsed, or whose notebook is read or exported without a
-kernel.
-"""
+"""Shown in place of a widget if its output is collapsed, or if there is no kernel."""
 
 
 class StaticOutput(FrameObserver):
@@ -45,7 +43,9 @@ class StaticOutput(FrameObserver):
         self._latest: Frame | None = None
         self._drawn: Frame | None = None
         self._drawn_at = 0
-        self._svg = ""  # as the notebook has it
+        """The number of the heartbeat that last updated the picture."""
+        self._svg = ""
+        """The picture that the notebook has now."""
 
     def display(self, view: ClusterView) -> None:
         """Display it in the cell that runs.
@@ -67,12 +67,10 @@ class StaticOutput(FrameObserver):
         self._latest = frame
 
     def beat(self, count: int) -> None:
-        """Draw the latest frame: at once if the run is paused, otherwise every
-        UPDATE_INTERVAL_S.
-        """
-        if self._latest and (
-            not self._latest.lab.playing or count - self._drawn_at >= UPDATE_INTERVAL_S
-        ):
+        """Draw the latest frame: at once if paused, otherwise every UPDATE_INTERVAL_S."""
+        latest = self._latest
+        is_due = count - self._drawn_at >= UPDATE_INTERVAL_S
+        if latest and (is_due or not latest.lab.playing):
             self.flush()
             self._drawn_at = count
 

@@ -11,7 +11,11 @@ from textwrap import wrap
 
 from raftcore.trace.view import ServerView
 
-INK, SOFT, LINE, BAD, PANEL = "#1f2933", "#67727e", "#dfe3e8", "#c4321c", "#ffffff"
+INK = "#1f2933"
+SOFT = "#67727e"
+LINE = "#dfe3e8"
+BAD = "#c4321c"
+PANEL = "#ffffff"
 GOOD = "#17803d"
 DARK = {
     INK: "#e4e7eb",
@@ -91,11 +95,11 @@ def side_by_side(*pictures: str) -> str:
 def html_image(svg: str, description: str) -> str:
     """The SVG as HTML.
 
-    A browser draws an image in the colour scheme of its element, which JupyterLab sets for no
-    theme.
+    A browser draws an image in the `color-scheme` of its element. JupyterLab's themes do not set
+    that property, so IMAGE_STYLE does.
 
-    `lazy`: while a kernel runs, the image is hidden, and the browser would keep each picture of
-    each run of the cell in memory.
+    The image loads lazily. It is hidden while a kernel runs, and the browser would otherwise keep
+    every version of it in memory.
     """
     source = f"data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}"
     return (
@@ -118,6 +122,7 @@ class StaticPicture:
 
 
 def output_data(svg: str, description: str) -> dict[str, str]:
+    """The MIME bundle of a cell output that shows this SVG."""
     return {
         "text/html": html_image(svg, description),
         "image/svg+xml": svg,
@@ -165,6 +170,7 @@ def faded(server: ServerView, *shapes: str) -> str:
 
 
 def attributes(paint: dict[str, object]) -> str:
+    """SVG attributes, each after a space. A name such as stroke_width becomes stroke-width."""
     return "".join(
         f' {name.replace("_", "-")}="{escape(str(value))}"' for name, value in paint.items()
     )

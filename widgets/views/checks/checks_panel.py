@@ -1,6 +1,4 @@
-"""The checks panel: verdicts of all invariants, violations with their evidence, and overdue
-progress.
-"""
+"""The checks panel: each invariant's verdict, violations with evidence, and overdue progress."""
 
 from raftcore.checks.coverage import Situation
 from raftcore.checks.format import counted
@@ -52,22 +50,23 @@ class ChecksPanel(View):
     def view_state(self, frame: Frame) -> ChecksState:
         checked = frame.check_report
         broken = {first.violation.property for first in checked.first_violations}
-        ahead = checked.later_violations
+        later = checked.later_violations
+        rows = []
+        for invariant in checked_properties(checked):
+            row = invariant_row(invariant, broken, checked)
+            rows.append(with_later_violation(row, later.get(invariant.name)))
+        if checked.has_nodes:
+            rows += [steps_row(broken, checked), PRIVATE_STATE]
+        lease_reads = checked.unchecked_lease_reads
         return {
-            "invariants": [
-                with_later_violation(invariant_row(one, broken, checked), ahead.get(one.name))
-                for one in checked_properties(checked)
-            ]
-            + ([steps_row(broken, checked), PRIVATE_STATE] if checked.has_nodes else []),
-            "history": with_later_violation(linearizability_row(checked), ahead.get(LINEARIZABLE)),
+            "invariants": rows,
+            "history": with_later_violation(linearizability_row(checked), later.get(LINEARIZABLE)),
             "broken": [
                 violation_state(visible, checked.known)
                 for visible in checked.visible_violations[:MAX_SHOWN]
             ],
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
-            "unchecked": unchecked_reads_state(checked.unchecked_lease_reads)
-            if checked.unchecked_lease_reads
-            else None,
+            "unchecked": unchecked_reads_state(lease_reads) if lease_reads else None,
         }
 
     def static_svg(self, view: ClusterView) -> str:
@@ -153,11 +152,9 @@ def linearizability_row(checked: CheckReport) -> InvariantState:
 
 
 def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
-    return (
-        f"{LINEARIZABLE}: unknown within {result.steps:,} steps"
-        if result.verdict is Verdict.UNKNOWN
-        else f"{LINEARIZABLE} ({counted(operations, 'operation')})"
-    )
+    if result.verdict is Verdict.UNKNOWN:
+        return f"{LINEARIZABLE}: unknown within {result.steps:,} steps"
+    return f"{LINEARIZABLE} ({counted(operations, 'operation')})"
 
 
 def violation_state(broken: ViolationReport, known: Facts) -> ViolationState:
@@ -184,21 +181,17 @@ def evidence_events(broken: ViolationReport, known: Facts = Facts.ALL) -> list[E
 
 def overdue_state(overdue: NotConverged) -> FindingState:
     """A liveness property whose time has run out."""
-    title = (
-        "The run has not converged"
-        if overdue.property == CONVERGENCE
-        else "A client gets no answer"
-    )
+    if overdue.property == CONVERGENCE:
+        title = "The run has not converged"
+    else:
+        title = "A client gets no answer"
     return {"title": title, "sentence": clip(overdue.sentence, 400) + ".", "events": []}
 
 
 def unchecked_reads_state(unchecked: UncheckedLeaseReads) -> FindingState:
-    """Lease reads that are not checked, with the reason, and a contradiction among them if there is
-    one.
-    """
-    title = (
-        f"{unchecked.reads:,} lease read{' is' if unchecked.reads == 1 else 's are'} not checked"
-    )
+    """The lease reads that are not checked, the reason, and any contradiction among them."""
+    reads_are = "read is" if unchecked.reads == 1 else "reads are"
+    title = f"{unchecked.reads:,} lease {reads_are} not checked"
     sentence = f"{unchecked.why} (thesis 6.4.1)."
     if unchecked.contradiction is None:
         return {"title": title, "sentence": sentence, "events": []}

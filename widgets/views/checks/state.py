@@ -3,6 +3,14 @@
 from typing import Literal, NotRequired, TypeAlias, TypedDict
 
 VerdictName: TypeAlias = Literal["holds", "broken", "idle", "skipped", "ahead", "unknown", "waits"]
+"""Besides "holds" and "broken":
+
+- "idle": nothing has happened yet that could violate the property.
+- "skipped": it is not checked for this Raft.
+- "ahead": it is violated later than the moment shown.
+- "unknown": the check would take too long.
+- "waits": it is checked when the run is paused.
+"""
 
 
 class InvariantState(TypedDict):

@@ -81,7 +81,8 @@ class CommandBar(View):
             try:
                 parse_command(command.get("text", ""))
             except CommandError as error:
-                self._mistake, self._mistake_count = str(error), self._mistake_count + 1
+                self._mistake = str(error)
+                self._mistake_count += 1
                 return True
         return False
 
@@ -105,22 +106,23 @@ def splits(view: ClusterView) -> list[SplitState]:
     if size < 1:
         return []
     leader = view.latest_leader
-    subject, label = (leader.id, "Leader") if leader else (voters[0], voters[0])
+    subject = leader.id if leader else voters[0]
+    label = "Leader" if leader else subject
     # The majority keeps the running servers, so that it can commit, and the first ones, which a
     # new client asks for its session.
     others = [name for name in reversed(voters) if name != subject]
     others.sort(key=lambda name: view.servers[name].alive)
-    minorities = {"minority": [subject, *others][:size], "majority": others[:size]}
     return [
-        {
-            "label": f"{label} in the {side}",
-            "groups": [
-                [name for name in view.servers if name in minority],
-                [name for name in view.servers if name not in minority],
-            ],
-        }
-        for side, minority in minorities.items()
+        split_state(view, f"{label} in the minority", [subject, *others][:size]),
+        split_state(view, f"{label} in the majority", others[:size]),
     ]
+
+
+def split_state(view: ClusterView, label: str, minority: list[str]) -> SplitState:
+    """The partition that separates `minority` from all other servers."""
+    inside = [name for name in view.servers if name in minority]
+    outside = [name for name in view.servers if name not in minority]
+    return {"label": label, "groups": [inside, outside]}
 
 
 def examples(view: ClusterView) -> list[ExampleState]:
@@ -139,20 +141,24 @@ def examples(view: ClusterView) -> list[ExampleState]:
 def latest_requests(view: ClusterView) -> list[RequestState]:
     """The newest request, and one more: one that is waiting, or else the one answered last.
 
-    Under load, the first is a person's newest, so that its answer can be read.
+    The user's requests take precedence over a workload's, so that their answers can be read.
     """
     requests: list[OperationView | Completed] = [*view.waiting[::-1], *view.completed[::-1]]
     if not requests:
         return []
-    newest = max(
-        [it for it in requests if not view.is_in_workload(it.client)] or requests,
-        key=lambda it: it.at_ms - it.latency_ms if isinstance(it, Completed) else it.invoked_at_ms,
-    )
+    by_user = [request for request in requests if not view.is_in_workload(request.client)]
+    newest = max(by_user or requests, key=invoked_at_ms)
     requests.remove(newest)
     return [
         answered_state(it) if isinstance(it, Completed) else waiting_state(it, view.at_ms)
         for it in (newest, *requests[:1])
     ]
+
+
+def invoked_at_ms(request: OperationView | Completed) -> float:
+    if isinstance(request, Completed):
+        return request.at_ms - request.latency_ms
+    return request.invoked_at_ms
 
 
 def answered_state(done: Completed) -> RequestState:
@@ -172,7 +178,9 @@ def waiting_state(operation: OperationView, now_ms: float) -> RequestState:
     waited_ms = now_ms - operation.invoked_at_ms
     text = f"{client} {command_text(command)} → waiting for {waited_ms / 1000:.1f} s"
     if latest and isinstance(latest.message, ClientRequest):
+        text += f", asked {latest.target}"
         is_for_session = latest.message.sequence_num < 0
-        text += f", asked {latest.target}{' to open a session first' if is_for_session else ''}"
+        if is_for_session:
+            text += " to open a session first"
     details = clip(format_command(command), LONGEST_DETAILS)
     return {"client": client, "status": "waiting", "text": text, "details": details}

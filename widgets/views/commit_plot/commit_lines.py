@@ -38,7 +38,9 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
 def server_line(
     name: ServerId, server: ServerSeries, begin_ms: float, end_ms: float
 ) -> CommitLineState:
-    """A server forgets its commit index in a crash, and learns it again from the leader. Its line
+    """One server's commit index between two moments.
+
+    A server forgets its commit index in a crash, and learns it again from the leader. Its line
     has a gap until then, since a spike from 0 would look like a loss of committed entries.
     """
     forgotten = set(server.restarts)
@@ -47,6 +49,7 @@ def server_line(
         for step in server.commits.between(begin_ms, end_ms)
     ]
     known = [(at_ms, index) for at_ms, index in commits if index is not None]
+    # A restart within the window is marked at the first known step after it.
     places = {
         bisect_left(known, step) for step in forgotten if commits and step[0] >= commits[0][0]
     }

@@ -16,9 +16,7 @@ from widgets.views.commit_plot.state import CommitLinesState, CommitPlotState
 
 FRAMES_PER_UPDATE = 2
 AHEAD_MS = 1_000.0
-"""How far the lines extend beyond the plot, so that they need not be sent again whenever time
-passes.
-"""
+"""How far the lines extend beyond the plot, so that they need not be sent with every frame."""
 
 
 class CommitPlot(View):
@@ -36,7 +34,9 @@ class CommitPlot(View):
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._window: Window | None = None
         self._drawn: object = None
+        """What the lines were computed from. They are sent again only when that changes."""
         self._drawings = 0
+        """How many times the lines have been sent."""
         self._lines: CommitLinesState = {
             "span_ms": SPAN_MS,
             "lines": [],
@@ -46,9 +46,7 @@ class CommitPlot(View):
         super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:
-        """Send the moment, and the lines if they have changed: in every second frame while the run
-        plays.
-        """
+        """Send the moment and any changed lines; while the run plays, in every second frame."""
         if self.is_due(frame, FRAMES_PER_UPDATE, turn=1):
             with self._lock, self.hold_sync():  # one message
                 self._draw(frame)
@@ -60,8 +58,10 @@ class CommitPlot(View):
             self._window = Window(frame.trace, at_ms, frame.end_ms)
         self._window.follow(frame.end_ms)
         middle_ms = at_ms // AHEAD_MS * AHEAD_MS
-        if self._drawn != (drawn := (self._window, self._window.series.changes, middle_ms)):
-            self._drawn, self._drawings = drawn, self._drawings + 1
+        inputs = (self._window, self._window.series.changes, middle_ms)
+        if inputs != self._drawn:
+            self._drawn = inputs
+            self._drawings += 1
             self._lines = commit_lines(
                 self._window.series, middle_ms - SPAN_MS, middle_ms + AHEAD_MS + SPAN_MS
             )

@@ -76,7 +76,7 @@ class StaticPlot:
             anchor="start",
         )
         restarts = list(self._restarts())
-        explained = "○ after a restart" * bool(restarts)
+        explained = "○ after a restart" if restarts else ""
         legend = text(RIGHT, 18, explained, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,
@@ -91,14 +91,12 @@ class StaticPlot:
         )
 
     def _x(self, at_ms: float) -> float:
-        return LEFT + min(
-            max((at_ms - self._begin_ms) / (self._end_ms - self._begin_ms), 0.0), 1.0
-        ) * (RIGHT - LEFT)
+        share = (at_ms - self._begin_ms) / (self._end_ms - self._begin_ms)
+        return LEFT + min(max(share, 0.0), 1.0) * (RIGHT - LEFT)
 
     def _y(self, index: float) -> float:
-        return (
-            BOTTOM - 8 - (index - self._low) / (self._high - self._low) * (BOTTOM - self._top - 24)
-        )
+        share = (index - self._low) / (self._high - self._low)
+        return BOTTOM - 8 - share * (BOTTOM - self._top - 24)
 
     def _is_shown(self, bar: CommitBarState) -> bool:
         end_ms = bar["end_ms"]
@@ -122,8 +120,8 @@ class StaticPlot:
                     room = width
                 yield box(left, y, width, LANE_PX - 1, fill=fill, fill_opacity=opacity)
                 labels = accumulate(bar["parts"], initial="")
-                *_, label = (label for label in labels if LETTER_PX * len(label) <= room)
-                yield text(left + 3, y + 11.5, label, size=11, fill=ink, anchor="start")
+                fitting = [label for label in labels if LETTER_PX * len(label) <= room]
+                yield text(left + 3, y + 11.5, fitting[-1], size=11, fill=ink, anchor="start")
 
     def _restarts(self) -> Iterator[str]:
         for place, line in enumerate(self._lines["lines"]):
@@ -147,13 +145,13 @@ class StaticPlot:
             yield f'<path d="{self._path(line["commits"])}"{paint}/>'
 
     def _path(self, steps: Sequence[Step]) -> str:
+        """The SVG path of a step line, with a gap wherever the index is None."""
         path = ""
         is_drawing = False
-        for at_ms, index in [
-            *(step for step in steps if step[0] <= self._view.at_ms),
-            (self._end_ms, None),
-        ]:
-            path += f"H{self._x(at_ms):.1f}" if is_drawing else ""
+        so_far = [(at_ms, index) for at_ms, index in steps if at_ms <= self._view.at_ms]
+        for at_ms, index in [*so_far, (self._end_ms, None)]:
+            if is_drawing:
+                path += f"H{self._x(at_ms):.1f}"
             if index is not None:
                 move = "V" if is_drawing else f"M{self._x(at_ms):.1f} "
                 path += f"{move}{self._y(index):.1f}"
@@ -169,10 +167,9 @@ class StaticPlot:
         indexes = sorted({server.commit_index for server in running}, reverse=True)
         y = 0.0
         for place, index in enumerate(indexes):
-            y = min(
-                max(self._y(index) + 4, y + LABEL_PX),
-                BOTTOM - LABEL_PX * (len(indexes) - 1 - place),
-            )
+            labels_below = len(indexes) - 1 - place
+            y = max(self._y(index) + 4, y + LABEL_PX)
+            y = min(y, BOTTOM - LABEL_PX * labels_below)
             names = [server.id for server in running if server.commit_index == index]
             who = "all" if len(names) == len(self._view.servers) > 1 else " ".join(names)
             yield text(RIGHT + 6, y, f"{who}: {index:,}", size=11, anchor="start")

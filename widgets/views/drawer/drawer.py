@@ -1,9 +1,10 @@
 """The drawer at the foot of the lab: panels behind tabs, of which at most one is open.
 
-The tabs show how much is behind them.
+A tab can have a short note, such as the number of links that are cut.
 """
 
 from collections.abc import Callable, Mapping
+from typing import NamedTuple
 
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
@@ -19,40 +20,41 @@ from widgets.views.messages.messages_panel import MessagesPanel
 from widgets.views.sessions.sessions import Sessions
 from widgets.views.space_time.space_time_panel import SpaceTimePanel
 
-TabNote = Callable[[Frame], tuple[str, bool]]
-"""What a tab shows beside its name, and whether it is alarming."""
+
+class TabNote(NamedTuple):
+    """What a tab shows beside its title."""
+
+    text: str = ""
+    alarming: bool = False
 
 
-def checks_note(frame: Frame) -> tuple[str, bool]:
-    """How many properties are violated; if none is, how many hold although the run could have
-    violated them.
-    """
-    violated = len(
-        {visible.violation.property for visible in frame.check_report.visible_violations}
-    )
+def checks_note(frame: Frame) -> TabNote:
+    """How many properties are violated, or else how many the run has exercised."""
+    violated = {visible.violation.property for visible in frame.check_report.visible_violations}
     if violated:
-        return f"{violated} violated", True
+        return TabNote(f"{len(violated)} violated", alarming=True)
     properties = checked_properties(frame.check_report)
     exercised = sum(
         invariant.premise.name in frame.check_report.situations
         for invariant in properties
         if invariant.name not in frame.check_report.not_checked
     )
-    return f"✓ {exercised}" if properties else "", False
+    return TabNote(f"✓ {exercised}" if properties else "")
 
 
-def links_note(frame: Frame) -> tuple[str, bool]:
+def links_note(frame: Frame) -> TabNote:
     """How many directions of links are cut."""
     cut = sum(not link.up for link in frame.view.links.values())
-    return f"{cut} cut" if cut else "", False
+    return TabNote(f"{cut} cut" if cut else "")
 
 
-def messages_note(frame: Frame) -> tuple[str, bool]:
+def messages_note(frame: Frame) -> TabNote:
     """How many messages are held."""
-    return f"{len(frame.view.held_ms)} held" if frame.view.held_ms else "", False
+    held = len(frame.view.held_ms)
+    return TabNote(f"{held} held" if held else "")
 
 
-TAB_NOTES: Mapping[str, TabNote] = {
+TAB_NOTES: Mapping[str, Callable[[Frame], TabNote]] = {
     "Checks": checks_note,
     "Links": links_note,
     "Messages": messages_note,
@@ -82,11 +84,11 @@ class Drawer(View):
         return DrawerState(tabs=[self._tab(title, frame) for title in self._titles])
 
     def _tab(self, title: str, frame: Frame) -> TabState:
-        note, alarming = TAB_NOTES[title](frame) if title in TAB_NOTES else ("", False)
-        return {"title": title, "note": note, "alarming": alarming}
+        note = TAB_NOTES[title](frame) if title in TAB_NOTES else TabNote()
+        return {"title": title, "note": note.text, "alarming": note.alarming}
 
     def static_svg(self, view: ClusterView) -> str:
-        return ""  # the panels are for a person who asks
+        return ""  # the panels can't be opened without a kernel
 
 
 def make_drawer(player: Player, timeline: View) -> Box:

@@ -1,4 +1,7 @@
-"""The latest events of each kind, so that heartbeats do not displace elections."""
+"""The event feed: a run's latest events in words.
+
+It keeps the latest lines of each kind separately, so that heartbeats do not displace elections.
+"""
 
 from collections import deque
 
@@ -109,7 +112,7 @@ class EventFeed(View):
 
 
 def shown_kinds(view: ClusterView) -> list[str]:
-    """The kinds that can be filtered. Only nodes have the last two; the rest keep their places."""
+    """The kinds that the user can filter by. STEPS and PRINTED occur only with other Rafts."""
     return [kind for kind in KINDS if kind not in (STEPS, PRINTED) or view.has_nodes]
 
 

@@ -32,8 +32,10 @@ class LineKinds:
 
     def __init__(self) -> None:
         self._latest: dict[tuple[type, Address, Address], tuple[object, ...]] = {}
+        """The latest content for each type of event (sent or dropped), source and target."""
 
     def of(self, event: AnyEvent) -> str:
+        """Return the event's kind, and remember its message in order to recognise repeats."""
         if type(event) is not MessageSent and type(event) is not MessageDropped:
             return event_kind(event)
         message = event.message

@@ -1,6 +1,4 @@
-"""The tree of runs, if the lab has several, and the first difference between the two that are
-shown.
-"""
+"""The tree of a lab's forks, and the first difference between two runs that are compared."""
 
 from collections.abc import Iterator
 from typing import cast
@@ -51,21 +49,21 @@ class ForkTree(View):
         return ""  # a ClusterView belongs to one run
 
 
-def tree_order(lines: tuple[BranchInfo, ...], parent: int | None) -> Iterator[BranchInfo]:
+def tree_order(branches: tuple[BranchInfo, ...], parent: int | None) -> Iterator[BranchInfo]:
     """Each run, followed by its forks."""
-    for one in lines:
-        if one.parent == parent:
-            yield one
-            yield from tree_order(lines, one.number)
+    for branch in branches:
+        if branch.parent == parent:
+            yield branch
+            yield from tree_order(branches, branch.number)
 
 
-def branch_state(one: BranchInfo) -> BranchState:
+def branch_state(branch: BranchInfo) -> BranchState:
     return {
-        "number": one.number,
-        "name": one.name,
-        "parent": one.parent,
-        "at_ms": one.at_ms,
-        "end_ms": one.end_ms,
+        "number": branch.number,
+        "name": branch.name,
+        "parent": branch.parent,
+        "at_ms": branch.at_ms,
+        "end_ms": branch.end_ms,
     }
 
 

@@ -1,6 +1,4 @@
-"""The links panel: every direction of every link, shapes of the network, and the timing of the
-whole cluster.
-"""
+"""The links panel: both directions of every link, network topologies, and the cluster's timing."""
 
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets

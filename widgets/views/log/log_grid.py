@@ -1,4 +1,7 @@
-"""The logs of all servers: the most important entries, or those of a fold that a person opened."""
+"""The log grid: a row for each server's log, and a column for each of the most important indexes.
+
+The other indexes are collapsed into folds, which the user can open. models/logs.py ranks them.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
@@ -62,6 +65,7 @@ class LogGrid(View):
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._from: Index | None = None
+        """The index at which the user has opened a fold; None while no fold is open."""
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
@@ -106,7 +110,14 @@ def log_state(
     draw_entry: Callable[[Entry], Any] | None = None,
     pinned: Iterable[Index] = (),
 ) -> LogState:
-    """The logs at `ranked_indexes(view, start, pinned)`. draw_entry: replaces `entry_state`."""
+    """The state of all logs.
+
+    Args:
+        view: The moment to show.
+        start: The index at which a fold is open, or None.
+        draw_entry: A function to use in place of `entry_state`.
+        pinned: Indexes to give priority, such as those of violations.
+    """
     view = with_saved_logs(view)
     draw_entry = draw_entry or entry_state
     ranked = ranked_indexes(view, start, pinned)
@@ -140,7 +151,7 @@ def log_state(
 def copies(view: ClusterView, indexes: list[Index]) -> list[CopiesState]:
     """For each index, how many voters have its entry.
 
-    Where entries conflict: the latest leader's, or else the most frequent one.
+    Where entries conflict, this counts the latest leader's, or else the most frequent one.
     """
     voters = [view.servers[name] for name in view.configuration.all_voters if name in view.servers]
     leader = view.latest_leader
@@ -151,39 +162,43 @@ def copies(view: ClusterView, indexes: list[Index]) -> list[CopiesState]:
             for server in voters
             if server.log.base_index < index <= kept_until(server)
         )
-        if terms:
-            is_leaders = leader and holds(leader.log, index)
-            term = leader.log[index].term if leader and is_leaders else terms.most_common(1)[0][0]
-            found.append(
-                {
-                    "index": index,
-                    "term": term,
-                    "count": terms[term],
-                    "voters": len(voters),
-                    "contested": terms.keys() != {term},
-                }
-            )
+        if not terms:
+            continue
+        if leader and holds(leader.log, index):
+            term = leader.log[index].term
+        else:
+            term, _ = terms.most_common(1)[0]
+        found.append(
+            {
+                "index": index,
+                "term": term,
+                "count": terms[term],
+                "voters": len(voters),
+                "contested": terms.keys() != {term},
+            }
+        )
     return found
 
 
 def kept_until(server: ServerView) -> Index:
     """The last index that a server is sure to have. A crash may have lost what was not synced."""
-    return (
-        server.log.last_index if server.alive else min(server.synced_index, server.log.last_index)
-    )
+    if server.alive:
+        return server.log.last_index
+    return min(server.synced_index, server.log.last_index)
 
 
 def evidence(checked: CheckReport, shown: list[Index]) -> dict[ServerId, dict[str, list[str]]]:
-    """For each server, the entries among `shown` that show a violation, with the violated
-    properties.
-    """
+    """The properties that the entries at `shown` violate, by server and then by index."""
     found: dict[ServerId, dict[str, list[str]]] = {}
     for broken in checked.visible_violations:
         for _, event in broken.events:
             indexes = entries_named(event)
-            if indexes and (named := broken.violation.index):
-                indexes = range(named, named + 1)
-            for index in (index for index in shown if index in indexes):
+            violated_index = broken.violation.index
+            if indexes and violated_index:
+                indexes = range(violated_index, violated_index + 1)
+            for index in shown:
+                if index not in indexes:
+                    continue
                 # an event that names entries has a server
                 properties = found.setdefault(event.server, {}).setdefault(str(index), [])  # type: ignore[attr-defined]
                 if broken.violation.property not in properties:
@@ -224,8 +239,15 @@ def row(
 ) -> LogRowState:
     """One server's row.
 
-    `numbers`: the distinct entries so far; most servers have the same ones, so each is sent once.
+    Most servers have the same entries, so each is sent once, and a cell has only its number.
+    This adds the entries that are new to `numbers`.
     """
+    cells: list[int | None] = []
+    for index in ranked:
+        if holds(server.log, index):
+            cells.append(numbers.setdefault(server.log[index], len(numbers)))
+        else:
+            cells.append(None)
     leader = view.latest_leader
     progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
     source = log_source(view)
@@ -248,12 +270,7 @@ def row(
         "synced": server.synced_index,
         "snapshot": snapshot_state(server),
         "last": server.log.last_index,
-        "cells": [
-            numbers.setdefault(server.log[index], len(numbers))
-            if holds(server.log, index)
-            else None
-            for index in ranked
-        ],
+        "cells": cells,
         "terms": term_spans(server.log, has_terms=source is not LogSource.APPLIED),
         "fates": [
             (index, fate.value) for (name, index), fate in fates.items() if name == server.id

@@ -66,13 +66,15 @@ def _name(server: ServerView, y: float) -> Iterator[str]:
 
 
 def _cell(cell: Cell, server: ServerView, y: float, fate: Fate | None) -> Iterator[str]:
+    """The shapes of an entry or a fold: background, border, text and the commit index's mark."""
     x = _x(cell.column.left)
     width = CHARACTER_PX * cell.column.width
     is_committed = cell.last <= server.known_committed
     is_solid = is_committed and cell.is_entry and fate is not Fate.SKIPPED
     ink = INK
     for left, right, term in cell.stripes:
-        fill, ink = term_colours(term) if is_solid else (term_colours(term)[0], INK)
+        fill, term_ink = term_colours(term)
+        ink = term_ink if is_solid else INK
         opacity = 1 if is_solid else 0.35
         yield box(_x(left), y + 1, _x(right) - _x(left), 33, rx=4, fill=fill, fill_opacity=opacity)
         if cell.is_entry:

@@ -1,7 +1,7 @@
-"""Which messages the panel folds away, and why.
+"""Which messages the messages panel hides ("folds") until the user asks for them, and why.
 
-Nearly every message can still change something, if only a term or a timer. So the reasons state
-facts, and none says that it does nothing.
+Nearly every message can still change something, if only a term or a timer. So each reason states
+a fact about the message, and never claims that it has no effect.
 """
 
 from collections.abc import Hashable, Iterable
@@ -53,10 +53,10 @@ def why_outdated(view: ClusterView, sent: MessageSent) -> str:
     """How a message is behind its receiver or its election, or ""."""
     message = sent.message
     receiver = view.servers.get(sent.target)
-    # their terms decide nothing alone
-    if receiver is None or isinstance(
-        message, ClientRequest | ClientReply | PreVote | PreVoteReply
-    ):
+    if receiver is None:
+        return ""
+    # These have no term, or one that does not by itself make them outdated.
+    if isinstance(message, ClientRequest | ClientReply | PreVote | PreVoteReply):
         return ""
     if 0 < message.term < receiver.current_term:
         return OLDER_TERM
@@ -92,8 +92,6 @@ def content_of(sent: MessageSent) -> Hashable:
         return sent.source, sent.target, message.label, message.term, repr(message.fields)
     if getattr(message, "extra", None) is not None:  # a dict has no hash
         return sent.source, sent.target, repr(message)
-    return (
-        sent.source,
-        sent.target,
-        replace(message, round=0) if isinstance(message, AppendEntries) else message,
-    )
+    if isinstance(message, AppendEntries):
+        message = replace(message, round=0)
+    return sent.source, sent.target, message

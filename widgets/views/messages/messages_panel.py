@@ -14,9 +14,7 @@ MAX_ROWS = 60
 
 
 class MessagesPanel(View):
-    """Sends actions on single messages, HoldMessages, ReleaseMessages and TakeActions
-    (play/commands.py).
-    """
+    """Sends actions on messages, alone or several in a TakeActions (play/commands.py)."""
 
     _esm = read_assets("js/dist/messages_panel.js")
     _css = read_assets("views/messages/messages_panel.css")

@@ -1,5 +1,6 @@
-"""The narration: what has just happened, in a sentence, and steps to the notable events before and
-after it. It shares a line with the status, which is shown while there is nothing to tell.
+"""The narration line: what has just happened, and buttons for the previous and next notable event.
+
+It shares its place with the status, which is shown while there is nothing to narrate.
 """
 
 from raftcore.trace.view import ClusterView
@@ -67,7 +68,7 @@ def narration_span_ms(view: ClusterView) -> float:
 
 
 def narrated_position(frame: Frame) -> int:
-    """Up to where the events are narrated.
+    """The position in the trace just after the events to narrate; 0 if there are none.
 
     Routine events, such as heartbeats, are told only to a person who steps to them.
     """
@@ -87,18 +88,14 @@ def narration_of(frame: Frame) -> Narration:
         return beginning(frame.view)
     at_ms = frame.trace[position - 1].at_ms
     failure = frame.check_report.failure
-    if failure and (cause := failure.cause) and cause.servers and cause.at_ms == at_ms:
+    cause = failure.cause if failure else None
+    if cause and cause.servers and cause.at_ms == at_ms:
         return Narration(clip(f"{cause.sentence}.", LONGEST), cause.servers)
     begin = frame.trace.position_before(at_ms)
-    violated = next(
-        (
-            broken
-            for broken in frame.check_report.first_violations
-            if begin <= broken.detected_at_position < position
-        ),
-        None,
-    )
-    return _violation(violated) if violated else narrate(frame.trace, position)
+    for report in frame.check_report.first_violations:
+        if begin <= report.detected_at_position < position:
+            return _violation(report)
+    return narrate(frame.trace, position)
 
 
 def _violation(report: ViolationReport) -> Narration:

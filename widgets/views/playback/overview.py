@@ -17,8 +17,14 @@ MAX_TERMS = 200
 
 
 class TermSpan(Struct):
-    """A term, which begins when the first server reaches it, and the time in which its leader led;
-    `until_ms` is None while it does.
+    """A term and its leader.
+
+    Attributes:
+        begin_ms: When the first server reached the term.
+        term: The term's number.
+        leader: The server that was elected in it, or "".
+        led_ms: When it was elected, or None.
+        until_ms: When it stopped leading; None until then.
     """
 
     begin_ms: float
@@ -57,11 +63,9 @@ class Overview:
             self.terms.append(TermSpan(event.at_ms, event.term))
             if len(self.terms) > MAX_TERMS:
                 self.terms = longest(self.terms, MAX_TERMS // 2)
-        led_term = (
-            next((span for span in reversed(self.terms) if span.term == event.term), None)
-            if event.role is Role.LEADER
-            else None
-        )
+        if event.role is not Role.LEADER:
+            return
+        led_term = next((span for span in reversed(self.terms) if span.term == event.term), None)
         if led_term is not None:
             led_term.leader = event.server
             led_term.led_ms = event.at_ms
@@ -70,7 +74,7 @@ class Overview:
 
 
 def longest(terms: Sequence[TermSpan], count: int) -> list[TermSpan]:
-    """The longest of these terms and the latest one, in order."""
+    """The latest term and the `count - 1` longest of the others, in order of time."""
     lasted = {span.term: after.begin_ms - span.begin_ms for span, after in pairwise(terms)}
     kept = sorted(terms[:-1], key=lambda span: lasted[span.term])[1 - count :]
     return [*sorted(kept, key=attrgetter("begin_ms")), terms[-1]]

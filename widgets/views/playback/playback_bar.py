@@ -1,5 +1,7 @@
-"""The playback bar: play, pause, single events, speed, and the scrubber, which shows the whole
-run.
+"""The playback bar: play, pause, single steps, speed, and a scrubber for the whole run.
+
+The browser confirms the frames that this view receives. From that, the bar tells the player when
+the browser falls behind or is gone.
 """
 
 from collections.abc import Iterable
@@ -33,17 +35,13 @@ MAX_FAULTS = 200
 """The maximum number of faults that the scrubber marks."""
 
 MAX_SILENCE_S = 10
-"""After this many seconds in which the browser has confirmed no frame, it is gone
-(confirm_frames.js).
-"""
+"""A browser that confirms no frame for this long counts as gone (confirm_frames.js)."""
 
 PROBE_INTERVAL_S = 3
 """A browser that is gone gets a frame this often, so that it can confirm one when it is back."""
 
 MAX_UNCONFIRMED = 8
-"""After this many frames that the browser has not confirmed, further ones wait, or a slow browser
-would lag further and further.
-"""
+"""New frames wait if more than this many are unconfirmed, so that a slow browser can catch up."""
 
 FRAMES_PER_CONFIRMATION = 3
 """The browser confirms at least every third frame (confirm_frames.js)."""
@@ -79,14 +77,19 @@ class PlaybackBar(View, PlayerTraits):
     )
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
-        # Of the runs that it has shown. A WeakKeyDictionary would run code when a run ends, and
-        # lose interrupts there.
         self._overviews: dict[ref[Trace], Overview] = {}
-        self._latest: Overview | None = None  # the one that was sent last
-        self._next_number = 0
-        # the latest frame that the browser has confirmed; None while there is no browser
+        """An overview for each run that was shown.
+
+        Not a WeakKeyDictionary: that runs a callback when a trace is freed, and an interrupt
+        during the callback would be lost.
+        """
+        self._sent_overview: Overview | None = None
+        self._next_overview_frame = 0
+        """While the run plays, the same overview is not sent again before this frame."""
         self._confirmed: int | None = None
-        self._silence_s = 0  # since then
+        """The latest frame that the browser has confirmed; None while there is no browser."""
+        self._silence_s = 0
+        """How long the bar has been waiting for the next confirmation."""
         self._draw_s = 0.0
         super().__init__(run, layout=layout)
 
@@ -107,10 +110,11 @@ class PlaybackBar(View, PlayerTraits):
         }
         overview = self._overviews.setdefault(ref(frame.trace), Overview())
         overview.follow(frame.trace, frame.end_ms)
-        if frame.lab.playing and overview is self._latest and frame.number < self._next_number:
+        is_recent = overview is self._sent_overview and frame.number < self._next_overview_frame
+        if frame.lab.playing and is_recent:
             return
-        self._latest = overview
-        self._next_number = frame.number + FRAMES_PER_OVERVIEW
+        self._sent_overview = overview
+        self._next_overview_frame = frame.number + FRAMES_PER_OVERVIEW
         faults = frame.notable_events.between(0.0, frame.end_ms, "fault", MAX_FAULTS)
         self.overview = dict(overview_state(frame.trace, overview, faults, frame.check_report))
 
@@ -133,8 +137,9 @@ class PlaybackBar(View, PlayerTraits):
             player.note_shown(False)
 
     def release(self) -> None:
-        """Leave the player, and pause it unless it has another bar: other views can't stop time,
-        and don't notice a closed tab.
+        """Leave the player, and pause it unless it has another playback bar.
+
+        Other views can't stop time, and don't notice a closed tab.
         """
         player = self._player
         super().release()
@@ -149,7 +154,7 @@ class PlaybackBar(View, PlayerTraits):
     def is_behind(self) -> bool:
         """Whether the browser still has to draw many frames.
 
-        While a cell runs, the kernel may not learn of it.
+        False while a cell runs, since the kernel may not receive confirmations then.
         """
         latest = self._latest_frame
         if latest is None or self._confirmed is None or cell_outputs.is_cell_running():
@@ -169,7 +174,8 @@ class PlaybackBar(View, PlayerTraits):
             case {"type": "ConfirmFrame", "frame": int(number), **details}:
                 self._confirmed = number
                 self._silence_s = 0
-                if isinstance(draw_ms := details.get("draw_ms"), int | float):
+                draw_ms = details.get("draw_ms")
+                if isinstance(draw_ms, int | float):
                     self._draw_s = draw_ms / 1000
                 if self._player is not None:
                     self._player.note_shown(True)

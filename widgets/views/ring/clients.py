@@ -38,10 +38,18 @@ def client_state(view: ClusterView, client: ClientId) -> ClientState:
             "server": receiver if receiver in view.servers else None,
         }
     done = next((done for done in reversed(view.completed) if done.client == client), None)
+    if done is None:
+        return {
+            "id": client,
+            "status": "idle",
+            "label": client,
+            "about": f"client {client}",
+            "server": None,
+        }
     return {
         "id": client,
-        "status": "done" if done is not None else "idle",
-        "label": f"{client} {OUTCOME_MARKS[done.ok]}" if done is not None else client,
-        "about": outcome_text(done) if done is not None else f"client {client}",
+        "status": "done",
+        "label": f"{client} {OUTCOME_MARKS[done.ok]}",
+        "about": outcome_text(done),
         "server": None,
     }

@@ -85,8 +85,9 @@ class Ring(View):
         self._available_commands = None if available_commands is None else list(available_commands)
         self._drops: deque[DropState] = deque(maxlen=MAX_DROPS)
         self._in_flight: Mapping[int, MessageSent] = {}
-        # those of the latest frame by id, which mostly fly on in the next one
+        """The messages that were in flight in the latest frame, by id."""
         self._flights: dict[int, FlightState] = {}
+        """The states of the latest frame's messages, by id. The next frame reuses most of them."""
         self._discontinuity = 0
         super().__init__(run, layout=layout)
 
@@ -102,6 +103,8 @@ class Ring(View):
             self._drops.clear()
             self._flights = {}
         self._in_flight = view.messages
+        # A paused run shows only the messages that are still in flight.
+        self._update_flights(view, sent if frame.lab.playing else {})
         return {
             **ring_state(view, frame.syncing),
             "violated": sorted(
@@ -113,43 +116,35 @@ class Ring(View):
             "discontinuity": frame.discontinuity,
             "speed": frame.lab.speed,
             "playing": frame.lab.playing,
-            # time that stands still shows only what is in flight
-            "flights": self._next_flights(view, sent if frame.lab.playing else {}),
+            "flights": self._flight_states(view.held_ms),
             "dropped": list(self._drops),
         }
 
-    def _next_flights(self, view: ClusterView, sent: dict[int, MessageSent]) -> list[FlightState]:
-        """The messages in flight, and those that were sent and arrived since the last frame; at
-        most MAX_FLIGHTS, the latest.
-        """
+    def _update_flights(self, view: ClusterView, sent: dict[int, MessageSent]) -> None:
+        """Keep the latest MAX_FLIGHTS messages that are in flight or in `sent`."""
         flying = {**sent, **view.messages}
-        newest = sorted(
-            (number for number, one in flying.items() if on_ring(view, one)), reverse=True
-        )[:MAX_FLIGHTS]
-        known = self._flights
-        self._flights = {
-            number: known[number]
-            if number in known and known[number]["deliver_ms"] == flying[number].deliver_at_ms
-            else flight(flying[number])
-            for number in reversed(newest)
-        }
-        held_ms = view.held_ms
+        numbers = sorted(number for number, event in flying.items() if on_ring(view, event))
+        previous = self._flights
+        self._flights = {}
+        for number in numbers[-MAX_FLIGHTS:]:
+            state = previous.get(number)
+            if state is None or state["deliver_ms"] != flying[number].deliver_at_ms:
+                state = flight(flying[number])
+            self._flights[number] = state
+
+    def _flight_states(self, held_ms: Mapping[int, float]) -> list[FlightState]:
         return [
             {**one, "held_ms": held_ms[number]} if number in held_ms else one
             for number, one in self._flights.items()
         ]
 
     def _remember_drops(self, frame: Frame, sent: dict[int, MessageSent]) -> None:
-        """Keep the latest drops with their flights, so that each message falls off where it was
-        dropped.
-        """
+        """Keep the latest drops with their flights, so the browser can show where each was lost."""
         for event in frame.events:
-            flown = (
-                sent.get(event.id) or self._in_flight.get(event.id)
-                if isinstance(event, MessageDropped)
-                else None
-            )
-            if isinstance(event, MessageDropped) and flown and on_ring(frame.view, flown):
+            if not isinstance(event, MessageDropped):
+                continue
+            flown = sent.get(event.id) or self._in_flight.get(event.id)
+            if flown and on_ring(frame.view, flown):
                 self._drops.append(
                     {**flight(flown), "at_ms": event.at_ms, "reason": event.reason.value}
                 )

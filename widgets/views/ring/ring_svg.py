@@ -16,7 +16,7 @@ from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, str
 
 RING_HEIGHT = 395
 GAP = 0.8
-"""The room between two sides of a partition, in seats."""
+"""The extra space between two sides of a partition, as a share of that between two servers."""
 MEMBER_NOTES = {"voter": (), "learner": ("learner",), "outsider": ("not a member",)}
 
 
@@ -24,27 +24,20 @@ def ring_svg(view: ClusterView) -> str:
     """Servers, links, messages in flight, and the majorities."""
     groups_apart = sides(view)
     seats = seats_of(groups_apart)
-    areas = (
-        [area([seats[server] for server in side]) for side in groups_apart]
-        if len(groups_apart) > 1
-        else []
-    )
-    lines = [
-        half_link(
-            view.links.get((source, target)), view.config.healthy_link, seats[source], seats[target]
-        )
-        for side in groups_apart
-        for source, target in permutations(side, 2)
-    ]
-    flights = [
-        arrow(
-            seats[one.source],
-            seats[one.target],
-            flown(one.at_ms, one.deliver_at_ms, view.held_ms.get(one.id, view.at_ms)),
-        )
-        for one in view.messages.values()
-        if one.source in seats and one.target in seats
-    ]
+    areas = []
+    lines = []
+    healthy = view.config.healthy_link
+    for side in groups_apart:
+        if len(groups_apart) > 1:
+            areas.append(area([seats[server] for server in side]))
+        for source, target in permutations(side, 2):
+            link = view.links.get((source, target))
+            lines.append(half_link(link, healthy, seats[source], seats[target]))
+    flights = []
+    for sent in view.messages.values():
+        if sent.source in seats and sent.target in seats:
+            share = flown(sent.at_ms, sent.deliver_at_ms, view.held_ms.get(sent.id, view.at_ms))
+            flights.append(arrow(seats[sent.source], seats[sent.target], share))
     configuration, verb, groups = current_quorums(view)
     is_mixed = len({server.node for server in view.servers.values()}) > 1
     can_win = chances(view)
@@ -63,7 +56,7 @@ def ring_svg(view: ClusterView) -> str:
 
 
 def seats_of(groups: list[list[ServerId]]) -> dict[ServerId, Point]:
-    """The servers clockwise from the top, with a gap after each side of a partition."""
+    """Each server's position: clockwise from the top, with a gap after each side of a partition."""
     gap = GAP if len(groups) > 1 else 0
     in_order = [(server, number) for number, side in enumerate(groups) for server in side]
     step = 2 * pi / (len(in_order) + gap * len(groups))
@@ -93,8 +86,9 @@ def arrow(start: Point, end: Point, share: float) -> str:
 
 
 def flown(sent_ms: float, deliver_ms: float, now_ms: float) -> float:
-    """The share of the way between two centres that a message has covered; it starts and ends at
-    the edges.
+    """Where a message is, as a share of the distance between the centres of two servers.
+
+    It goes from 0.25 to 0.75, so that the message stays outside their discs.
     """
     share = min(1.0, max(0.0, (now_ms - sent_ms) / (deliver_ms - sent_ms or 1.0)))
     return 0.25 + 0.5 * share
@@ -125,23 +119,21 @@ def disc(
     is_mixed: bool,
     can_win: bool | None,
 ) -> str:
-    """A server. Colour: term. Border: role. Pale: not a voter.
+    """A server. Its colour shows the term and its border the role; it is pale unless it votes.
 
-    is_mixed: name its Raft. can_win: None if the picture does not say.
+    If the cluster `is_mixed` from several Rafts, a note names this server's. Another says whether
+    it `can_win` an election, unless that is None.
     """
     fill, ink = term_colours(server.current_term)
-    votes = place(server.id, configuration) == "voter"
-    notes = [*MEMBER_NOTES[place(server.id, configuration)], *groups_of(server.id, configuration)]
-    notes += [server.node] if is_mixed and server.node else []
+    is_voter = place(server.id, configuration) == "voter"
+    notes = ["paused"] if server.alive and server.paused else []
+    notes += MEMBER_NOTES[place(server.id, configuration)]
+    notes += groups_of(server.id, configuration)
+    if is_mixed and server.node:
+        notes.append(server.node)
     if can_win is not None:
         notes.append("can win" if can_win else "can't win")
-    below = text(
-        x,
-        y + 46,
-        ", ".join([*(["paused"] if server.alive and server.paused else []), *notes]),
-        size=11,
-        fill=SOFT,
-    )
+    below = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
     if not server.alive:
         body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb", stroke_dasharray="2 4")
         return (
@@ -155,14 +147,17 @@ def disc(
         Role.CANDIDATE: {"stroke": INK, "stroke_width": 2.5, "stroke_dasharray": "6 4"},
         Role.FOLLOWER: {"stroke": PANEL, "stroke_width": 2},
     }[server.role]
-    badge = circle(x + 25, y - 27, 10, fill=INK) + text(
-        x + 25, y - 23, server.role.value[0].upper(), bold=True, fill=PANEL
-    )
-    ink = ink if votes else INK
-    name = text(x, y - 1, server.id, size=15, bold=True, fill=ink) + text(
-        x, y + 14, f"term {server.current_term}", size=11, fill=ink
-    )
-    body = circle(x, y, 31, fill=PANEL) + circle(
-        x, y, 31, fill=fill, fill_opacity=1 if votes else 0.35, **edge
-    )
-    return body + name + below + ("" if server.role is Role.FOLLOWER else badge)
+    if not is_voter:
+        ink = INK
+    shapes = [
+        circle(x, y, 31, fill=PANEL),
+        circle(x, y, 31, fill=fill, fill_opacity=1 if is_voter else 0.35, **edge),
+        text(x, y - 1, server.id, size=15, bold=True, fill=ink),
+        text(x, y + 14, f"term {server.current_term}", size=11, fill=ink),
+        below,
+    ]
+    if server.role is not Role.FOLLOWER:
+        initial = server.role.value[0].upper()
+        shapes.append(circle(x + 25, y - 27, 10, fill=INK))
+        shapes.append(text(x + 25, y - 23, initial, bold=True, fill=PANEL))
+    return "".join(shapes)

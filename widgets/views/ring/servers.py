@@ -33,7 +33,11 @@ def server_state(
 ) -> ServerState:
     """One server. A leader has a lease instead of an election timer."""
     leads = server.alive and server.role is Role.LEADER
-    timed = server.alive and server.timer_ms is not None and not leads
+    timer = None
+    if server.alive and server.timer_ms and not leads:
+        _, deadline_ms = server.timer_ms
+        _, longest_timeout_ms = view.config.election_timeout_ms
+        timer = [deadline_ms - longest_timeout_ms, deadline_ms]
     return {
         "id": server.id,
         "node": server.node,
@@ -46,39 +50,39 @@ def server_state(
         "voted_for": server.voted_for,
         "place": place(server.id, configuration),
         "groups": groups_of(server.id, configuration),
-        "timer": [server.timer_ms[1] - view.config.election_timeout_ms[1], server.timer_ms[1]]
-        if timed and server.timer_ms
-        else None,
-        "asking": is_asking(server),
-        "votes": votes(view, server) if campaigns(server) else [],
+        "timer": timer,
+        "asking": seeks_pre_votes(server),
+        "votes": votes(view, server) if is_campaigning(server) else [],
         "tally": vote_tally(server),
         "lease": lease_span(server) if view.config.leader_guard else None,
         "lacks_majority": leads and not server.paused and not can_commit(view, server),
         "transfer": server.transfer.target if server.transfer else None,
-        "followed": followed(view, server),
+        "followed": progress_state(view, server),
         "clock_rate": server.clock_rate,
         "disk": disk_state(server, healthy_sync_ms, syncs),
         "uncompacted": server.last_applied > server.log.base_index,
     }
 
 
-def is_asking(server: ServerView) -> bool:
+def seeks_pre_votes(server: ServerView) -> bool:
     """Whether the server is collecting pre-votes (thesis 9.6)."""
     return server.alive and bool(server.pre_votes) and server.role is not Role.LEADER
 
 
-def campaigns(server: ServerView) -> bool:
+def is_campaigning(server: ServerView) -> bool:
     """Whether the server is collecting votes or pre-votes."""
-    return is_asking(server) or (server.alive and server.role is Role.CANDIDATE)
+    return seeks_pre_votes(server) or (server.alive and server.role is Role.CANDIDATE)
 
 
 def held_votes(candidate: ServerView) -> tuple[ServerId, ...]:
-    return candidate.pre_votes if is_asking(candidate) else candidate.votes
+    return candidate.pre_votes if seeks_pre_votes(candidate) else candidate.votes
 
 
 def vote_tally(server: ServerView) -> str:
     """How many voters of each group of its configuration vote for it; "" if it asks for none."""
-    return tally(quorums(server.configuration, held_votes(server))) if campaigns(server) else ""
+    return (
+        tally(quorums(server.configuration, held_votes(server))) if is_campaigning(server) else ""
+    )
 
 
 def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
@@ -107,7 +111,7 @@ def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
 
 def is_granted(message: object, candidate: ServerView) -> bool:
     """Whether this message grants the candidate the vote or pre-vote that it needs now."""
-    if is_asking(candidate):
+    if seeks_pre_votes(candidate):
         return (
             isinstance(message, PreVoteReply)
             and message.vote_granted
@@ -132,23 +136,28 @@ def lease_span(server: ServerView) -> list[float] | None:
     return [server.quorum_heard_ms, server.lease_until_ms]
 
 
-def followed(view: ClusterView, server: ServerView) -> ProgressState | None:
+def progress_state(view: ClusterView, server: ServerView) -> ProgressState | None:
     """The latest leader's progress for this server, or None."""
     leader = view.latest_leader
-    known = leader.progress.get(server.id) if leader and leader.id != server.id else None
-    return (
-        {"state": known.state.value, "match": known.match_index, "next": known.next_index}
-        if known
-        else None
-    )
+    progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
+    if progress is None:
+        return None
+    return {
+        "state": progress.state.value,
+        "match": progress.match_index,
+        "next": progress.next_index,
+    }
 
 
 def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskFaultsState:
     """The faults of a server's disk, and whether it is syncing."""
     disk = server.disk
-    faults = [*(["has not synced"] if syncs else []), *disk_fault_texts(disk, healthy_sync_ms)]
+    faults = ["has not synced"] if syncs else []
+    faults += disk_fault_texts(disk, healthy_sync_ms)
+    if server.damage:
+        faults.append("has a flipped bit")
     return {
-        "faults": [*faults, *(["has a flipped bit"] if server.damage else [])],
+        "faults": faults,
         "slow": disk is not None and disk.sync_ms > healthy_sync_ms,
         "sync_fails": disk is not None and disk.sync_fails,
         "full": disk is not None and disk.capacity_bytes is not None,
@@ -181,18 +190,16 @@ def groups_of(name: ServerId, configuration: Configuration) -> list[str]:
 
 
 def membership_state(view: ClusterView) -> MembershipState:
-    """The two groups of a joint configuration, which each need a majority, and who
-    counts now (§6).
-    """
+    """Whether the membership is changing, and the two quorums of a joint configuration (§6)."""
     configuration, verb, groups = current_quorums(view)
     names: tuple[QuorumName, ...] = ("old", "new") if configuration.is_joint else ()
     leader = view.latest_leader
+    is_uncommitted = leader is not None and leader.configuration_index > leader.commit_index
     return {
         "groups": [
             quorum_state(name, group, verb) for name, group in zip(names, groups, strict=False)
         ],
-        "changing": configuration.is_joint
-        or (leader is not None and leader.configuration_index > leader.commit_index),
+        "changing": configuration.is_joint or is_uncommitted,
     }
 
 

@@ -51,7 +51,8 @@ class ServerState(TypedDict):
     tally: how many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it
     asks for none.
     timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that
-    the shortest rest is the shortest arc.
+    the server with the least time left has the shortest arc.
+    asking: whether it is collecting pre-votes. uncompacted: whether its log has applied entries.
     """
 
     id: ServerId
@@ -99,7 +100,7 @@ class QuorumState(TypedDict):
 
 
 class MembershipState(TypedDict):
-    """groups: those of a joint configuration; empty otherwise.
+    """The cluster's membership. groups: the quorums of a joint configuration; empty otherwise.
 
     changing: whether a change of membership is in progress.
     """

@@ -16,13 +16,9 @@ class RunTitle(View):
     def view_state(self, frame: Frame) -> RunTitleState:
         if frame.lab.compared_run is None:  # constant, so that nothing is sent
             return {"shown": False, "run": frame.run, "name": "", "at": "", "selected": False}
-        at = f"{frame.view.at_ms:,.0f} ms" + (
-            ""
-            if frame.past
-            else ", its end so far"
-            if frame.can_continue
-            else ", the recording's end"
-        )
+        at = f"{frame.view.at_ms:,.0f} ms"
+        if not frame.past:
+            at += ", its end so far" if frame.can_continue else ", the recording's end"
         chosen = frame.run == frame.lab.selected_run
         return {
             "shown": True,

@@ -34,24 +34,26 @@ class Sessions(View):
     def view_state(self, frame: Frame) -> SessionsState:
         view = frame.view
         leader = view.latest_leader
-        known = self._served if frame.discontinuity == self._discontinuity else []
-        self._served = [*known, *(event for event in frame.events if type(event) is ReadServed)][
-            -MAX_ROWS:
-        ]
-        self._discontinuity = frame.discontinuity
-        waiting = (
-            [pending_read_text(leader, read) for read in islice(leader.reads.values(), MAX_ROWS)]
-            if leader
-            else []
-        )
+        self._remember_served_reads(frame)
+        reads = []
+        if leader:
+            pending = islice(leader.reads.values(), MAX_ROWS)
+            reads = [pending_read_text(leader, read) for read in pending]
+        reads += [served_read_text(event) for event in reversed(self._served)]
         return {
-            "sessions": sessions(view, leader, frame.view.config.session_timeout_ms),
+            "sessions": sessions(view, leader, view.config.session_timeout_ms),
             "more": max(0, len(leader.sessions) - MAX_ROWS) if leader else 0,
-            "reads": (waiting + [served_read_text(event) for event in reversed(self._served)])[
-                :MAX_ROWS
-            ],
+            "reads": reads[:MAX_ROWS],
             "lease": lease(view, leader),
         }
+
+    def _remember_served_reads(self, frame: Frame) -> None:
+        """Keep the latest MAX_ROWS reads that were served since the last jump in time."""
+        if frame.discontinuity != self._discontinuity:
+            self._discontinuity = frame.discontinuity
+            self._served = []
+        self._served += [event for event in frame.events if type(event) is ReadServed]
+        self._served = self._served[-MAX_ROWS:]
 
     def static_svg(self, view: ClusterView) -> str:
         return ""  # too short-lived for a static picture
@@ -61,11 +63,10 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
     """The leader's latest sessions, each with the servers on which it differs."""
     if leader is None:
         return []
-    some = islice(leader.sessions.items(), MAX_SESSIONS_READ)
+    candidates = islice(leader.sessions.items(), MAX_SESSIONS_READ)
+    latest = nlargest(MAX_ROWS, candidates, key=lambda item: (item[1].active_at_ms, item[0]))
     rows: list[SessionState] = []
-    for number, session in nlargest(
-        MAX_ROWS, some, key=lambda item: (item[1].active_at_ms, item[0])
-    ):
+    for number, session in latest:
         others = {
             server.id: server.sessions.get(number)
             for server in view.servers.values()
@@ -90,15 +91,12 @@ def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
         f"{sum(answered(leader, voter, read.round) for voter in voters)} of {len(voters)}"
         for voters in groups
     )
-    behind = (
-        f"; then it must apply index {read.read_index} (now {leader.last_applied})"
-        if leader.last_applied < read.read_index
-        else ""
-    )
+    behind = ""
+    if leader.last_applied < read.read_index:
+        behind = f"; then it must apply index {read.read_index} (now {leader.last_applied})"
     return (
         f"{read.client}'s read {read.sequence_num} waits: {heard} servers have confirmed that "
-        f"{leader.id} still leads, and a majority "
-        f"must{behind}."
+        f"{leader.id} still leads, and a majority must{behind}."
     )
 
 

@@ -1,9 +1,10 @@
-"""The messages and events in a window of a run, for space-time diagrams: a lane for each server and
-client (Lamport 1978).
+"""The contents of a space-time diagram (Lamport 1978): the messages and events in a time window.
+
+Each server and client has a lane. The lab's panel and the plotly figure both draw this scene.
 """
 
 from collections.abc import Iterable
-from typing import cast
+from typing import NamedTuple, cast
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -12,7 +13,6 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import (
     AnyEvent,
-    Event,
     MessageDelivered,
     MessageDropped,
     MessageRescheduled,
@@ -54,6 +54,14 @@ class MessageFlight(Struct, frozen=True):
         return self.ended_at is not None and not self.why_lost
 
 
+class MessageEnd(NamedTuple):
+    """A message's delivery or loss. Its `position` in the trace is None while it is in flight."""
+
+    position: int | None
+    at_ms: float
+    why_lost: str = ""
+
+
 class EventPoint(Struct, frozen=True):
     """An event that is not about a message. position: in the trace."""
 
@@ -83,7 +91,7 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     view = trace.view_after(start)
     hidden = hidden_events(view)
     sent = {number: (BEFORE, event) for number, event in view.messages.items()}
-    ended: dict[int, tuple[int, Event, str]] = {}
+    ended: dict[int, MessageEnd] = {}
     points: list[EventPoint] = []
     for position, event in enumerate(trace[start:end], start):
         if type(event) is MessageSent:
@@ -94,12 +102,10 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
         elif type(event) is MessageRescheduled:  # a message that is held has no end yet
             sent_at, before = sent[event.id]
             sent[event.id] = sent_at, replace(before, deliver_at_ms=min(event.deliver_at_ms, to_ms))
-        elif type(event) is MessageDelivered or type(event) is MessageDropped:
-            ended[event.id] = (
-                position,
-                event,
-                event.reason.value if type(event) is MessageDropped else "",
-            )
+        elif type(event) is MessageDelivered:
+            ended[event.id] = MessageEnd(position, event.at_ms)
+        elif type(event) is MessageDropped:
+            ended[event.id] = MessageEnd(position, event.at_ms, event.reason.value)
         elif not isinstance(event, hidden) and len(points) < MAX_EVENT_POINTS:
             places = event_participants(cast("AnyEvent", event))[:1]
             text = event_text(cast("AnyEvent", event), view.known)
@@ -107,29 +113,30 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     flights = tuple(
         flight_of(position, event, ended.get(number)) for number, (position, event) in sent.items()
     )
-    met = {place for flight in flights for place in (flight.source, flight.target)}
-    lanes = (*servers, *sorted(met.difference(servers)))
+    addresses = {place for flight in flights for place in (flight.source, flight.target)}
+    lanes = (*servers, *sorted(addresses.difference(servers)))
     return Scene(
         from_ms, to_ms, lanes, flights, tuple(point for point in points if point.place in lanes)
     )
 
 
-def flight_of(sent_at: int, sent: MessageSent, end: tuple[int, Event, str] | None) -> MessageFlight:
-    """The message with its end: position in the trace, event, and why it was lost; None while it is
-    in flight.
-    """
-    ended_at, end_ms, why_lost = (
-        (end[0], end[1].at_ms, end[2]) if end else (None, sent.deliver_at_ms, "")
-    )
+def flight_of(sent_at: int, sent: MessageSent, end: MessageEnd | None) -> MessageFlight:
+    """The flight of a message. Without an `end`, it lasts until the message is due."""
+    if end is None:
+        end = MessageEnd(None, sent.deliver_at_ms)
+    way = 1.0
+    if end.why_lost:
+        delay_ms = sent.deliver_at_ms - sent.at_ms
+        way = (end.at_ms - sent.at_ms) / (delay_ms or 1.0)
     return MessageFlight(
         id=sent.id,
         source=sent.source,
         target=sent.target,
         sent_ms=sent.at_ms,
-        end_ms=end_ms,
+        end_ms=end.at_ms,
         sent_at=sent_at,
-        ended_at=ended_at,
-        why_lost=why_lost,
-        way=(end_ms - sent.at_ms) / ((sent.deliver_at_ms - sent.at_ms) or 1.0) if why_lost else 1.0,
+        ended_at=end.position,
+        why_lost=end.why_lost,
+        way=way,
         text=f"{sent.source} → {sent.target}: {message_text(sent.message)}",
     )

@@ -1,6 +1,4 @@
-"""The space-time panel: the latest messages and events around the moment shown, in a lane for each
-server (Lamport 1978).
-"""
+"""The space-time panel: messages and events around the moment shown, in a lane for each server."""
 
 from itertools import groupby
 
@@ -52,16 +50,13 @@ class SpaceTimePanel(View):
 
 
 def span_for(trace: Trace, now_ms: float) -> float:
-    """The longest of the spans that has at most MAX_EVENTS events up to now; the shortest one if
-    none has.
-    """
+    """The longest of SPANS_MS with at most MAX_EVENTS events up to now, or else the shortest."""
     position = trace.position_at(now_ms)
-    spans = (
-        span
-        for span in SPANS_MS
-        if position - trace.position_at(max(0.0, now_ms - SHARE_BEFORE * span)) <= MAX_EVENTS
-    )
-    return next(spans, SPANS_MS[-1])
+    for span_ms in SPANS_MS:
+        from_ms = max(0.0, now_ms - SHARE_BEFORE * span_ms)
+        if position - trace.position_at(from_ms) <= MAX_EVENTS:
+            return span_ms
+    return SPANS_MS[-1]
 
 
 def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
@@ -71,11 +66,9 @@ def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
     if flight.ended_at is None and flight.id in view.messages:
         end_ms = view.messages[flight.id].deliver_at_ms
         if flight.id in view.held_ms:
-            held_ms = view.held_ms[flight.id]
-            end_ms, way = (
-                held_ms,
-                min(1.0, (held_ms - flight.sent_ms) / ((end_ms - flight.sent_ms) or 1.0)),
-            )
+            delay_ms = end_ms - flight.sent_ms
+            end_ms = view.held_ms[flight.id]
+            way = min(1.0, (end_ms - flight.sent_ms) / (delay_ms or 1.0))
     return {
         "id": flight.id,
         "source": flight.source,

@@ -32,7 +32,7 @@ def status_state(frame: Frame) -> StatusState:
     fork = frame.lab.fork_progress
     status = cluster_status(frame.view)
     finding = finding_text(frame.check_report, frame.lab.notice)
-    # the line may stand above the other run
+    # With two runs side by side, the line must say which one it describes.
     whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
     return {
         "notice": frame.lab.notice,
@@ -47,9 +47,7 @@ def status_state(frame: Frame) -> StatusState:
 
 
 def finding_text(checked: CheckReport, notice: str) -> str:
-    """What the checks have found up to this moment, briefly; the panel of the checks has the
-    evidence. A violation that the notice states is not repeated.
-    """
+    """A short sentence on what the checks have found so far, unless `notice` already says it."""
     broken = [
         visible.violation.property
         for visible in checked.visible_violations
@@ -57,10 +55,8 @@ def finding_text(checked: CheckReport, notice: str) -> str:
     ]
     if any(f"{name} is violated" in notice for name in broken):
         return ""
+    if len(broken) == 1:
+        return f"{broken[0]} is violated. "
     if broken:
-        return (
-            f"{broken[0]} is violated. "
-            if len(broken) == 1
-            else f"{len(broken)} properties are violated. "
-        )
+        return f"{len(broken)} properties are violated. "
     return "The run has not converged. " if checked.overdue else ""

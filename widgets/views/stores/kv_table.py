@@ -86,12 +86,14 @@ def key_column(key: str, keys: StoreKeys, servers: list[ServerView]) -> KeyState
     numbers = {keys.reference.kv_store.get(key): 0}
     cells = [0] * len(servers)
     if keys.differs(key):
-        cells = [
-            numbers.setdefault(it.kv_store.get(key), len(numbers)) if it.alive else 0
-            for it in servers
-        ]
+        for row, server in enumerate(servers):
+            if server.alive:
+                cells[row] = numbers.setdefault(server.kv_store.get(key), len(numbers))
     labels = keys.labels(key)
-    values = [(labels[it], it if key == keys.text else detail(it, numbers)) for it in numbers]
+    is_searched = key == keys.text
+    values = [
+        (labels[value], value if is_searched else detail(value, numbers)) for value in numbers
+    ]
     return {"key": key, "cells": cells, "values": values}
 
 

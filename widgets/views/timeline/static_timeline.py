@@ -1,6 +1,4 @@
-"""Paints a timeline as a static SVG, for where no browser code runs: a saved notebook, GitHub, a
-printed page.
-"""
+"""The timeline as a static SVG, for where no script runs: a saved notebook, GitHub, or print."""
 
 from collections.abc import Iterator
 from html import escape
@@ -66,10 +64,9 @@ class StaticTimeline:
 
     def _point(self, point: Point) -> str:
         place = f'transform="translate({self._x(point.at_ms):.1f} {point.y:g})"'
-        return (
-            f"<path {place} "
-            f'd="{GLYPHS[point.glyph]}"{attributes(paint(point.look))}><title>{escape(point.title)}</title></path>'
-        )
+        look = attributes(paint(point.look))
+        title = f"<title>{escape(point.title)}</title>"
+        return f'<path {place} d="{GLYPHS[point.glyph]}"{look}>{title}</path>'
 
     def _ticks(self, y: float) -> Iterator[str]:
         for number in range(TICKS):

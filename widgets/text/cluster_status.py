@@ -1,6 +1,4 @@
-"""The state of a cluster in a sentence or two: who leads, whom the leader reaches, and whether
-anything can be committed.
-"""
+"""A cluster's state in a sentence or two: who leads, who follows, and whether it can commit."""
 
 from collections.abc import Iterable
 from typing import Literal, TypeAlias
@@ -39,8 +37,9 @@ Tone: TypeAlias = Literal["calm", "notable", "alarm"]
 class ClusterStatus(Struct, frozen=True):
     """The cluster's status in words.
 
-    tone: an alarm if nothing can be committed until a fault is repaired. unclear: whether the lab
-    offers an explanation.
+    Attributes:
+        tone: An alarm if nothing can be committed until a fault is repaired.
+        unclear: Whether the lab offers an explanation.
     """
 
     text: str
@@ -51,40 +50,35 @@ class ClusterStatus(Struct, frozen=True):
 def cluster_status(view: ClusterView) -> ClusterStatus:
     leaders = sorted(view.leaders, key=lambda server: -server.current_term)
     blocked = why_no_quorum(view)
+    if not leaders and blocked:
+        text = f"No leader {_is_possible_text(view)}: {blocked}."
+        return ClusterStatus(text, "alarm", unclear=True)
     if not leaders:
-        text = (
-            f"No leader {_is_possible_text(view)}: {blocked}."
-            if blocked
-            else f"No leader yet. {election_text(view)}".rstrip()
-        )
-        return ClusterStatus(text, "alarm" if blocked else "calm", unclear=True)
+        return ClusterStatus(f"No leader yet. {election_text(view)}".rstrip(), unclear=True)
     able = [leader for leader in leaders if can_commit(view, leader)]
     text = rivals_text(view, leaders, able) if len(leaders) > 1 else leader_text(view, leaders[0])
     is_transfer = leaders[0].transfer is not None
-    tone: Tone = (
-        "alarm"
-        if blocked
-        else "notable"
-        if len(leaders) > 1 or not (able or is_transfer)
-        else "calm"
-    )
+    tone: Tone = "calm"
+    if blocked:
+        tone = "alarm"
+    elif len(leaders) > 1 or not (able or is_transfer):
+        tone = "notable"
     return ClusterStatus(text, tone, unclear=not able)
 
 
 def chances(view: ClusterView) -> dict[ServerId, bool]:
     """Whether each running voter that does not lead can win the next election.
 
-    Empty if that says nothing: all of them can, or none, or the lab makes no claim.
+    Empty if a leader can commit, if all or none of them can win, or if that is unknown.
     """
     if any(can_commit(view, leader) for leader in view.leaders):
         return {}
     winners = can_win(view) or ()
-    found = {
-        server.id: server.id in winners
-        for server in view.servers.values()
-        if is_running(server) and server.role is not Role.LEADER
-        if server.id in winners or server.id in view.configuration.all_voters
-    }
+    found = {}
+    for server in view.servers.values():
+        is_voter = server.id in winners or server.id in view.configuration.all_voters
+        if is_voter and is_running(server) and server.role is not Role.LEADER:
+            found[server.id] = server.id in winners
     return found if set(found.values()) == {True, False} else {}
 
 
@@ -97,12 +91,10 @@ def why_no_quorum(view: ClusterView) -> str:
     if somebody_can_win(view):
         return ""
     if not is_quorum(configuration, running):
+        if not running:
+            return "no server is running"
         verb = "is" if len(running) == 1 else "are"
-        return (
-            f"only {tally(quorums(configuration, running))} servers {verb} running"
-            if running
-            else "no server is running"
-        )
+        return f"only {tally(quorums(configuration, running))} servers {verb} running"
     if not any(
         is_quorum(configuration, reachable_voters(view, view.servers[name], configuration))
         for name in running
@@ -190,13 +182,12 @@ def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
     count = len(followers.intersection(others))
     if not count:
         return "No other server follows it"
-    return f"{count} of the {len(others)} other servers follow{'s' * (count == 1)} it"
+    verb = "follows" if count == 1 else "follow"
+    return f"{count} of the {len(others)} other servers {verb} it"
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
-    """A leader that can't commit, and who may replace it or still follows it without being able to
-    answer.
-    """
+    """A leader that can't commit, and who may replace it or still follows it."""
     leads = f"{leader.id} leads term {leader.current_term}"
     reached = [
         name for name in reachable_voters(view, leader, leader.configuration) if name != leader.id
@@ -224,8 +215,9 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
 
 
 def _absent_text(view: ClusterView, leader: ServerView, following: Iterable[ServerId]) -> str:
-    """Why the others do not follow: "; S1 is crashed, S4 and S5 are cut off"; "" if they just have
-    not heard from the leader yet.
+    """Why the other voters do not follow, such as "; S1 is crashed, S4 and S5 are cut off".
+
+    The result is "" if they just have not heard from the leader yet.
     """
     absent = [
         view.servers[name] for name in leader.configuration.all_voters if name not in following
@@ -284,6 +276,9 @@ def election_text(view: ClusterView) -> str:
 def _next_timeout_text(view: ClusterView) -> str:
     """When the next election starts. The ring shows whose timer it is, and the labs ask for it."""
     first = first_election_timeout(view)
-    if first and first[0] - view.at_ms > SLOW_TIMER_MS:
+    if not first:
+        return ""
+    timeout_at_ms = first[0]
+    if timeout_at_ms - view.at_ms > SLOW_TIMER_MS:
         return "Timers are very slow here: time out a server to start an election."
-    return f"The first election timer runs out at {first[0]:,.0f} ms." if first else ""
+    return f"The first election timer runs out at {timeout_at_ms:,.0f} ms."

@@ -23,15 +23,12 @@ from widgets.text.reasons import reason_suffix
 
 
 def configuration_label(configuration: Configuration) -> str:
-    """A configuration by the numbers of the servers: the voters, or the old and the new ones, and
-    after a plus the learners.
-    """
+    """A configuration in short: "voters 1–3+4" with S4 as a learner, or "1–3→2–4" if joint."""
     voters = server_numbers(configuration.voters)
-    voters = (
-        f"{voters}→{server_numbers(configuration.next_voters)}"
-        if configuration.is_joint
-        else f"voters {voters}"
-    )
+    if configuration.is_joint:
+        voters = f"{voters}→{server_numbers(configuration.next_voters)}"
+    else:
+        voters = f"voters {voters}"
     learners = server_numbers((*configuration.learners, *configuration.learners_next))
     return f"{voters}+{learners}" if learners else voters
 
@@ -60,7 +57,7 @@ def command_text(
 ) -> str:
     """A command as a person types it, with at most `limit` characters of each key and value.
 
-    What tells these from each other, and from those of the `others`, stays visible.
+    Shortening keeps the parts in which they differ from each other and from those of `others`.
 
     >>> command_text(Set("city", "New York")), command_text(Cas("x", "0", "123456789"), 5)
     ('SET city "New York"', 'CAS x 0 123…9')
@@ -134,11 +131,10 @@ def value_text(value: str | None, others: Iterable[str | None] = ()) -> str:
 def entry_text(entry: Entry) -> str:
     whose = f", {entry.client_id}'s command {entry.sequence_num}" if entry.client_id else ""
     command = entry.command
-    what = (
-        f"configuration: {describe_configuration(command)}"
-        if isinstance(command, Configuration)
-        else command_text(command, LONGEST_DETAIL)
-    )
+    if isinstance(command, Configuration):
+        what = f"configuration: {describe_configuration(command)}"
+    else:
+        what = command_text(command, LONGEST_DETAIL)
     if not entry.term:  # of an opaque node
         return "an entry without a command — its term is unknown"
     return f"{what} — term {entry.term}{whose}"
@@ -199,7 +195,9 @@ def action_text(action: actions.Action) -> str:
             )
             return f"set election timers: {times}"
         case actions.SetLink():
-            verb = "cut" if action.up is False else "restore" if action.up is True else "change"
+            verb = "change"
+            if isinstance(action.up, bool):
+                verb = "restore" if action.up else "cut"
             return f"{verb} link {action.source} → {action.target}"
         case actions.DelayMessage():
             return f"delay a message by {action.by_ms:g} ms"
@@ -210,10 +208,8 @@ def action_text(action: actions.Action) -> str:
         case actions.SetConfig():
             return f"change the timing: {timing_text(action)}"
         case actions.ChangeMembership():
-            return (
-                "change the membership: "
-                f"{describe_configuration(Configuration(action.voters, learners=action.learners))}"
-            )
+            configuration = Configuration(action.voters, learners=action.learners)
+            return f"change the membership: {describe_configuration(configuration)}"
         case actions.TransferLeadership():
             return f"transfer leadership to {action.target}"
         case actions.Crash(power_loss=False):
@@ -232,9 +228,8 @@ def action_text(action: actions.Action) -> str:
         case actions.SetClockRate():
             return f"set the clock of {action.server} to {action.rate:g}×"
         case _:
-            return (
-                f"{ACTION_VERBS.get(type(action), type(action).__name__.lower())} {action.server}"
-            )
+            verb = ACTION_VERBS.get(type(action), type(action).__name__.lower())
+            return f"{verb} {action.server}"
 
 
 def done_text(action: actions.Action) -> str:
@@ -271,7 +266,7 @@ PARTICIPLES: dict[type, str] = {
     actions.CreateServer: "created",
     actions.TakeSnapshot: "took a snapshot",
 }
-"""For actions on one server, whose name comes first when the action has been taken."""
+"""The past tense of actions on one server, as in "S1 crashed"."""
 
 ACTION_VERBS: dict[type, str] = {
     actions.TimeOut: "time out",

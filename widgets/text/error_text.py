@@ -10,9 +10,7 @@ LOG = logging.getLogger(__name__)
 
 
 def log_unexpected(error: Exception) -> None:
-    """Log the traceback of an error that this project did not raise on purpose, since the status
-    line has no room for it.
-    """
+    """Log the traceback of an unexpected error, since the status line has no room for it."""
     if not isinstance(error, RaftLabError):
         LOG.error("the lab continues after %s", type(error).__name__, exc_info=error)
 
@@ -22,11 +20,10 @@ def error_text(error: Exception) -> str:
     if isinstance(error, RaftLabError):
         return str(error)
     frames = traceback.extract_tb(error.__traceback__)
-    where = (
-        f" (in {frames[-1].name}, line {frames[-1].lineno} of {frames[-1].filename})"
-        if frames
-        else ""
-    )
+    where = ""
+    if frames:
+        innermost = frames[-1]
+        where = f" (in {innermost.name}, line {innermost.lineno} of {innermost.filename})"
     return ", ".join([f"{type(error).__name__}: {error}{where}", *getattr(error, "__notes__", ())])
 
 

@@ -47,12 +47,13 @@ def applied(event: events.Applied) -> str:
 
 
 def synced(event: events.Synced) -> str:
-    log = f"its log up to entry {event.last_index}" if event.last_index else ""
-    vote = f"its vote for {event.voted_for} in term {event.current_term}" if event.voted_for else ""
-    return (
-        f"{event.server} stored "
-        f"{' and '.join(filter(None, (log, vote))) or f'term {event.current_term}'} on disk"
-    )
+    parts = []
+    if event.last_index:
+        parts.append(f"its log up to entry {event.last_index}")
+    if event.voted_for:
+        parts.append(f"its vote for {event.voted_for} in term {event.current_term}")
+    what = " and ".join(parts) or f"term {event.current_term}"
+    return f"{event.server} stored {what} on disk"
 
 
 def message_dropped(event: events.MessageDropped) -> str:
@@ -75,7 +76,7 @@ def link_changed(event: events.LinkChanged) -> str:
     return f"link {event.source} → {event.target}: {', '.join(faults)}, {span(link.delay_ms)}"
 
 
-def role_in_cluster(event: events.ConfigurationChanged) -> str:
+def configuration_changed(event: events.ConfigurationChanged) -> str:
     if not event.configuration.members:
         return f"{event.server} belongs to no cluster yet"
     if not event.index:
@@ -87,6 +88,12 @@ def role_in_cluster(event: events.ConfigurationChanged) -> str:
         f"{event.server} uses the configuration of entry {event.index}: "
         f"{describe_configuration(event.configuration)}"
     )
+
+
+def membership_change_ended(event: events.MembershipChangeEnded) -> str:
+    if event.why:
+        return f"{event.server} abandoned the membership change: {event.why}"
+    return f"{event.server} completed the membership change"
 
 
 def vote_denied(event: events.VoteDenied) -> str:
@@ -206,15 +213,8 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
             f"{e.lease_until_ms:,.0f} ms"
         ),
     ),
-    events.ConfigurationChanged: ("membership", role_in_cluster),
-    events.MembershipChangeEnded: (
-        "membership",
-        lambda e: (
-            f"{e.server} abandoned the membership change: {e.why}"
-            if e.why
-            else f"{e.server} completed the membership change"
-        ),
-    ),
+    events.ConfigurationChanged: ("membership", configuration_changed),
+    events.MembershipChangeEnded: ("membership", membership_change_ended),
     events.TransferStarted: (
         "elections",
         lambda e: (
@@ -321,10 +321,9 @@ def event_text(event: AnyEvent, known: Facts = Facts.ALL) -> str:
 
 
 def event_kind(event: AnyEvent) -> str:
-    """The kind, by which the event feed filters: messages, elections, log, membership, clients,
-    faults or printed.
-    """
-    return EVENT_TEXTS[type(event)][0]
+    """The kind by which the event feed filters, such as "messages" or "elections"."""
+    kind, _ = EVENT_TEXTS[type(event)]
+    return kind
 
 
 def event_participants(event: AnyEvent) -> list[str]:

@@ -9,7 +9,7 @@ CUT = "cut"
 
 
 def link_fault_texts(link: Link, healthy: Link) -> list[str]:
-    """What is different from a healthy link in one direction of this one."""
+    """How one direction of a link differs from a healthy one, such as ["cut", "10 % lost"]."""
     faults = [] if link.up else [CUT]
     for share, usual, word in (
         (link.loss, healthy.loss, "lost"),
@@ -38,4 +38,8 @@ def disk_fault_texts(disk: DiskState | None, healthy_sync_ms: float) -> list[str
         faults.append(
             f"holds {counted(disk.capacity_bytes, 'byte')}" if disk.capacity_bytes else "full"
         )
-    return faults + ["loses writes"] * disk.loses_writes + ["can't be read"] * disk.reads_fail
+    if disk.loses_writes:
+        faults.append("loses writes")
+    if disk.reads_fail:
+        faults.append("can't be read")
+    return faults

@@ -1,8 +1,8 @@
-"""Shortened text and ranges."""
+"""Helpers that shorten text to fit its place on the screen, and that format ranges of time."""
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
-from itertools import chain, takewhile
+from itertools import takewhile
 from unicodedata import east_asian_width
 
 LONGEST = 200
@@ -10,7 +10,7 @@ LONGEST_DETAIL = 1_000
 """The maximum length of a value that is shown after a click."""
 
 SIGNS = "+=", "→"
-"""Without these, a log entry would mean something else."""
+"""`shorten` keeps these first, since without them a log entry would look like a SET."""
 
 WORD = 8
 """How far the word around a difference is kept, in characters to each side."""
@@ -38,50 +38,66 @@ def shorten(text: str, limit: int = LONGEST, others: Iterable[str] = ()) -> str:
     """
     if len(text) <= limit:
         return text
+    # The positions that stay. The two outside the text let its ends be treated like any other gap.
     kept = {-1, len(text)}
-    length = 1
+    length = 1  # at first, the result is one ellipsis
     for place in _by_importance(text, others):
         if place in kept:
             continue
-        # a character splits a gap, narrows it or closes it
-        length += 2 - (place - 1 in kept) - (place + 1 in kept)
+        # Keeping a character splits a gap (+2), narrows it (+1) or replaces its ellipsis (+0).
+        kept_neighbours = (place - 1 in kept) + (place + 1 in kept)
+        length += 2 - kept_neighbours
         if length > limit:
             break
         kept.add(place)
-    parts = ("…" * (place - 1 not in kept) + text[place : place + 1] for place in sorted(kept)[1:])
-    return "".join(parts)
+    short = ""
+    for place in sorted(kept)[1:]:
+        if place - 1 not in kept:
+            short += "…"
+        short += text[place : place + 1]
+    return short
 
 
 def _by_importance(text: str, others: Iterable[str]) -> Iterator[int]:
-    """The positions in the text, some of them repeatedly."""
+    """The positions in the text, the most important first. Some are repeated."""
     last = len(text) - 1
     for sign in SIGNS:
-        if (start := text.find(sign)) >= 0:
+        start = text.find(sign)
+        if start >= 0:
             yield from range(start, start + len(sign))
     firsts = {min(_first_difference(text, other), last) for other in others if other != text}
     differences = sorted(firsts, reverse=True)  # from the most similar text to the least
     yield from differences
-    for place in filter(None, differences):
+    # Then the word around each difference, unless the difference is at the very beginning.
+    for place in differences:
+        if place == 0:
+            continue
         after = range(place + 1, min(place + WORD, last) + 1)
         before = range(place - 1, max(place - WORD, 0) - 1, -1)
         for side in (after, before):
             yield from takewhile(lambda at: text[at].isalnum(), side)
-    ends = ((last - step, 2 * step + 1, 2 * step + 2) for step in range(last // 2))
-    yield from chain([0], chain.from_iterable(ends))
+    # Then both ends, with two characters from the beginning for each one from the end.
+    yield 0
+    for step in range(last // 2):
+        yield from (last - step, 2 * step + 1, 2 * step + 2)
 
 
 def _first_difference(text: str, other: str) -> int:
+    """The length of the common prefix, found by binary search since values can be long."""
     return bisect_left(range(len(text)), True, key=lambda at: not other.startswith(text[: at + 1]))
 
 
 def text_width(text: str) -> int:
     """The width in characters. East Asian ones count twice."""
-    return sum(1 + (east_asian_width(character) in "WF") for character in text)
+    return sum(2 if east_asian_width(character) in ("W", "F") else 1 for character in text)
 
 
 def fit(text: str, width: int, others: Iterable[str] = ()) -> str:
-    """The text, shortened to about this width. It keeps what tells it from the `others`."""
-    return text and shorten(text, max(1, width * len(text) // text_width(text)), others)
+    """The text, shortened to about this width. It keeps the parts that differ from `others`."""
+    if not text:
+        return ""
+    limit = width * len(text) // text_width(text)
+    return shorten(text, max(1, limit), others)
 
 
 def printable(text: str) -> str:

@@ -84,11 +84,10 @@ def _known_fields(message: Message) -> str:
             )
         case AppendEntries():
             prev = message.prev_log_index
-            after = (
-                f"after entry {prev} of term {message.prev_log_term}"
-                if prev or message.prev_log_term
-                else "from the first entry"
-            )
+            if prev or message.prev_log_term:
+                after = f"after entry {prev} of term {message.prev_log_term}"
+            else:
+                after = "from the first entry"
             return (
                 f"{entries_text(message.entries)}, term {message.term}, {after}, "
                 f"committed up to {message.leader_commit}"
@@ -144,7 +143,9 @@ def fields_text(fields: Mapping[str, object]) -> str:
         f", {_printable(name)} {clip(json.dumps(value, default=repr), LONGEST_VALUE)}"
         for name, value in list(fields.items())[:MOST_FIELDS]
     ]
-    return "".join(texts) + ", …" * (len(fields) > MOST_FIELDS)
+    if len(fields) > MOST_FIELDS:
+        texts.append(", …")
+    return "".join(texts)
 
 
 def _printable(name: str) -> str:
@@ -152,11 +153,9 @@ def _printable(name: str) -> str:
 
 
 def _log_end(message: RequestVote | PreVote) -> str:
-    return (
-        f"last entry {message.last_log_index} of term {message.last_log_term}"
-        if message.last_log_index
-        else "empty log"
-    )
+    if not message.last_log_index:
+        return "empty log"
+    return f"last entry {message.last_log_index} of term {message.last_log_term}"
 
 
 def entries_text(entries: tuple[Entry, ...]) -> str:
@@ -175,11 +174,10 @@ def client_reply(reply: ClientReply) -> str:
             f"answers {'ok' if reply.ok else 'failed'}{reason_suffix(reply.reason)}{value}, "
             f"index {reply.index}"
         )
-    hint = (
-        "the outcome is unknown"
-        if reply.is_unknown
-        else f"ask {reply.leader_id}"
-        if reply.leader_id
-        else "try again later"
-    )
+    if reply.is_unknown:
+        hint = "the outcome is unknown"
+    elif reply.leader_id:
+        hint = f"ask {reply.leader_id}"
+    else:
+        hint = "try again later"
     return f"{reason_text(reply.reason)}: {hint}"

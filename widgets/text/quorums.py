@@ -1,8 +1,10 @@
-"""The majorities that count at the moment, and who makes them up: one group of voters, or two in a
-joint configuration (§6).
+"""Counts of voters in words, such as "3 of 5 support S1: a majority".
+
+A configuration has one group of voters, or two if it is joint (§6). Each needs its own majority.
 """
 
 from collections.abc import Container, Iterable
+from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -14,7 +16,7 @@ from raftcore.vocabulary.quorum import majority
 
 
 class Quorum(Struct, frozen=True):
-    """A group of voters, and those of them that count for what is asked.
+    """A group of voters, and those of them that are counted, such as a candidate's supporters.
 
     >>> Quorum(("S1", "S2", "S3"), ("S1", "S3")).is_met
     True
@@ -41,10 +43,16 @@ class Quorum(Struct, frozen=True):
         """
         if len(self.counted) == len(self.voters) > 1:
             return f"All {len(self.voters)} servers {verb}"
-        return (
-            f"{len(self.counted)} of {len(self.voters)} {verb}: "
-            f"{'a majority' if self.is_met else f'a majority is {self.majority}'}"
-        )
+        verdict = "a majority" if self.is_met else f"a majority is {self.majority}"
+        return f"{len(self.counted)} of {len(self.voters)} {verb}: {verdict}"
+
+
+class CurrentQuorums(NamedTuple):
+    """A configuration's groups of voters, and what the counted ones do, such as "support S1"."""
+
+    configuration: Configuration
+    verb: str
+    groups: list[Quorum]
 
 
 def quorums(configuration: Configuration, counted: Container[ServerId]) -> list[Quorum]:
@@ -69,13 +77,11 @@ def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
     return {leader.id, *view.followers_of(leader).intersection(reached)}
 
 
-def current_quorums(view: ClusterView) -> tuple[Configuration, str, list[Quorum]]:
-    """The configuration of the latest leader (or a candidate, or the cluster); a verb; and
-    the servers of which it is true.
-    """
+def current_quorums(view: ClusterView) -> CurrentQuorums:
+    """Who supports the latest leader; or else who votes for the best candidate; or who runs."""
     leader = view.latest_leader
     if leader:
-        return (
+        return CurrentQuorums(
             leader.configuration,
             f"support {leader.id}",
             quorums(leader.configuration, true_followers(view, leader)),
@@ -85,10 +91,10 @@ def current_quorums(view: ClusterView) -> tuple[Configuration, str, list[Quorum]
     ]
     if candidates:
         best = max(candidates, key=lambda server: (server.current_term, len(server.votes)))
-        return (
+        return CurrentQuorums(
             best.configuration,
             f"vote for {best.id}",
             quorums(best.configuration, {*best.votes, best.id}),
         )
     running = {server.id for server in view.servers.values() if is_running(server)}
-    return view.configuration, "run", quorums(view.configuration, running)
+    return CurrentQuorums(view.configuration, "run", quorums(view.configuration, running))

@@ -4,9 +4,7 @@ from raftcore.checks.explain.timing import round_trip_ms
 from raftcore.vocabulary.config import Config
 
 LEAST_RATIO = 3.0
-"""An election timeout that is shorter than this many round trips leaves little time for
-an election.
-"""
+"""An election timeout shorter than this many round trips leaves little time for an election."""
 
 
 def timing_requirement_text(config: Config) -> tuple[str, bool]:

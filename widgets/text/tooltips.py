@@ -1,6 +1,4 @@
-"""What the views explain in tooltips: one or two sentences each, with the section of the paper or
-the thesis.
-"""
+"""The texts of tooltips: one or two sentences each, with the section of the paper or the thesis."""
 
 from raftcore.vocabulary.basic_types import FollowerState
 from raftcore.vocabulary.commands import ReadMode

@@ -1,9 +1,8 @@
-"""What has just happened, in a sentence or two with the section of the rule.
+"""Narration: what has just happened, in a sentence or two, with the section of the Raft paper.
 
-It is computed from the events and the views around them.
-
-Consequences that belong together are told together: the vote that arrives, the majority, and the
-new leader.
+The events of one simulated time form a `Moment`. `SENTENCES` picks its most important event, and a
+function in one of the other modules describes it. That function also looks at the neighbouring
+events, so that one sentence can cover the vote that arrives, the majority, and the new leader.
 """
 
 from collections.abc import Callable
@@ -102,29 +101,23 @@ def narrate(trace: Trace, position: int) -> Narration:
 def _other_actions_text(moment: Moment) -> str:
     """The other actions at the same time, so that no fault is overlooked."""
     latest = moment.events[0]
-    # links are told together
-    is_link = isinstance(latest, events.Acted) and isinstance(latest.action, SetLink)
+    omitted: tuple[type, ...] = (CreateServer,)
+    if isinstance(latest, events.Acted) and isinstance(latest.action, SetLink):
+        omitted += (SetLink,)  # the main sentence covers all changes of links
     done = [
-        _done_text(action)
-        for action in moment.other_actions
-        if not isinstance(action, (CreateServer, SetLink) if is_link else CreateServer)
+        _done_text(action) for action in moment.other_actions if not isinstance(action, omitted)
     ]
     if not done:
         return ""
-    more = (
-        f", and {counted(len(done) - MAX_ACTIONS, 'more action')}"
-        if len(done) > MAX_ACTIONS
-        else ""
-    )
+    unnamed = len(done) - MAX_ACTIONS
+    more = f", and {counted(unnamed, 'more action')}" if unnamed > 0 else ""
     return f" (At the same time: {', '.join(done[-MAX_ACTIONS:])}{more}.)"
 
 
 def _done_text(action: Action) -> str:
-    return (
-        f"{action.client} asks to {command_text(action.command)}"
-        if isinstance(action, Submit)
-        else done_text(action)
-    )
+    if isinstance(action, Submit):
+        return f"{action.client} asks to {command_text(action.command)}"
+    return done_text(action)
 
 
 def _narrate_moment(moment: Moment) -> Narration | None:

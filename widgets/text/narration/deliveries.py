@@ -1,6 +1,4 @@
-"""Messages in sentences: those that arrive and change nothing else worth telling, and those that
-are lost.
-"""
+"""Sentences for messages that are sent, lost, or delivered without a more notable effect."""
 
 from math import inf
 
@@ -54,21 +52,18 @@ SECTIONS: dict[type[Message], str] = {
 
 def section(message: Message) -> str:
     """The section that describes this message; heartbeats belong to elections."""
-    return (
-        "§5.2"
-        if isinstance(message, AppendEntries) and not message.entries
-        else SECTIONS[type(message)]
-    )
+    if isinstance(message, AppendEntries) and not message.entries:
+        return "§5.2"
+    return SECTIONS[type(message)]
 
 
 def delivered(event: events.MessageDelivered, context: EventContext) -> Narration:
     target = context.before.servers.get(event.target)
-    is_waiting = target is not None and target.paused
-    text = (
-        f"{event.source}'s {message_name(event.message)} waits at {event.target}, which is paused."
-        if is_waiting
-        else _arrival(event, context)
-    )
+    if target is not None and target.paused:
+        name = message_name(event.message)
+        text = f"{event.source}'s {name} waits at {event.target}, which is paused."
+    else:
+        text = _arrival(event, context)
     return Narration(
         f"{text} {section(event.message)}".rstrip(), (event.target, event.source), event.id
     )
@@ -109,14 +104,8 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
     if context.server(leader).node:  # what it concludes is unknown
         refuses = isinstance(reply, AppendEntriesReply) and not reply.success
         return f"{follower}'s {'refusal' if refuses else 'reply'} reaches {leader}."
-    progress = next(
-        (
-            change
-            for change in context.later(events.ProgressChanged, leader)
-            if change.follower == follower
-        ),
-        None,
-    )
+    changes = context.later(events.ProgressChanged, leader)
+    progress = next((change for change in changes if change.follower == follower), None)
     match reply:
         case AppendEntriesReply(success=True, match_index=match) if progress:
             return f"{leader} learns that {follower}'s log matches its own up to entry {match}."
@@ -144,17 +133,13 @@ def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted
     target = event.target
     what = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
     if not granted:
-        return (
-            f"{target} learns that {source} "
-            f"{'would not vote' if what == 'pre-vote' else 'has not voted'} for it."
-        )
+        verb = "would not vote" if what == "pre-vote" else "has not voted"
+        return f"{target} learns that {source} {verb} for it."
     leads = target in context.before.servers and context.server(target).role is Role.LEADER
     if not leads and context.server(target).node:
         return f"{source}'s {what} reaches {target}."
-    return (
-        f"{source}'s {what} reaches {target}, which "
-        f"{'already leads' if leads else 'no longer counts it'}."
-    )
+    why_unused = "already leads" if leads else "no longer counts it"
+    return f"{source}'s {what} reaches {target}, which {why_unused}."
 
 
 def _grants_pre_vote(context: EventContext, voter: str) -> bool:
@@ -163,7 +148,7 @@ def _grants_pre_vote(context: EventContext, voter: str) -> bool:
 
 
 def _request_arrival(event: events.MessageDelivered, context: EventContext) -> str:
-    """A server answers a client at once only to refuse; only a leader carries out commands (§8)."""
+    """A client's request arrives. A server that does not lead redirects the client (§8)."""
     client = event.source
     server = event.target
     for sent in context.later(events.MessageSent, server):
@@ -173,10 +158,8 @@ def _request_arrival(event: events.MessageDelivered, context: EventContext) -> s
             and isinstance(reply, ClientReply)
             and reply.reason is Reason.NOT_LEADER
         ):
-            return (
-                f"{server} does not lead, and tells {client} "
-                f"{f'to ask {reply.leader_id}' if reply.leader_id else 'to try again'}."
-            )
+            advice = f"ask {reply.leader_id}" if reply.leader_id else "try again"
+            return f"{server} does not lead, and tells {client} to {advice}."
     return f"{client}'s request reaches {server}."
 
 
@@ -185,11 +168,9 @@ def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
     server = event.source
     client = event.target
     if reply.is_answer:
-        return (
-            f"{client} has a session now."
-            if reply.sequence_num < 0
-            else f"{server}'s reply reaches {client}, which already has its result."
-        )
+        if reply.sequence_num < 0:
+            return f"{client} has a session now."
+        return f"{server}'s reply reaches {client}, which already has its result."
     if reply.leader_id:
         return f"{client} learns from {server} that {reply.leader_id} leads."
     if reply.reason is Reason.NOT_LEADER:
@@ -214,7 +195,7 @@ def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
 
 
 def sent(event: events.MessageSent, context: EventContext) -> Narration:
-    """A server or client sends something of its own accord, such as a leader its heartbeats."""
+    """A server or client sends a message unprompted, such as a leader's heartbeat."""
     if isinstance(event.message, AppendEntries) and not event.message.entries:
         return Narration(
             f"{event.source} sends heartbeats, so that no other server starts an election. §5.2",

@@ -4,7 +4,7 @@ from raftcore.checks.explain.node_reasons import why_node_refused
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.basic_types import Address, Role, ServerId
+from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.messages import RequestVote
 from raftcore.vocabulary.reasons import Reason
@@ -18,13 +18,9 @@ def leader_elected(event: events.RoleChanged, context: EventContext) -> Narratio
     vote = context.earlier(events.VoteCounted, event.server)
     leads = f"{event.server} leads term {event.term}. §5.2"
     if vote is None or vote.pre_vote or vote.voter == event.server:
-        is_alone = winner.configuration.all_voters == (event.server,)
-        return Narration(
-            f"{event.server} is the only voter and needs no other vote. {leads}"
-            if is_alone
-            else leads,
-            (event.server,),
-        )
+        if winner.configuration.all_voters == (event.server,):
+            leads = f"{event.server} is the only voter and needs no other vote. {leads}"
+        return Narration(leads, (event.server,))
     votes = count_text(winner.configuration, winner.votes)
     return Narration(
         f"{vote.voter}'s vote reaches {event.server}: {votes}. {leads}", (event.server, vote.voter)
@@ -38,8 +34,7 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
     if leader.role is not Role.LEADER or event.role is Role.LEADER:
         return None
     if event.term > leader.current_term:
-        source, text = _later_term(event, cause)
-        return Narration(f"{text} and steps down. §5.1", (name, *source), cause.id if cause else 0)
+        return _later_term(event, cause, consequence=" and steps down")
     if name not in leader.configuration.all_voters:
         return Narration(f"{name} is no longer a voter and steps down. §6", (name,))
     if leader.node:
@@ -53,17 +48,17 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
 
 
 def _later_term(
-    event: events.RoleChanged, cause: events.MessageDelivered | None
-) -> tuple[tuple[Address, ...], str]:
-    """From whom a server has learned of a later term, and the beginning of a sentence.
+    event: events.RoleChanged, cause: events.MessageDelivered | None, consequence: str = ""
+) -> Narration:
+    """A server learns of a later term.
 
-    The message may have waited, as for a disk.
+    There is no `cause` if the message arrived earlier and had to wait, for example for the disk.
     """
+    name = event.server
+    ending = f"of the later term {event.term}{consequence}. §5.1"
     if cause is None:
-        return (), f"{event.server} learns of the later term {event.term}"
-    return (
-        cause.source,
-    ), f"{event.server} learns from {cause.source} of the later term {event.term}"
+        return Narration(f"{name} learns {ending}", (name,))
+    return Narration(f"{name} learns from {cause.source} {ending}", (name, cause.source), cause.id)
 
 
 def election_started(event: events.RoleChanged, context: EventContext) -> Narration | None:
@@ -73,15 +68,14 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
     vote = context.earlier(events.VoteCounted, event.server)
     cause = context.delivery(event.server)
     becomes = f"becomes a candidate in term {event.term}. §5.2"
-    giver = (
-        cause.source
-        if cause and isinstance(cause.message, TimeoutNow)
-        else _waiting_transfer(name, context)
-    )
-    if giver:
+    if cause and isinstance(cause.message, TimeoutNow):
+        old_leader = cause.source
+    else:
+        old_leader = _waiting_transfer(name, context)
+    if old_leader:
         return Narration(
-            f"{giver} transfers its leadership: {name} {becomes}",
-            (name, giver),
+            f"{old_leader} transfers its leadership: {name} {becomes}",
+            (name, old_leader),
             cause.id if cause else 0,
         )
     if vote is not None and vote.pre_vote and vote.voter != name:
@@ -107,12 +101,8 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
 def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
     """Whether all these servers are known to have timed out. A node may not report it."""
     before = context.moment.trace.view_after(context.moment.first)
-    return all(
-        not server.node
-        or (server.timer_ms is not None and server.timer_ms[1] <= context.after.at_ms)
-        for server in before.servers.values()
-        if server.id in names
-    )
+    nodes = [server for server in before.servers.values() if server.id in names and server.node]
+    return all(node.timer_ms and node.timer_ms[1] <= context.after.at_ms for node in nodes)
 
 
 def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
@@ -120,14 +110,11 @@ def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
     timer_ms = context.server(name).timer_ms
     now_ms = context.after.at_ms
     is_early = timer_ms is not None and timer_ms[1] > now_ms
-    return next(
-        (
-            leader.id
-            for leader in context.before.leaders
-            if is_early and leader.transfer and leader.transfer.target == name
-        ),
-        "",
-    )
+    if is_early:
+        for leader in context.before.leaders:
+            if leader.transfer and leader.transfer.target == name:
+                return leader.id
+    return ""
 
 
 def timeouts_over(names: tuple[ServerId, ...]) -> str:
@@ -205,11 +192,10 @@ def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narra
 
 def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
     what = "a pre-vote" if event.pre_vote else "its vote"
-    text = (
-        why_node_refused(context.moment.trace, context.position)
-        if event.reason is Reason.UNKNOWN
-        else f"{event.server} refuses {event.candidate} {what}: {_why_refused(event, context)}"
-    )
+    if event.reason is Reason.UNKNOWN:
+        text = why_node_refused(context.moment.trace, context.position)
+    else:
+        text = f"{event.server} refuses {event.candidate} {what}: {_why_refused(event, context)}"
     cause = context.delivery(event.server)
     return Narration(text, (event.server, event.candidate), cause.id if cause else 0)
 
@@ -267,11 +253,10 @@ def transfer_started(event: events.TransferStarted, context: EventContext) -> Na
 
 
 def transfer_ended(event: events.TransferEnded, context: EventContext) -> Narration:
-    how = (
-        f"is complete: {event.target} leads now"
-        if event.done
-        else f"has failed: {event.target} did not become leader"
-    )
+    if event.done:
+        how = f"is complete: {event.target} leads now"
+    else:
+        how = f"has failed: {event.target} did not become leader"
     return Narration(
         f"{event.server}'s transfer of leadership {how}. Thesis 3.10", (event.server, event.target)
     )
@@ -291,6 +276,5 @@ def term_entered(event: events.RoleChanged, context: EventContext) -> Narration:
     name = event.server
     cause = context.delivery(event.server)
     if event.term > context.server(name).current_term:
-        source, text = _later_term(event, cause)
-        return Narration(f"{text}. §5.1", (name, *source), cause.id if cause else 0)
+        return _later_term(event, cause)
     return Narration(f"{name} is a follower in term {event.term}. §5.1", (name,))

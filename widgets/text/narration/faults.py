@@ -1,4 +1,4 @@
-"""Crashes, restarts, and what a person, a scenario or a random run does, in sentences."""
+"""Sentences for crashes, restarts, and the actions of a user, a scenario or a random run."""
 
 from collections.abc import Callable
 from typing import Any
@@ -15,11 +15,9 @@ from widgets.text.narration.moment import EventContext, Narration, entries_text
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
     server = context.server(event.server)
-    who = (
-        f"{event.server}, the leader of term {server.current_term},"
-        if server.role is Role.LEADER
-        else event.server
-    )
+    who = event.server
+    if server.role is Role.LEADER:
+        who += f", the leader of term {server.current_term},"
     if not event.power_loss:
         kept = "keeps everything that was written"
     elif server.disk and server.disk.loses_writes:
@@ -111,13 +109,12 @@ def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
             (action.source, action.target),
         )
     faults = ", ".join(link_fault_texts(changed[-1].link, context.after.config.healthy_link))
-    state = (
-        "is cut"
-        if faults == CUT
-        else f"has changed: {faults}"
-        if faults
-        else "works like the others again"
-    )
+    if faults == CUT:
+        state = "is cut"
+    elif faults:
+        state = f"has changed: {faults}"
+    else:
+        state = "works like the others again"
     return Narration(
         f"The link from {action.source} to {action.target} {state}. §5.5",
         (action.source, action.target),
@@ -130,21 +127,22 @@ def _links_changed(
     """Several directions at once: both of one link, or a shape of the network."""
     ends = (action.source, action.target)
     changed = {ends, *((other.source, other.target) for other in others)}
-    cut = sum(pair in context.after.links and not context.after.links[pair].up for pair in changed)
-    if changed == {ends, ends[::-1]} and cut != 1:
-        links = context.after.links
+    links = [context.after.links[pair] for pair in changed if pair in context.after.links]
+    cut = sum(not link.up for link in links)
+    is_one_link = changed == {ends, (action.target, action.source)}
+    if is_one_link and cut != 1:
         healthy = context.after.config.healthy_link
-        is_faulty = any(
-            pair in links and link_fault_texts(links[pair], healthy) for pair in changed
-        )
-        state = "is cut" if cut else "has changed" if is_faulty else "works again"
+        if cut:
+            state = "is cut"
+        elif any(link_fault_texts(link, healthy) for link in links):
+            state = "has changed"
+        else:
+            state = "works again"
         return Narration(
             f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends
         )
-    if all(
-        pair in context.after.links and context.after.links[pair].delay_ms == WAIT_MS
-        for pair in changed
-    ):
+    waiting = sum(link.delay_ms == WAIT_MS for link in links)
+    if waiting == len(changed):
         senders = " and ".join(sorted({source for source, _ in changed}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")
     return Narration(
@@ -268,5 +266,5 @@ ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {
 }
 """Sentences about actions without other notable consequences.
 
-The others are told in the words of their button.
+`acted` has a fallback for the actions that are not listed.
 """

@@ -1,6 +1,4 @@
-"""What a sentence of the narration is made from: the events of one simulated time, and the views
-around them.
-"""
+"""The input of narration: the events of one simulated time, and the views before and after them."""
 
 from collections.abc import Callable, Container
 from functools import cached_property
@@ -25,8 +23,10 @@ MAX_EVENTS = 1_000
 class Narration(Struct, frozen=True):
     """A sentence or two, with the section of the rule, and what they are about.
 
-    servers: servers and clients. message: its id, 0 if there is none. entry: the index of a log
-    entry at `servers[0]`, 0 if there is none.
+    Attributes:
+        servers: Servers and clients.
+        message: Its id, 0 if there is none.
+        entry: The index of a log entry at `servers[0]`, 0 if there is none.
     """
 
     text: str
@@ -38,13 +38,17 @@ class Narration(Struct, frozen=True):
 class Moment:
     """The events of one simulated time: what happens at once, mostly from one cause.
 
-    If there were actions, these are the events of the latest one, or of the latest that is more
-    than a client's command.
-    other_actions: the others at the same time.
+    If actions were taken at that time, the moment is about one of them, and has only its events.
+    That is the latest action other than a Submit, or else the latest Submit.
+
+    Attributes:
+        first: The position of `events[0]` in the trace.
+        end: The position after the last event that is considered.
+        events: The events to narrate.
+        other_actions: The remaining actions at the same time.
     """
 
     def __init__(self, trace: Trace, end: int) -> None:
-        """end: the position after its last event."""
         self.trace = trace
         self.end = end
         begin = max(trace.position_before(trace[end - 1].at_ms), end - MAX_EVENTS)
@@ -53,10 +57,8 @@ class Moment:
             for place, event in enumerate(trace[begin:end], begin)
             if isinstance(event, Acted)
         }
-        self.first = next(
-            (place for place in reversed(acted) if not isinstance(acted[place], Submit)),
-            max(acted, default=begin),
-        )
+        not_submits = [place for place, action in acted.items() if not isinstance(action, Submit)]
+        self.first = max(not_submits or acted, default=begin)
         stop = next((place for place in acted if place > self.first), end)
         self.events = cast("tuple[AnyEvent, ...]", tuple(trace[self.first : stop]))
         self.other_actions = [action for place, action in acted.items() if place != self.first]
@@ -68,7 +70,7 @@ class Moment:
 
 
 class EventContext:
-    """An event that is narrated, with its neighbours in the moment."""
+    """The event `moment.events[place]`, with ways to look up its neighbours in the moment."""
 
     def __init__(self, moment: Moment, place: int) -> None:
         self.moment = moment
@@ -94,15 +96,10 @@ class EventContext:
         return self.before.servers[name]
 
     def same_kind(self, applies: Callable[[Any], bool]) -> tuple[ServerId, ...]:
-        """The servers with an event of this kind in the moment to which the condition applies."""
+        """The servers that have an event of this one's type in the moment, for which `applies`."""
         kind = type(self.moment.events[self.place])
-        return tuple(
-            dict.fromkeys(
-                getattr(event, "server", "")
-                for event in self.moment.events
-                if type(event) is kind and applies(event)
-            )
-        )
+        found = [event for event in self.moment.events if type(event) is kind and applies(event)]
+        return tuple(dict.fromkeys(getattr(event, "server", "") for event in found))
 
     def earlier(self, kind: type[E], server: ServerId) -> E | None:
         """The latest event of this kind at this server before the event, within the moment."""
@@ -112,9 +109,7 @@ class EventContext:
         return next((event for event in found if getattr(event, "server", None) == server), None)
 
     def later(self, kind: type[E], server: Address) -> list[E]:
-        """The events of this kind at this server after the event, or the messages that it sends,
-        within the moment.
-        """
+        """The moment's later events of this kind that have `server` as their server or source."""
         found = (event for event in self.moment.events[self.place + 1 :] if isinstance(event, kind))
         return [
             event
@@ -123,9 +118,7 @@ class EventContext:
         ]
 
     def delivery(self, receiver: Address) -> MessageDelivered | None:
-        """The message that this server or client processes: the latest that arrived before the
-        event, within the moment.
-        """
+        """The message that `receiver` is processing: its latest in the moment, up to the event."""
         found = (
             event
             for event in reversed(self.moment.events[: self.place + 1])

@@ -34,7 +34,9 @@ def committed(event: events.Committed, context: EventContext) -> Narration:
     what = entries_text(server.commit_index + 1, event.index)
     if server.role is Role.LEADER:
         return Narration(
-            _counted(event, server, context), (name, *_answered(name, context)), entry=event.index
+            _leader_commit_text(event, server, context),
+            (name, *_answered_clients(name, context)),
+            entry=event.index,
         )
     cause = context.delivery(name)
     new = context.earlier(events.EntriesAppended, name)
@@ -50,14 +52,15 @@ def committed(event: events.Committed, context: EventContext) -> Narration:
     )
 
 
-def _counted(event: events.Committed, leader: ServerView, context: EventContext) -> str:
-    """The leader's count, and what follows from it: "S2 commits entry 4: it knows that 3 of 5 have
-    it. It applies it. §5.3".
+def _leader_commit_text(event: events.Committed, leader: ServerView, context: EventContext) -> str:
+    """The sentence for a leader's commit.
+
+    For example: "S2 commits entry 4: it knows that 3 of 5 have it. It applies it. §5.3".
     """
     first = leader.commit_index + 1
     last = event.index
     count = count_text(leader.configuration, _known_holders(leader, last))
-    answered = _answered(leader.id, context)
+    answered = _answered_clients(leader.id, context)
     answers = f" and answers {join_with_and(answered)}" if answered else ""
     if leader.configuration.all_voters == (leader.id,):
         return f"{leader.id}, the only voter, commits {entries_text(first, last)}{answers}. §5.3"
@@ -95,7 +98,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
         leader.commit_index < index <= leader.log.last_index
         and leader.log.term_at(index) < leader.current_term
     )
-    # by an earlier leader
+    # An earlier leader may have committed it already.
     is_committed = any(server.known_committed >= index for server in context.after.servers.values())
     if leader.node or not is_earlier or is_committed or context.delivery(leader.id) is None:
         return None
@@ -109,7 +112,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     return Narration(text, (leader.id, event.follower), entry=index)
 
 
-def _answered(leader: ServerId, context: EventContext) -> tuple[str, ...]:
+def _answered_clients(leader: ServerId, context: EventContext) -> tuple[str, ...]:
     """The clients that get their result at once."""
     replies = [
         sent
@@ -144,11 +147,10 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
         ),
     }
     why = reasons.get(event.reason, f"{event.reason.value}.")
-    text = (
-        why_node_refused(context.moment.trace, context.position)
-        if event.reason is Reason.UNKNOWN
-        else f"{name} refuses {event.leader}'s AppendEntries: {why}"
-    )
+    if event.reason is Reason.UNKNOWN:
+        text = why_node_refused(context.moment.trace, context.position)
+    else:
+        text = f"{name} refuses {event.leader}'s AppendEntries: {why}"
     cause = context.delivery(name)
     return Narration(text, (name, event.leader), cause.id if cause else 0)
 
@@ -159,12 +161,11 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
     cause = context.delivery(event.server)
     last = event.first_index + len(entries) - 1
     what = _appended_text(event)
-    if context.server(name).role is Role.LEADER:
-        copies = (
-            ", and starts to copy it to the others"
-            if len(context.server(name).configuration.members) > 1 and not context.server(name).node
-            else ""
-        )
+    server = context.server(name)
+    if server.role is Role.LEADER:
+        copies = ""
+        if len(server.configuration.members) > 1 and not server.node:
+            copies = ", and starts to copy it to the others"
         return Narration(
             f"{name} appends {_command(entries[0])} as {what}{copies}. §5.3", (name,), entry=last
         )
@@ -172,7 +173,7 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
     label = f" ({_command(entries[0])})" if len(entries) == 1 else ""
     return Narration(
         f"{name} appends {what}{label}{source}. §5.3",
-        (name, *([cause.source] if cause else [])),
+        (name, cause.source) if cause else (name,),
         entry=last,
     )
 
@@ -193,41 +194,40 @@ def _command(entry: Entry) -> str:
 
 
 def synced(event: events.Synced, context: EventContext) -> Narration:
-    """A disk has stored something, which allows the server to send what depends on it (Figure 2:
-    persistent state).
-    """
+    """A disk has synced, so the server may send the messages that waited for it (Figure 2)."""
     name = event.server
     last = event.last_index
-    sent = next(iter(context.later(events.MessageSent, name)), None)
-    # a node may send what it has not saved
-    match sent.message if sent and not context.server(name).node else None:
-        case RequestVote(term=term):
-            return Narration(
-                (
-                    f"{name} has stored its vote for itself, and asks the others for theirs in "
-                    f"term {term}. §5.2"
-                ),
-                (name,),
-            )
-        case RequestVoteReply(vote_granted=True):
-            assert sent is not None
-            return Narration(
-                f"{name} has stored its vote, and sends it to {sent.target}. §5.2",
-                (name, sent.target),
-                sent.id,
-            )
-        case AppendEntries(entries=entries) if entries:
-            return Narration(
-                f"{name} has stored entry {last}, and sends it to its followers. §5.3",
-                (name,),
-                entry=last,
-            )
-        case AppendEntriesReply(success=True, match_index=match):
-            assert sent is not None
-            text = f"{name} has stored entry {match}, and tells {sent.target}. §5.3"
-            return Narration(text, (name, sent.target), sent.id, match)
+    messages = context.later(events.MessageSent, name)
+    # Another Raft may send what it has not saved, so its messages say nothing about its disk.
+    if messages and not context.server(name).node:
+        narration = _sent_after_sync(event, messages[0])
+        if narration is not None:
+            return narration
     what = f"its log up to entry {last}" if last else "its term and vote"
     return Narration(f"{name} has stored {what} on disk. Figure 2", (name,), entry=last)
+
+
+def _sent_after_sync(event: events.Synced, sent: events.MessageSent) -> Narration | None:
+    """The sentence for a sync and the message that waited for it; None for other messages."""
+    name = event.server
+    match sent.message:
+        case RequestVote(term=term):
+            text = (
+                f"{name} has stored its vote for itself, and asks the others for theirs in "
+                f"term {term}. §5.2"
+            )
+            return Narration(text, (name,))
+        case RequestVoteReply(vote_granted=True):
+            text = f"{name} has stored its vote, and sends it to {sent.target}. §5.2"
+            return Narration(text, (name, sent.target), sent.id)
+        case AppendEntries(entries=entries) if entries:
+            last = event.last_index
+            text = f"{name} has stored entry {last}, and sends it to its followers. §5.3"
+            return Narration(text, (name,), entry=last)
+        case AppendEntriesReply(success=True, match_index=match):
+            text = f"{name} has stored entry {match}, and tells {sent.target}. §5.3"
+            return Narration(text, (name, sent.target), sent.id, match)
+    return None
 
 
 def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narration:
@@ -248,7 +248,7 @@ def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -
     text = (
         f"{name} installs {whose}: the store as it was after entry {event.last_included_index}. §7"
     )
-    return Narration(text, (name, *([cause.source] if cause else [])))
+    return Narration(text, (name, cause.source) if cause else (name,))
 
 
 def configuration_used(
@@ -259,11 +259,8 @@ def configuration_used(
         return None
     now = event.configuration
     if now.is_joint:
-        groups = " and ".join(f"of {' '.join(voters)}" for voters in now.voter_groups)
-        text = (
-            f"{event.server} now needs two majorities: one "
-            f"{groups.replace(' and of ', ' and one of ')}. §6"
-        )
+        groups = " and ".join(f"one of {' '.join(voters)}" for voters in now.voter_groups)
+        text = f"{event.server} now needs two majorities: {groups}. §6"
     else:
         are = "is a learner" if len(now.learners) == 1 else "are learners"
         learners = f"; {join_with_and(now.learners)} {are}" if now.learners else ""

@@ -160,7 +160,7 @@ class Ring(View):
 
 def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> ClusterState:
     """The ring without messages."""
-    configuration, _, _ = current_quorums(view)
+    configuration = current_quorums(view).configuration
     config = view.config
     return {
         "healthy_delay_ms": list(config.delay_ms),

@@ -1,107 +1,165 @@
-"""The sequential specification of the key-value store, and what each applied entry did according to
-the trace.
+"""The reference model: what each command must do to its key, and what it must answer.
 
-It is written independently of raftcore.statemachine, so that checks find mistakes there.
+The checks judge the servers by this model. It shares no code with raftcore.statemachine, so that a
+mistake there is found and not repeated.
 """
 
 from bisect import bisect_right
-from typing import TypeAlias
+from typing import TypeAlias, assert_never
+
+from msgspec import UNSET, Struct, UnsetType
 
 from raftcore.checks.entry_tree import NO_POSITION
 from raftcore.vocabulary.basic_types import Index
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
-from raftcore.vocabulary.events import Applied
+from raftcore.vocabulary.commands import (
+    Append,
+    Cas,
+    Command,
+    Delete,
+    Get,
+    KeyCommand,
+    OpenSession,
+    Set,
+)
+from raftcore.vocabulary.events import Applied, Completed
 from raftcore.vocabulary.membership import Configuration
 
-KeyCommand: TypeAlias = Set | Get | Delete | Append | Cas
-"""A client's command on one key."""
-
 KeyState: TypeAlias = str | None
-"""The value of a key; None: the key is absent."""
+"""The value of a key, or None if the key is absent."""
 
 
-def apply_command(held: KeyState, command: KeyCommand) -> tuple[KeyState, bool]:
-    """The value of a key after a command, and whether the command succeeds. held: the value before.
+class Effect(Struct, frozen=True, gc=False):
+    """Whether a command succeeds, and the value of its key afterwards."""
 
-    >>> apply_command("1", Append("x", "2")), apply_command("1", Cas("x", "5", "6"))
-    (('12', True), ('1', False))
+    ok: bool
+    after: KeyState
+
+
+class Answer(Struct, frozen=True, gc=False):
+    """What a client is told: whether its command succeeded, and a value if there is one."""
+
+    ok: bool
+    value: str | None = None
+
+
+def expected_effect(command: KeyCommand, before: KeyState) -> Effect:
+    """What a command does to a key with the value `before`. The model has no limit on lengths.
+
+    >>> expected_effect(Append("x", "2"), before="1")
+    Effect(ok=True, after='12')
+    >>> expected_effect(Cas("x", "5", "6"), before="1")
+    Effect(ok=False, after='1')
     """
     match command:
         case Get():
-            return held, True
+            return Effect(ok=True, after=before)
         case Set():
-            return command.value, True
+            return Effect(ok=True, after=command.value)
         case Delete():
-            return None, True
+            return Effect(ok=True, after=None)
         case Append():
-            return (held or "") + command.value, True
+            return Effect(ok=True, after=(before or "") + command.value)
         case Cas():
-            return (command.value, True) if held == command.expected else (held, False)
+            if before == command.expected:
+                return Effect(ok=True, after=command.value)
+            return Effect(ok=False, after=before)
+        case _:
+            assert_never(command)
+
+
+def observed_value(answer: Completed) -> KeyState | UnsetType:
+    """The value of the key after a command, if the client learns it from the answer; else UNSET."""
+    match answer.command:
+        case Get():
+            return answer.value
+        case Set() | Delete() | OpenSession():
+            return UNSET
+        case Append():
+            return answer.value if answer.ok else UNSET
+        case Cas():
+            return UNSET if answer.ok else answer.value
+        case _:
+            assert_never(answer.command)
+
+
+class _KeyHistory(Struct):
+    """The changes of one key, oldest first: the entry at `indexes[n]` set it to `values[n]`."""
+
+    indexes: list[Index]
+    values: list[KeyState]
 
 
 class ReferenceKv:
-    """The effect of each entry where it was applied first. All other servers must get the same
-    effect.
+    """The store after each log index, as reported by the first server that applied that index.
 
-    applied: the first Applied event of each index, with a placeholder at 0. applied_at: its
-    position in the trace.
+    That server's report is compared with the model. The other servers are compared with the report.
+
+    Attributes:
+        applied: The first Applied event of each index. Index 0 has a placeholder.
+        applied_at: The position of each of those events in the trace.
     """
 
     def __init__(self) -> None:
         self.applied = [Applied(0.0, "", 0, None, None)]
         self.applied_at = [NO_POSITION]
-        self._values: dict[str, tuple[list[Index], list[KeyState]]] = {}
+        self._histories: dict[str, _KeyHistory] = {}
 
     def record(self, position: int, event: Applied) -> None:
-        """Store the effect of the next index."""
+        """Store the first report of the next index."""
         self.applied.append(event)
         self.applied_at.append(position)
         if event.changed_key is not None:
-            indexes, values = self._values.setdefault(event.changed_key, ([], []))
-            indexes.append(event.index)
-            values.append(event.new_value)
+            history = self._histories.setdefault(event.changed_key, _KeyHistory([], []))
+            history.indexes.append(event.index)
+            history.values.append(event.new_value)
 
     def value(self, key: str, index: Index) -> KeyState:
         """The value of a key after the entry at `index`."""
-        indexes, values = self._values.get(key, ((), ()))
-        before = bisect_right(indexes, index)
-        return values[before - 1] if before else None
-
-    def matches(self, command: Command | Configuration | None, event: Applied) -> bool:
-        """Whether the next index can have this effect.
-
-        A command may change nothing: its session may have expired, for example.
-        """
-        key = event.changed_key
-        if key is None:
-            return True
-        if type(command) is Set:  # most commands; its effect does not depend on the value before
-            return command.key == key and command.value == event.new_value
-        if not isinstance(command, Delete | Append | Cas) or command.key != key:
-            return False
-        return apply_command(self.value(key, event.index), command) == (event.new_value, True)
-
-    def expected_answer(self, command: Command, index: Index) -> tuple[bool, str | None]:
-        """The answer to a client's write that was applied at this index: whether it succeeded, and
-        the value if the answer has one.
-        """
-        applied = self.applied[index]
-        succeeded = applied.changed_key is not None or not isinstance(command, Set | Append | Cas)
-        if isinstance(command, Cas):
-            return succeeded, self.value(command.key, index)
-        return succeeded, applied.new_value if isinstance(command, Append) else None
-
-    def is_without_effect(self, command: Command, index: Index) -> bool:
-        """Whether a command that was carried out at this index should have changed its key, and did
-        not. An append may be too long.
-        """
-        if self.applied[index].changed_key is not None or not isinstance(
-            command, Set | Delete | Cas
-        ):
-            return False
-        before = self.value(command.key, index - 1)
-        return apply_command(before, command)[0] != before
+        history = self._histories.get(key)
+        if history is None:
+            return None
+        change_count = bisect_right(history.indexes, index)
+        return history.values[change_count - 1] if change_count else None
 
     def contents(self, index: Index) -> dict[str, str]:
-        values = {key: self.value(key, index) for key in self._values}
+        """The whole store after the entry at `index`."""
+        values = {key: self.value(key, index) for key in self._histories}
         return {key: value for key, value in values.items() if value is not None}
+
+    def is_right_change(self, command: Command | Configuration | None, event: Applied) -> bool:
+        """Whether the change in `event` is what the command does. The event must change a key."""
+        if type(command) is Set:  # a shortcut for the most frequent command
+            return command.key == event.changed_key and command.value == event.new_value
+        if isinstance(command, Get) or not isinstance(command, KeyCommand):
+            return False
+        if command.key != event.changed_key:
+            return False
+        effect = expected_effect(command, self.value(command.key, event.index - 1))
+        return effect.ok and effect.after == event.new_value
+
+    def is_change_missing(self, command: Command, index: Index) -> bool:
+        """Whether the command at this index should have changed its key, but changed nothing."""
+        if self.applied[index].changed_key is not None or isinstance(command, OpenSession):
+            return False
+        if isinstance(command, Append):  # the store may refuse it because the value gets too long
+            return False
+        before = self.value(command.key, index - 1)
+        return expected_effect(command, before).after != before
+
+    def expected_answer(self, command: Command, index: Index) -> Answer:
+        """The answer that agrees with what the command at this index was reported to change."""
+        applied = self.applied[index]
+        has_written = applied.changed_key is not None
+        match command:
+            case Set():
+                return Answer(has_written)
+            case Get():
+                return Answer(True, self.value(command.key, index))
+            case Delete() | OpenSession():
+                return Answer(True)
+            case Append():
+                return Answer(has_written, applied.new_value)
+            case Cas():
+                return Answer(has_written, self.value(command.key, index))
+            case _:
+                assert_never(command)

@@ -23,7 +23,14 @@ from raftcore.live.json_log import JsonLines
 from raftcore.live.wire import Status
 from raftcore.statemachine.command_text import ABSENT, format_command
 from raftcore.vocabulary.basic_types import Role, ServerId
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
+from raftcore.vocabulary.commands import (
+    VERBS,
+    Append,
+    Cas,
+    Command,
+    Get,
+    failure_reason,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed
@@ -45,14 +52,6 @@ SHORTEST_S, LONGEST_S = 0.001, 1e6
 
 POLL_S = 0.2
 """The time between checks that all servers are running."""
-
-_STORE_COMMANDS: Mapping[str, tuple[type[Command], str]] = {
-    "set": (Set, "set a key to a value"),
-    "get": (Get, "print the value of a key"),
-    "delete": (Delete, "remove a key"),
-    "append": (Append, "append text to the value of a key"),
-    "cas": (Cas, "set a key only if it has the expected value (compare-and-set)"),
-}
 
 
 def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -102,8 +101,8 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
     )
     # the open file in which a LiveCluster passes its rules and nodes
     command.add_argument("--rules-from", type=int, help=argparse.SUPPRESS)
-    for name, (kind, what) in _STORE_COMMANDS.items():
-        command = _add_client(commands, name, what, _execute)
+    for name, kind in VERBS.items():
+        command = _add_client(commands, name.lower(), kind.verb.summary, _execute)
         for field in kind.__struct_fields__:
             if field == "expected":
                 command.add_argument(
@@ -346,8 +345,10 @@ async def _ask(wanted: argparse.Namespace, command: Command) -> int:
 def _print_answer(answer: Completed, as_json: bool) -> int:
     command = answer.command
     if not answer.ok:
-        if not isinstance(command, Cas):
+        if isinstance(command, Append):
             reason = "the value would be too long"
+        elif not isinstance(command, Cas):
+            reason = failure_reason(command) or "it was refused"
         elif answer.value is None:
             reason = "it has no value"
         else:

@@ -10,6 +10,7 @@ from io import TextIOWrapper
 
 from raftcore import __version__
 from raftcore._support.printable import printable
+from raftcore.vocabulary.commands import VERBS
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
 COMMANDS = {
@@ -25,11 +26,7 @@ LIVE_COMMANDS = (
     "create",
     "server",
     "status",
-    "set",
-    "get",
-    "delete",
-    "append",
-    "cas",
+    *(name.lower() for name in VERBS),
     "watch",
     "bench",
     "members",

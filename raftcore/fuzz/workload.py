@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import partial
 from random import Random
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -21,7 +22,7 @@ from raftcore.fuzz.recovery_faults import RecoveryFaults
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.vocabulary.commands import VERBS, Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.facts import Facts
@@ -410,11 +411,6 @@ def random_command(random: Random) -> Command:
     value = str(random.randrange(3))
     expected = str(random.randrange(3))
     mode = random.choice([None, *ReadMode])
-    commands: list[Command] = [
-        Set(key, value),
-        Get(key, mode),
-        Delete(key),
-        Append(key, value),
-        Cas(key, expected, value),
-    ]
-    return random.choice(commands)
+    kind = random.choice(list(VERBS.values()))
+    arguments: dict[str, Any] = {"key": key, "expected": expected, "mode": mode}
+    return kind(*(arguments.get(field, value) for field in kind.__struct_fields__))

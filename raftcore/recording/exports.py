@@ -1,7 +1,7 @@
 """Exports for other tools: tables for spreadsheets, and client histories in Jepsen's format."""
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 import pandas as pd
@@ -12,13 +12,19 @@ from raftcore.checks.linearizability.client_history import (
     EARLIER_CLIENTS,
     ClientHistory,
     Operation,
-    observed_value,
 )
+from raftcore.checks.reference_kv import observed_value
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import natural_sort_key
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, ServerId
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, Set
+from raftcore.vocabulary.commands import (
+    Cas,
+    Get,
+    KeyCommand,
+    Set,
+    value_argument,
+)
 from raftcore.vocabulary.config import Config
 
 # ---- spreadsheets
@@ -37,13 +43,6 @@ def csv_bytes(table: pd.DataFrame) -> bytes:
 
 # ---- Jepsen
 
-_VERBS: Mapping[type, str] = {
-    Set: "put",
-    Get: "get",
-    Delete: "delete",
-    Append: "append",
-    Cas: "cas",
-}
 _OUTCOMES = {True: "ok", False: "fail", None: "info"}
 NS_PER_MS = 1_000_000
 
@@ -79,7 +78,7 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
             value = edn_text(None if held is UNSET else held)
             result = ""
         yield (
-            f"{{:process {process}, :type :{outcome}, :f :{_VERBS[type(event.command)]}, "
+            f"{{:process {process}, :type :{outcome}, :f :{_function_name(event.command)}, "
             f":key {edn_text(event.command.key)}, "
             f":value {value},{result} :time {round(event.at_ms * NS_PER_MS)}}}"
         )
@@ -111,13 +110,14 @@ def _earlier_commands(history: Iterable[Operation]) -> Iterator[Any]:
             yield ev.Completed(0.0, operation.client, 0, operation.command, None, None, 0, 1, 0.0)
 
 
-def _command_value(command: Command) -> str:
-    match command:
-        case Set() | Append():
-            return edn_text(command.value)
-        case Cas():
-            return f"[{edn_text(command.expected)} {edn_text(command.value)}]"
-    return edn_text(None)
+def _function_name(command: KeyCommand) -> str:
+    return "put" if isinstance(command, Set) else command.verb.name.lower()
+
+
+def _command_value(command: KeyCommand) -> str:
+    if isinstance(command, Cas):
+        return f"[{edn_text(command.expected)} {edn_text(command.value)}]"
+    return edn_text(value_argument(command))
 
 
 def edn_text(text: str | None) -> str:

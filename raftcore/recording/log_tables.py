@@ -14,7 +14,7 @@ from raftcore.recording.table_schemas import LOG, REMOVALS, CategoryValues, rows
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
-from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.commands import Command, KeyCommand, value_argument
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -158,8 +158,8 @@ def command_columns(command: Command) -> dict[str, Any]:
     """The operation, the key and the value of a command."""
     return {
         "operation": str(command.__struct_config__.tag).replace("_", " "),
-        "key": getattr(command, "key", None),
-        "value": getattr(command, "value", None),
+        "key": command.key if isinstance(command, KeyCommand) else None,
+        "value": value_argument(command) if isinstance(command, KeyCommand) else None,
     }
 
 

@@ -17,6 +17,7 @@ import pyarrow.compute as pc
 from raftcore.recording.event_columns import EVENT_TYPES, column_layout, masked_array
 from raftcore.recording.event_rows import Array
 from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.commands import VERBS
 from raftcore.vocabulary.messages import Message
 from raftcore.vocabulary.reasons import Reason
 
@@ -57,9 +58,11 @@ INTERVAL: Columns = {
     "open": Column(BOOLEAN, "True if it has not ended, so that the duration is the time so far"),
 }
 
+_VERBS = [name.lower() for name in VERBS]
+
 OPERATION = category(
-    "set, get, delete, append or cas; in a log also no-op, open session or configuration",
-    ("set", "get", "delete", "append", "cas", "no-op", "open session", "configuration"),
+    f"{', '.join(_VERBS[:-1])} or {_VERBS[-1]}; in a log also no-op, open session or configuration",
+    (*_VERBS, "no-op", "open session", "configuration"),
 )
 
 COMMAND: Columns = {

@@ -11,39 +11,28 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from msgspec import Struct
 from msgspec.structs import astuple
 
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.vocabulary.commands import (
+    EXAMPLES,
+    VERBS,
+    Cas,
+    Command,
+    Get,
+    KeyCommand,
+    OpenSession,
+    ReadMode,
+    Set,
+)
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.validation import EXAMPLES, check_command
+from raftcore.vocabulary.validation import check_command
 
 ABSENT = "ABSENT"
 """In place of an expected value: the key must be absent."""
 
 
-class _Form(Struct, frozen=True):
-    """The syntax of a command. longer: its optional form."""
-
-    command: type[Any]
-    needs: str
-    longer: str = ""
-
-    def __str__(self) -> str:
-        return EXAMPLES[self.command] + self.longer
-
-
-_FORMS = {
-    "SET": _Form(Set, "a key and a value"),
-    "GET": _Form(Get, "a key", " or GET x " + " | ".join(mode.name for mode in ReadMode)),
-    "DELETE": _Form(Delete, "a key"),
-    "APPEND": _Form(Append, "a key and the text to append"),
-    "CAS": _Form(Cas, "a key, the expected value or ABSENT, and a new value"),
-}
-_SHORT = {"DEL": "DELETE"}
-_VERBS = {form.command: verb for verb, form in _FORMS.items()}
-_EXAMPLES = ", ".join(EXAMPLES.values())
+_ABBREVIATIONS = {"DEL": "DELETE"}
 
 # An apostrophe opens a quotation only if another one closes it at the end of a word: 'tis is a word
 # like any other.
@@ -63,34 +52,25 @@ _NEEDS_NO_QUOTES = re.compile(r"""[^\s"'“„‘]\S*""")
 def parse_command(text: str) -> Command:
     """The command in the text. Raises CommandError, which shows the correct syntax."""
     if not isinstance(text, str):
-        raise CommandError(f"{short_repr(text)} is not text; type a command: {_EXAMPLES}")
+        raise CommandError(f"{short_repr(text)} is not text; type a command: {EXAMPLES}")
     matches = list(_words(text.lstrip()))
     words = [_unquoted(match) for match in matches]
     if not words:
-        raise CommandError(f"type a command: {_EXAMPLES}")
-    verb = _SHORT.get(words[0].upper(), words[0].upper())
-    form = _FORMS.get(verb)
-    if form is None:
+        raise CommandError(f"type a command: {EXAMPLES}")
+    name = words[0].upper()
+    kind = VERBS.get(_ABBREVIATIONS.get(name, name))
+    if kind is None:
         raise CommandError(
-            f"there is no command {short_repr(words[0])}; the commands are {_EXAMPLES}"
+            f"there is no command {short_repr(words[0])}; the commands are {EXAMPLES}"
         )
 
-    values = words[1:]
-    most = len(form.command.__struct_fields__)
-    least = most - len(form.command.__struct_defaults__)
-    if len(values) < least:
-        raise CommandError(f"{verb} needs {form.needs}: {form}")
-    if len(values) > most:
-        raise CommandError(
-            f"{verb} needs {form.needs}: {form}; got {len(values)} words; put quotes around text "
-            'that contains spaces, as in "New York"'
-        )
-    if form.command is Cas and matches[2]["bare"] == ABSENT:
-        return check_command(Cas(values[0], None, values[2]))
-    if len(values) == least:
-        return check_command(form.command(*values))
-    # no other command has a word that may be left out
-    return check_command(Get(values[0], _read_mode(values[1])))
+    arguments: list[Any] = words[1:]
+    _check_argument_count(kind, len(arguments))
+    if kind is Cas and matches[2]["bare"] == ABSENT:
+        arguments[1] = None
+    if kind is Get and len(arguments) == 2:
+        arguments[1] = _read_mode(arguments[1])
+    return check_command(kind(*arguments))
 
 
 def format_command(command: Command) -> str:
@@ -104,13 +84,36 @@ def format_command(command: Command) -> str:
         raise CommandError(
             f"{short_repr(command)} is not a command; give one, for example {Set('x', '1')!r}"
         )
+    if isinstance(command, OpenSession):
+        return "OPEN SESSION"
     words = [_format_word(value) for value in astuple(command) if value is not None]
     match command:
         case Cas(expected=None):
             words.insert(1, ABSENT)
         case Cas() if command.expected == ABSENT:
             words[1] = _TO_JSON(ABSENT)
-    return " ".join([_VERBS.get(type(command), "OPEN SESSION"), *words])
+    return " ".join([command.verb.name, *words])
+
+
+def _check_argument_count(kind: type[KeyCommand], count: int) -> None:
+    most = len(kind.__struct_fields__)
+    least = most - len(kind.__struct_defaults__)
+    if least <= count <= most:
+        return
+    message = f"{kind.verb.name} needs {kind.verb.needs}: {_usage(kind)}"
+    if count > most:
+        message += (
+            f'; got {count} words; put quotes around text that contains spaces, as in "New York"'
+        )
+    raise CommandError(message)
+
+
+def _usage(kind: type[KeyCommand]) -> str:
+    example = kind.verb.example
+    if kind is Get:
+        modes = " | ".join(mode.name for mode in ReadMode)
+        return f"{example} or {example} {modes}"
+    return example
 
 
 def _read_mode(word: str) -> ReadMode:
@@ -118,7 +121,7 @@ def _read_mode(word: str) -> ReadMode:
         return ReadMode[word.upper()]
     except KeyError:
         raise CommandError(
-            f"there is no read mode {short_repr(word)}; write {_FORMS['GET']}, and put quotes "
+            f"there is no read mode {short_repr(word)}; write {_usage(Get)}, and put quotes "
             "around a key that contains spaces"
         ) from None
 

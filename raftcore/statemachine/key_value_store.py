@@ -3,8 +3,7 @@
 All functions are deterministic, so every server gets the same state and the same results.
 """
 
-from collections.abc import Callable, Mapping
-from typing import Any, TypeAlias
+from typing import assert_never
 
 from raftcore.vocabulary.commands import (
     MAX_VALUE_BYTES,
@@ -12,38 +11,43 @@ from raftcore.vocabulary.commands import (
     Cas,
     Delete,
     Get,
+    KeyCommand,
     Result,
     Set,
     size_bytes,
 )
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.reasons import Reason
 
-_Store: TypeAlias = dict[str, str]
-
-
-def _nothing(_store: _Store, _command: Configuration | None) -> Result:
-    return _NOTHING
+_NO_CHANGE = Result(True)
 
 
-def _set(store: _Store, command: Set) -> Result:
-    key = command.key
-    value = command.value
-    store[key] = value
-    return Result(True, None, key, value)
+def execute(store: dict[str, str], command: KeyCommand | Configuration | None) -> Result:
+    """Apply an entry's command to the store. A no-op (None) and a configuration change nothing."""
+    match command:
+        case Set():
+            store[command.key] = command.value
+            return Result(True, None, command.key, command.value)
+        case Get():
+            return Result(True, store.get(command.key))
+        case Delete():
+            return _delete(store, command)
+        case Append():
+            return _append(store, command)
+        case Cas():
+            return _cas(store, command)
+        case None | Configuration():
+            return _NO_CHANGE
+        case _:
+            assert_never(command)
 
 
-def _get(store: _Store, command: Get) -> Result:
-    return Result(True, store.get(command.key))
-
-
-def _delete(store: _Store, command: Delete) -> Result:
+def _delete(store: dict[str, str], command: Delete) -> Result:
     if store.pop(command.key, None) is None:
-        return _NOTHING
+        return _NO_CHANGE
     return Result(True, None, command.key, None)
 
 
-def _append(store: _Store, command: Append) -> Result:
+def _append(store: dict[str, str], command: Append) -> Result:
     """Append to a value.
 
     Its new length can only be checked here, with the same result on every server.
@@ -51,36 +55,16 @@ def _append(store: _Store, command: Append) -> Result:
     key = command.key
     value = store.get(key, "") + command.value
     if size_bytes(value) > MAX_VALUE_BYTES:
-        return Result(False, reason=FAILURES[Append])
+        return Result(False, reason=command.verb.failure)
     store[key] = value
     return Result(True, value, key, value)
 
 
-def _cas(store: _Store, command: Cas) -> Result:
+def _cas(store: dict[str, str], command: Cas) -> Result:
     key = command.key
     value = command.value
     held = store.get(key)
     if held != command.expected:
-        return Result(False, held, reason=FAILURES[Cas])
+        return Result(False, held, reason=command.verb.failure)
     store[key] = value
     return Result(True, value, key, value)
-
-
-_NOTHING = Result(True)
-
-FAILURES: Mapping[type, Reason] = {Append: Reason.TOO_LARGE, Cas: Reason.MISMATCH}
-"""The commands that can fail, and the reason they give."""
-
-EFFECTS: Mapping[type, Callable[[_Store, Any], Result]] = {
-    Set: _set,
-    Get: _get,
-    Delete: _delete,
-    Append: _append,
-    Cas: _cas,
-    Configuration: _nothing,
-    type(None): _nothing,
-}
-"""By the type of a command, the function that applies it to the store.
-
-A no-op (None) and a Configuration change nothing.
-"""

@@ -11,11 +11,12 @@ from math import inf
 
 import msgspec
 
-from raftcore.statemachine.key_value_store import EFFECTS, FAILURES
+from raftcore.statemachine.key_value_store import execute
 from raftcore.vocabulary.basic_types import ClientId, Index
-from raftcore.vocabulary.commands import OpenSession, Result
+from raftcore.vocabulary.commands import KeyCommand, OpenSession, Result, failure_reason
 from raftcore.vocabulary.errors import UNREADABLE, CorruptSnapshotError
 from raftcore.vocabulary.keywords import shortened
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Session, SnapshotData
 from raftcore.vocabulary.sessions import answer_repeated_command
@@ -46,18 +47,18 @@ class StateMachine:
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
         """Apply entries in order, starting at `first_index`, and return their results."""
-        store = self.kv_store
         results = []
         for index, entry in enumerate(entries, first_index):
             expired = (
                 self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
             )
-            if type(entry.command) is OpenSession:
+            command = entry.command
+            if type(command) is OpenSession:
                 result = self._open_session(index, entry)
             elif entry.session_id:
-                result = self._apply_once(store, entry)
+                result = self._apply_once(entry, command)
             else:
-                result = EFFECTS[type(entry.command)](store, entry.command)
+                result = execute(self.kv_store, command)
             results.append(msgspec.structs.replace(result, expired=expired) if expired else result)
         return results
 
@@ -75,7 +76,7 @@ class StateMachine:
         )
         return Result(True)
 
-    def _apply_once(self, store: dict[str, str], entry: Entry) -> Result:
+    def _apply_once(self, entry: Entry, command: KeyCommand | Configuration | None) -> Result:
         """Apply the command unless its session has seen it (thesis, Figure 6.1).
 
         Sequence numbers increase within a session.
@@ -86,17 +87,17 @@ class StateMachine:
         session = sessions.get(number)
         result = answer_repeated(session, entry)
         if session is None:
-            return result or EFFECTS[type(entry.command)](store, entry.command)
+            return result or execute(self.kv_store, command)
         if entry.at_ms > self._latest_ms:  # noqa: PLR1730  max() is slower
             self._latest_ms = entry.at_ms
         if result is None:
-            result = EFFECTS[type(entry.command)](store, entry.command)
+            result = execute(self.kv_store, command)
             sessions[number] = Session(
                 session.client_id, entry.sequence_num, result.ok, result.value, self._latest_ms
             )
         else:
             if not result.ok and result.reason is None:
-                result = msgspec.structs.replace(result, reason=FAILURES.get(type(entry.command)))
+                result = msgspec.structs.replace(result, reason=failure_reason(command))
             sessions[number] = msgspec.structs.replace(session, active_at_ms=self._latest_ms)
         sessions.move_to_end(number)
         return result

@@ -1,7 +1,13 @@
-"""The commands of the key-value store, and their result. Keys and values are text."""
+"""The commands of the key-value store, and their result. Keys and values are text.
 
+To add a verb, write its class here and add it to `KeyCommand`. Its first field is `key`, and the
+others are text too. Then run mypy, which names each `match` that needs a case for it, and
+`make tidy`. Parsing, validation, help texts, tables, exports and random runs follow from the class.
+"""
+
+from collections.abc import Mapping
 from enum import StrEnum
-from typing import TypeAlias
+from typing import TypeAlias, assert_never, final, get_args
 
 from msgspec import Struct
 
@@ -33,11 +39,39 @@ MAX_VALUE_BYTES = 1 << 20
 """The longest value, in bytes of UTF-8."""
 
 
+class Verb(Struct, frozen=True, kw_only=True):
+    """The description of a kind of command, for everything that reads or shows one.
+
+    Attributes:
+        name: The word that people type. In lower case, it is the class's tag in files and tables.
+        summary: What the command does, for the help of the command line.
+        needs: Its arguments in words, for error messages.
+        example: A short valid command, for error messages.
+        suggestions: Commands that the lab's command field offers, each with its explanation.
+        failure: The reason if the store refuses the command, or None if it never does.
+    """
+
+    name: str
+    summary: str
+    needs: str
+    example: str
+    suggestions: Mapping[str, str]
+    failure: Reason | None = None
+
+
 class Set(Struct, frozen=True, gc=False, array_like=True, tag="set"):
     """Set the key to this value."""
 
     key: str
     value: str
+
+    verb = Verb(
+        name="SET",
+        summary="set a key to a value",
+        needs="a key and a value",
+        example="SET x 1",
+        suggestions={"SET mykey myvalue": "Store a value. Put quotes around text with spaces."},
+    )
 
 
 class Get(Struct, frozen=True, gc=False, array_like=True, tag="get"):
@@ -46,11 +80,27 @@ class Get(Struct, frozen=True, gc=False, array_like=True, tag="get"):
     key: str
     mode: ReadMode | None = None
 
+    verb = Verb(
+        name="GET",
+        summary="print the value of a key",
+        needs="a key",
+        example="GET x",
+        suggestions={},  # the command field makes one for each read mode
+    )
+
 
 class Delete(Struct, frozen=True, gc=False, array_like=True, tag="delete"):
     """Remove the key. Succeeds even if it is absent."""
 
     key: str
+
+    verb = Verb(
+        name="DELETE",
+        summary="remove a key",
+        needs="a key",
+        example="DELETE x",
+        suggestions={"DELETE mykey": "Remove the key."},
+    )
 
 
 class Append(Struct, frozen=True, gc=False, array_like=True, tag="append"):
@@ -58,6 +108,15 @@ class Append(Struct, frozen=True, gc=False, array_like=True, tag="append"):
 
     key: str
     value: str
+
+    verb = Verb(
+        name="APPEND",
+        summary="append text to the value of a key",
+        needs="a key and the text to append",
+        example="APPEND x abc",
+        suggestions={"APPEND mykey more": "Add text to the end of the value."},
+        failure=Reason.TOO_LARGE,
+    )
 
 
 class Cas(Struct, frozen=True, gc=False, array_like=True, tag="cas"):
@@ -67,7 +126,20 @@ class Cas(Struct, frozen=True, gc=False, array_like=True, tag="cas"):
     expected: str | None
     value: str
 
+    verb = Verb(
+        name="CAS",
+        summary="set a key only if it has the expected value (compare-and-set)",
+        needs="a key, the expected value or ABSENT, and a new value",
+        example="CAS x 1 2",
+        suggestions={
+            "CAS mykey myvalue new": "Compare and set: store new if the value is myvalue.",
+            "CAS mykey ABSENT new": "Store new only if the key has no value.",
+        },
+        failure=Reason.MISMATCH,
+    )
 
+
+@final
 class OpenSession(Struct, frozen=True, gc=False, array_like=True, tag="open_session"):
     """Open a client session; its id is the log index of this command (thesis 6.3).
 
@@ -75,17 +147,47 @@ class OpenSession(Struct, frozen=True, gc=False, array_like=True, tag="open_sess
     """
 
 
+KeyCommand: TypeAlias = Set | Get | Delete | Append | Cas
+"""A command that reads or writes one key. This is the only list of the verbs."""
+
+Command: TypeAlias = KeyCommand | OpenSession
+"""Anything that a client sends to be applied."""
+
+VERBS: Mapping[str, type[KeyCommand]] = {kind.verb.name: kind for kind in get_args(KeyCommand)}
+"""The class of each verb by its name, such as "SET"."""
+
+EXAMPLES = ", ".join(kind.verb.example for kind in VERBS.values())
+"""An example of each verb, for error messages."""
+
+LARGE_BYTES = 16 << 10
+"""A command is large if its values have more bytes than this. Its size then determines its cost."""
+
+
+def class_names(conjunction: str) -> str:
+    """The classes of all verbs for an error message, with "and" or "or" before the last one."""
+    *others, last = (kind.__name__ for kind in VERBS.values())
+    return f"{', '.join(others)} {conjunction} {last}"
+
+
+def value_argument(command: KeyCommand) -> str | None:
+    """The value that a command carries to the store, or None if it has none."""
+    match command:
+        case Set() | Append() | Cas():
+            return command.value
+        case Get() | Delete():
+            return None
+        case _:
+            assert_never(command)
+
+
+def failure_reason(command: object) -> Reason | None:
+    """The reason if the store refuses an entry's command, or None if it never does."""
+    return command.verb.failure if isinstance(command, KeyCommand) else None
+
+
 def size_bytes(text: str) -> int:
     """The length in bytes of UTF-8."""
     return len(text) if text.isascii() else len(text.encode())
-
-
-Command: TypeAlias = Set | Get | Delete | Append | Cas | OpenSession
-
-LARGE_BYTES = 16 << 10
-"""A command counts as large if its values have more bytes than this: its size then determines its
-cost.
-"""
 
 
 def value_bytes(command: object) -> int:
@@ -94,11 +196,14 @@ def value_bytes(command: object) -> int:
     >>> value_bytes(Set("x", "ä")), value_bytes(Cas("x", "1", "23")), value_bytes(Get("x"))
     (2, 3, 0)
     """
-    if type(command) is Set or type(command) is Append:
+    if type(command) is Set:  # a shortcut for the most frequent command
         return size_bytes(command.value)
+    if not isinstance(command, KeyCommand):
+        return 0
+    size = size_bytes(value_argument(command) or "")
     if type(command) is Cas:
-        return size_bytes(command.expected or "") + size_bytes(command.value)
-    return 0
+        size += size_bytes(command.expected or "")
+    return size
 
 
 class Result(Struct, frozen=True, gc=False):

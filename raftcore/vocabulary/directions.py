@@ -7,6 +7,8 @@ from collections.abc import Callable, Mapping
 from types import ModuleType
 from typing import NoReturn, TypeVar
 
+from raftcore.vocabulary.commands import class_names
+
 T = TypeVar("T", bound=type)
 
 _SERVERS = 'use cluster.servers, which has each server by name: cluster.servers["S1"]'
@@ -29,7 +31,7 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
         "AppendEntriesArgs": "use AppendEntries",
         "BASIC": "Cluster() runs the paper's Raft without a config; PRODUCTION adds the extensions",
         "Challenge": _CHALLENGE,
-        "KVCommand": "each kind of command is a class: Set, Get, Delete, Append and Cas",
+        "KVCommand": f"each kind of command is a class: {class_names('and')}",
         "Lab": "import it from widgets",
         "LivePlot": "import it from widgets",
         "LogEntry": "use Entry",

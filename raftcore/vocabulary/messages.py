@@ -19,7 +19,7 @@ from typing import Any, TypeAlias, final
 from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
-from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.commands import VERBS, Command
 from raftcore.vocabulary.extension_messages import ExtensionRpc
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
@@ -186,7 +186,7 @@ class ClientReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
         return self.reason in _UNKNOWN
 
 
-_FAILURES = frozenset({Reason.MISMATCH, Reason.TOO_LARGE})
+_FAILURES = frozenset(kind.verb.failure for kind in VERBS.values() if kind.verb.failure)
 _UNKNOWN = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
 
 

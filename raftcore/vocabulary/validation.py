@@ -19,12 +19,11 @@ from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, is_client_name, is_server_name
 from raftcore.vocabulary.commands import (
+    EXAMPLES,
     MAX_KEY_BYTES,
     MAX_VALUE_BYTES,
-    Append,
-    Cas,
+    VERBS,
     Command,
-    Delete,
     Get,
     OpenSession,
     ReadMode,
@@ -48,22 +47,8 @@ from raftcore.vocabulary.scalars import (
     check_probability,
 )
 
-EXAMPLES: Mapping[type, str] = {
-    Set: "SET x 1",
-    Get: "GET x",
-    Delete: "DELETE x",
-    Append: "APPEND x abc",
-    Cas: "CAS x 1 2",
-}
-
 TIMING = act.SetConfig.__struct_fields__[1:]
 """The fields of Config that can change during a run."""
-
-_LIMITS = {
-    "key": ("key", MAX_KEY_BYTES),
-    "value": ("value", MAX_VALUE_BYTES),
-    "expected": ("expected value", MAX_VALUE_BYTES),
-}
 
 
 # ---- commands
@@ -86,17 +71,14 @@ def check_command(command: Command) -> Command:
             "a client opens a session automatically when it needs one; give it the command that "
             "you want it to run"
         )
-    if type(command) not in EXAMPLES:
+    if type(command) not in VERBS.values():
         raise CommandError(
-            (
-                f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or pass "
-                "its text to a client's run: "
-            )
-            + ", ".join(EXAMPLES.values())
+            f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or pass "
+            f"its text to a client's run: {EXAMPLES}"
         )
     checked = type(command)(*map(_check_field, command.__struct_fields__, astuple(command)))
     if not checked.key:
-        raise CommandError(f"the key is empty; write one: {EXAMPLES[type(command)]}")
+        raise CommandError(f"the key is empty; write one: {command.verb.example}")
     return checked
 
 
@@ -116,7 +98,8 @@ def _check_field(field: str, text: object) -> Any:
         return _check_mode(text)
     if field == "expected" and text is None:
         return None
-    name, limit_bytes = _LIMITS[field]
+    name = "expected value" if field == "expected" else field
+    limit_bytes = MAX_KEY_BYTES if field == "key" else MAX_VALUE_BYTES
     if not isinstance(text, str):
         raise CommandError(
             f"the {name} {short_repr(text)} is not text; write {short_repr(text, show=str)!r}"

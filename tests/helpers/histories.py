@@ -9,8 +9,7 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from raftcore.checks import Operation
-from raftcore.checks.reference_kv import KeyCommand
-from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
+from raftcore.vocabulary.commands import Append, Cas, Delete, Get, KeyCommand, Set
 
 TOKEN = re.compile(r'\s*(?:([{}\[\]])|("(?:[^"\\]|\\.)*")|([^\s,{}\[\]"]+)),?')
 

@@ -17,7 +17,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.commands import Append, Cas, Delete, Set
+from raftcore.vocabulary.commands import Get, KeyCommand
 from raftcore.vocabulary.facts import Facts
 from widgets.models.logs import first_conflict, holds
 from widgets.text.commands import value_text
@@ -27,7 +27,6 @@ MAX_KEYS = 12
 RECENT_ENTRIES = 100
 NARROWEST = 8
 WIDEST = 25
-WRITES = (Set, Append, Cas, Delete)
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
 """behind: by the usual lag of replication. stale: cut off from the leader, or behind for longer
@@ -291,7 +290,9 @@ def _unexplained(keys: Iterator[str], one: ServerView, other: ServerView) -> str
 def _written(server: ServerView, first: Index) -> Iterator[str]:
     """The keys of the writes that it has applied from this index on, the latest first."""
     applied = server.log.window(first, server.last_applied)
-    return (it.command.key for it in reversed(applied) if isinstance(it.command, WRITES))
+    for entry in reversed(applied):
+        if isinstance(entry.command, KeyCommand) and not isinstance(entry.command, Get):
+            yield entry.command.key
 
 
 def _unique(keys: Iterator[str]) -> Iterator[str]:

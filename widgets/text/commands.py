@@ -8,10 +8,18 @@ from msgspec.structs import asdict, replace
 
 from raftcore.checks.format import describe_configuration
 from raftcore.statemachine.command_text import format_command
-from raftcore.statemachine.key_value_store import FAILURES
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, OpenSession, Set
+from raftcore.vocabulary.commands import (
+    Append,
+    Cas,
+    Command,
+    Delete,
+    Get,
+    OpenSession,
+    Set,
+    failure_reason,
+)
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.membership import Configuration
@@ -109,7 +117,7 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
             before = "ABSENT" if expected is None else value_text(expected, [value])
             return key, f"{before}→{value_text(value, [expected])}"
         case Get(key) | Delete(key):
-            return key, type(command).__name__.upper()
+            return key, command.verb.name
         case _:
             assert_never(command)
 
@@ -145,7 +153,7 @@ def outcome_text(done: events.Completed) -> str:
     what = f"{done.client} {command_text(done.command)} →"
     if done.ok is None:
         return f"{what} unknown: gave up after {done.latency_ms:,.0f} ms"
-    verdict = "ok" if done.ok else f"failed{reason_suffix(FAILURES.get(type(done.command)))}"
+    verdict = "ok" if done.ok else f"failed{reason_suffix(failure_reason(done.command))}"
     value = f"{'' if done.ok else ':'} {shorten(done.value, 40)}" if done.value is not None else ""
     if done.value is None and isinstance(done.command, Get) and done.ok:
         value = ", the key is absent"

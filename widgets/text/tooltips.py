@@ -3,13 +3,6 @@
 from raftcore.vocabulary.basic_types import FollowerState
 from raftcore.vocabulary.commands import ReadMode
 
-WRITE_EXAMPLES = {
-    "SET mykey myvalue": "Store a value. Put quotes around text with spaces.",
-    "APPEND mykey more": "Add text to the end of the value.",
-    "CAS mykey myvalue new": "Compare and set: store new if the value is myvalue.",
-    "CAS mykey ABSENT new": "Store new only if the key has no value.",
-    "DELETE mykey": "Remove the key.",
-}
 READ_MODES = {
     ReadMode.READ_INDEX: (
         "The leader confirms with a majority that it still leads, "

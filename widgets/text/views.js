@@ -238,7 +238,10 @@ export const COMMANDS = {
   notAllowed: "This challenge does not allow it",
   example: "SET mykey myvalue",
   examples: "Examples",
-  verbs: "Submit a command: SET, GET, DELETE, APPEND or CAS. Its answer appears here.",
+  /** @param {string[]} names */
+  verbs: (names) =>
+    `Submit a command: ${names.slice(0, -1).join(", ")} or ${names.at(-1)}. ` +
+    "Its answer appears here.",
   through: "The server that gets the command first",
   toLeader: {
     text: "to leader",

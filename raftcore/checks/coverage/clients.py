@@ -1,10 +1,12 @@
 """Situations of clients: reads, leases, retries and sessions."""
 
+from typing import assert_never
+
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.checks.leases import is_read
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.commands import Cas, Get, ReadMode
+from raftcore.vocabulary.commands import Append, Cas, Delete, Get, OpenSession, ReadMode, Set
 from raftcore.vocabulary.facts import Facts
 
 
@@ -20,7 +22,13 @@ def read_completed(run: CoverageState, event: ev.Completed) -> bool:
     """A client gets the outcome of a read or a compare-and-set, which reveals a value
     of the store.
     """
-    return event.ok is not None and isinstance(event.command, Get | Cas)
+    match event.command:
+        case Get() | Cas():
+            return event.ok is not None
+        case Set() | Delete() | Append() | OpenSession():
+            return False
+        case _:
+            assert_never(event.command)
 
 
 @situation(ev.Completed, needs=Facts.OUTCOMES)

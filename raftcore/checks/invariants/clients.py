@@ -7,11 +7,17 @@ from raftcore.checks.format import contrast, contrast_entries, describe_entry, s
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.state_machine import describe_effect
 from raftcore.checks.leases import is_read
-from raftcore.checks.reference_kv import apply_command
+from raftcore.checks.reference_kv import expected_effect
 from raftcore.checks.run_state import Request, RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.commands import Append, Cas, Get, OpenSession, ReadMode, Set
+from raftcore.vocabulary.commands import (
+    Get,
+    KeyCommand,
+    OpenSession,
+    ReadMode,
+    value_argument,
+)
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
@@ -84,7 +90,7 @@ class ClientIntegrity(Invariant):
         if (
             node is None
             or index != len(reference.applied)
-            or reference.matches(node.entry.command, event)
+            or reference.is_right_change(node.entry.command, event)
         ):
             return None
         sentence = (
@@ -95,11 +101,12 @@ class ClientIntegrity(Invariant):
 
     def _wrong_effect(self, entry: Entry, event: ev.Applied) -> str:
         command = entry.command
-        if not isinstance(command, Set | Append | Cas):
+        if not isinstance(command, KeyCommand) or value_argument(command) is None:
             return describe_effect(event)
         if command.key != event.changed_key:
             return f"changed {' instead of '.join(contrast(event.changed_key, command.key))}"
-        right, _ = apply_command(self.state.reference_kv.value(command.key, event.index), command)
+        before = self.state.reference_kv.value(command.key, event.index - 1)
+        right = expected_effect(command, before).after
         if right == event.new_value:  # a compare-and-set that had to fail
             return describe_effect(event)
         values = contrast(event.new_value, right)
@@ -144,16 +151,16 @@ class ClientIntegrity(Invariant):
         if index >= len(reference.applied):
             return None
         expected = reference.expected_answer(request.command, index)
-        is_expected = (event.ok, event.value) == expected
-        if is_expected and not reference.is_without_effect(request.command, index):
+        is_expected = event.ok == expected.ok and event.value == expected.value
+        if is_expected and not reference.is_change_missing(request.command, index):
             return None
-        given, right = contrast(event.value, expected[1])
+        given, right = contrast(event.value, expected.value)
         answer = _describe_answer(event.ok, event.value, given)
-        problem = (
-            f"the command wrongly changed nothing at index {index}"
-            if is_expected
-            else f"the result at index {index} was {_describe_answer(*expected, right)}"
-        )
+        if is_expected:
+            problem = f"the command wrongly changed nothing at index {index}"
+        else:
+            result = _describe_answer(expected.ok, expected.value, right)
+            problem = f"the result at index {index} was {result}"
         return self._wrong_answer(
             position, event, request.at, f": {answer}, but {problem}", reference.applied_at[index]
         )

@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.linearizability.search import Search
-from raftcore.checks.reference_kv import KeyCommand
+from raftcore.vocabulary.commands import KeyCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.reprs import summary
@@ -184,7 +184,7 @@ def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
         if not isinstance(operation.command, KeyCommand):
             raise ConfigError(
                 f"operation {number} has the command {short_repr(operation.command)}; "
-                "give Get, Set, Cas, Delete or Append"
+                f"give {class_names('or')}"
             )
         if not operation.began <= operation.ended:
             raise ConfigError(

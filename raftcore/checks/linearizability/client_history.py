@@ -9,11 +9,11 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
 from raftcore.checks.leases import LEASE_EVENTS, LeasePolicy, is_read
-from raftcore.checks.reference_kv import KeyCommand
+from raftcore.checks.reference_kv import observed_value
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
-from raftcore.vocabulary.commands import Append, Cas, Get, OpenSession, ReadMode
+from raftcore.vocabulary.commands import KeyCommand, OpenSession, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked, Started
 
@@ -165,18 +165,3 @@ class ClientHistory:
             value=observed_value(answer),
             stale=operation.stale or is_exempt,
         )
-
-
-def observed_value(answer: Completed) -> str | UnsetType | None:
-    """The key's value according to an answer: to a read, an append or a failed compare-and-set.
-
-    UNSET for all others.
-    """
-    match answer.command:
-        case Get():
-            return answer.value
-        case Append() if answer.ok:
-            return answer.value
-        case Cas() if not answer.ok:
-            return answer.value
-    return UNSET

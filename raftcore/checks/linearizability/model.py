@@ -1,11 +1,9 @@
-"""The sequential specification by which histories are checked: a map of independent keys, all of
-which are absent at first.
-"""
+"""Judges one operation of a history by the reference model."""
 
 from msgspec import UNSET
 
 from raftcore.checks.linearizability.client_history import Operation
-from raftcore.checks.reference_kv import KeyState, apply_command
+from raftcore.checks.reference_kv import KeyState, expected_effect
 from raftcore.vocabulary.commands import Cas
 
 
@@ -16,15 +14,17 @@ class Impossible:
 IMPOSSIBLE = Impossible()
 
 
-def value_after(held: KeyState, operation: Operation) -> KeyState | Impossible:
-    """The key's value after the operation, or IMPOSSIBLE if the answer contradicts the value
-    before it.
-    """
-    after, succeeds = apply_command(held, operation.command)
-    if operation.ok is False and succeeds:
-        if isinstance(operation.command, Cas):  # it fails only if the key holds another value
+def value_after(before: KeyState, operation: Operation) -> KeyState | Impossible:
+    """The key's value after the operation, or IMPOSSIBLE if its answer contradicts `before`."""
+    effect = expected_effect(operation.command, before)
+    if operation.ok is False:
+        # Other commands may be refused for reasons outside the model, such as a limit on lengths.
+        if effect.ok and isinstance(operation.command, Cas):
             return IMPOSSIBLE
-        after = held  # the command was refused and changed nothing
-    elif operation.ok is not False and not succeeds:
+        after = before
+    elif effect.ok:
+        after = effect.after
+    else:
         return IMPOSSIBLE
-    return after if operation.value is UNSET or operation.value == after else IMPOSSIBLE
+    agrees_with_answer = operation.value is UNSET or operation.value == after
+    return after if agrees_with_answer else IMPOSSIBLE

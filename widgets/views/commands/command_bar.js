@@ -10,6 +10,7 @@ import {
 } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
+import { VERBS } from "../../js/verbs.js";
 import { COMMANDS } from "../../text/views.js";
 import { Dropdown } from "./dropdown.js";
 import { Faults, refusal } from "./faults.js";
@@ -139,7 +140,7 @@ class CommandBar {
     ]);
     const whyNot = refusal(state, "Submit");
     setAvailability(this.submitButton, whyNot, COMMANDS.submit);
-    setAttributes(this.requests, { "data-empty": whyNot ? "" : COMMANDS.verbs });
+    setAttributes(this.requests, { "data-empty": whyNot ? "" : COMMANDS.verbs(VERBS) });
     this.updateRequests(state);
   }
 

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, OperationView, ServerView
-from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.commands import VERBS, ReadMode
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientRequest
@@ -15,7 +15,7 @@ from widgets.play.commands import UiCommand, free_client
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.format import clip
-from widgets.text.tooltips import NO_LEASES, READ_MODES, READS_OF_NODES, WRITE_EXAMPLES
+from widgets.text.tooltips import NO_LEASES, READ_MODES, READS_OF_NODES
 from widgets.views.base import View
 from widgets.views.commands.state import (
     CommandBarState,
@@ -133,7 +133,11 @@ def examples(view: ClusterView) -> list[ExampleState]:
     if view.has_nodes:
         for mode in (ReadMode.READ_INDEX, ReadMode.LEASE):
             reads[mode] = f"{READS_OF_NODES} The built-in Raft: {reads[mode]}"
-    texts = {**WRITE_EXAMPLES, "GET mykey": reads.pop(view.config.reads)}
+    texts: dict[str, str] = {}
+    # the verbs that store a value come first
+    for kind in sorted(VERBS.values(), key=lambda kind: "value" not in kind.__struct_fields__):
+        texts |= kind.verb.suggestions
+    texts["GET mykey"] = reads.pop(view.config.reads)
     texts |= {f"GET mykey {mode.name}": about for mode, about in reads.items()}
     return [{"text": text, "about": about} for text, about in texts.items()]
 

@@ -80,7 +80,8 @@ def test_a_guess_gets_directions(
 
 
 def test_directions_name_attributes_that_exist(names: dict[str, Any]) -> None:
-    import_module("widgets.figures")
+    for module in "widgets.figures", "widgets.course", "raftcore.course":
+        import_module(module)
     text = " ".join(advice for table in DIRECTIONS.values() for advice in table.values())
     named = re.findall(rf"\b({'|'.join(names)})\.(\w+)", text)
     assert named

@@ -10,7 +10,7 @@ from raftcore.vocabulary.directions import with_directions
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
 from widgets.page.html_export import to_html
-from widgets.play.telling import Step
+from widgets.play.story_steps import Step
 from widgets.replay import Replay
 from widgets.rich_display import register_pictures
 from widgets.story import Story

@@ -116,7 +116,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
                     self._player.introduce()
                     self._narration.children += (Caption().follow(self._player),)
                     # it begins when the browser shows it
-                    self._player.note_shown(not cell_outputs.has_kernel())
+                    self._player.set_visible(not cell_outputs.has_kernel())
         except BaseException:  # nobody has this lab, so nobody could close it
             self.close()
             raise
@@ -342,7 +342,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         dock_pane.watch(self, watched)
         if not watched and self._left_cell:
             self.leave_cell(self._left_cell)
-        self._player.note_shown(watched)
+        self._player.set_visible(watched)
 
     def _ipython_display_(self) -> None:
         """Display the lab and then a static picture, which the lab's style hides while a kernel

@@ -19,7 +19,7 @@ from widgets.lab import Lab
 from widgets.live_plot.plain_lines import lines_svg
 from widgets.models.samples import Sampler, commit_indexes
 from widgets.page.html_export import page_html
-from widgets.play.telling import Step, Telling, check_text
+from widgets.play.story_steps import Step, StoryProgress, check_text
 from widgets.text.labels import commit_title
 from widgets.views.caption.caption import Caption, caption_state
 from widgets.views.log.log_svg import log_svg
@@ -85,7 +85,7 @@ class Story:
             raise ConfigError(
                 f"step={short_repr(step)} must be a whole number from 1 to {len(self.steps)}"
             )
-        return _StoryLab(self.run, Telling(self.title, self.steps, index=number - 1))
+        return _StoryLab(self.run, StoryProgress(self.title, self.steps, index=number - 1))
 
     @checks_keywords
     def to_html(self, path: str | Path, *, links: Sequence[str] | None = None) -> None:
@@ -103,7 +103,7 @@ class Story:
             OSError: The file can't be written.
         """
         target = check_path(path)
-        state = caption_state(Telling(self.title, self.steps), arrived=False)
+        state = caption_state(StoryProgress(self.title, self.steps), arrived=False)
         if links is not None:
             listed = as_list(links)
             if listed is None or len(listed) != len(self.steps):
@@ -136,30 +136,30 @@ def _problem(run: Run, step: Step, earliest_ms: float) -> str:
 
 
 class _StoryLab(Lab):
-    def __init__(self, run: Run, telling: Telling) -> None:
-        self._steps_svg = _steps_svg(run, telling)
+    def __init__(self, run: Run, story: StoryProgress) -> None:
+        self._steps_svg = _steps_svg(run, story)
         super().__init__(run, playing=False)
         player = self._player
-        player.tell(telling, play=telling.index == 0)
-        player.note_shown(not cell_outputs.has_kernel())  # it begins when the browser shows it
+        player.show_step(story, play=story.index == 0)
+        player.set_visible(not cell_outputs.has_kernel())  # it begins when the browser shows it
         row = Box([Caption().follow(player)], "rl-lab-row", "rl-lab-caption")
         self.children: tuple[object, ...] = (row, *self.children)
 
     def _saved_svg(self, view: ClusterView) -> str:
         """All steps, and below them the whole lab if the reader has opened it."""
-        telling = self._player.telling
-        if telling is not None and telling.mode == "story":
+        story = self._player.story
+        if story is not None and story.mode == "story":
             return self._steps_svg
         heading = text_svg([f"The lab at {view.at_ms:,.0f} ms"])
         return column(self._steps_svg, heading, super()._saved_svg(view))
 
 
-def _steps_svg(run: Run, telling: Telling) -> str:
+def _steps_svg(run: Run, story: StoryProgress) -> str:
     """The title, and each step's caption above the parts that the step shows."""
-    parts = [text_svg([telling.title])]
+    parts = [text_svg([story.title])]
     sampler = Sampler(commit_indexes)
-    for number, step in enumerate(telling.steps, start=1):
-        heading = f"Step {number} of {len(telling.steps)}, at {step.at_ms:,.0f} ms"
+    for number, step in enumerate(story.steps, start=1):
+        heading = f"Step {number} of {len(story.steps)}, at {step.at_ms:,.0f} ms"
         parts.append(text_svg(filter(None, [heading, step.caption, step.task])))
         view = run.trace.view_at(step.at_ms)
         beside = []

@@ -116,12 +116,12 @@ def test_a_pause_holds_although_the_lab_is_hidden_or_shown_at_that_moment(
     player = Player.of(cluster)
     for line in range(1, 8):
         player.play()
-        player.note_shown(not shown)
+        player.set_visible(not shown)
         pausing = threading.Thread(target=player.pause)
         with at_line(line, partial(start, pausing, 0.05)):
-            player.note_shown(shown)
+            player.set_visible(shown)
         pausing.join()
-        player.note_shown(shown=True)
+        player.set_visible(visible=True)
         assert not player.playing
 
 

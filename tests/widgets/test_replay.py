@@ -56,7 +56,7 @@ def test_an_action_in_a_replay_is_taken_in_a_fork(recording: Recording):
         player = Player.of(recording)
         handle_command(player, {"type": "GoToEnd"})
         handle_command(player, {"type": "Restart", "server": "S1"})
-        assert player.question == Mentions("recording … 2,000 ms … Fork … restart S1")
+        assert player.fork_prompt == Mentions("recording … 2,000 ms … Fork … restart S1")
         with pytest.raises(ControlError, match="this is a recording"):
             lab.cluster.restart("S1")
         handle_command(player, {"type": "ForkRun"})

@@ -122,7 +122,7 @@ interface LivePlotState {
   problem: string;
 }
 
-/** A step (play/telling.py).
+/** A step (play/story_steps.py).
 
 from_ms, speed: how the run plays to it. entry: 0 for none. link: where the whole lab opens at
 this step; "" for in place. */

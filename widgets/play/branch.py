@@ -36,7 +36,7 @@ class Branch:
         title: Its name until its first action.
         inherited: How many actions the run already had when the branch began.
         seed: None for a run in real time.
-        takes_back: Whether Undo created it.
+        is_undo: Whether Undo created it.
         recipe: The name of the recipe that it began with, or "".
     """
 
@@ -62,7 +62,7 @@ class Branch:
             executed for executed in known if executed.first < self._inherited
         ]
         self._is_named = False
-        self.takes_back = False
+        self.is_undo = False
         self.recipe = ""
         self.checker = RunChecker(run)
         self._notable_events = NotableEvents(run.trace)

@@ -43,7 +43,7 @@ class PendingAction(Struct, frozen=True):
             )
 
     @property
-    def question(self) -> str:
+    def fork_prompt(self) -> str:
         """The question that offers the user a fork."""
         at = f"{self.moment.at_ms:,.0f} ms"
         end = f"Fork here and {describe_command(self.command)} in the fork?"
@@ -93,7 +93,7 @@ class ForkBuilder:
         )
 
 
-def take_back(shown: RunMoment) -> ForkBuilder:
+def undo_fork(shown: RunMoment) -> ForkBuilder:
     """The fork of this run just before the latest command up to this moment, without it.
 
     Raises ControlError if nothing was done.
@@ -138,7 +138,7 @@ class Forks:
     def begin_undo(self, shown: RunMoment) -> None:
         """Begin the fork that takes back the latest command. Raises ControlError."""
         self.require_none()
-        self.builder = take_back(shown)
+        self.builder = undo_fork(shown)
         self.pending = None
 
     def forget_deleted(self, branches: list[Branch]) -> None:

@@ -12,7 +12,7 @@ from raftcore.vocabulary.events import (
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.play.speed import DEFAULT_SPEED
-from widgets.play.telling import Telling
+from widgets.play.story_steps import StoryProgress
 
 
 class BranchInfo(Struct, frozen=True):
@@ -66,10 +66,10 @@ class LabState(Struct, frozen=True, kw_only=True):
         speed: Simulated milliseconds per real millisecond.
         notice: The latest error, or "".
         confirmation: What the latest command did, or "".
-        question: A question for the user, or "".
+        fork_prompt: The offer to fork for an action in the past or on a recording, or "".
         clipboard: The latest text to be copied.
         submitted: How many commands the user has submitted with the lab's controls.
-        telling: The current story or introduction.
+        story: The current story or introduction.
         first_difference: Where the selected and the compared run first differ.
         why: The user's open question, with its answer.
     """
@@ -78,8 +78,8 @@ class LabState(Struct, frozen=True, kw_only=True):
     speed: float = DEFAULT_SPEED
     notice: str = ""
     confirmation: str = ""
-    question: str = ""
-    telling: Telling | None = None
+    fork_prompt: str = ""
+    story: StoryProgress | None = None
     fork_progress: ForkProgress | None = None
     clipboard: ClipboardText = ClipboardText()
     submitted: int = 0

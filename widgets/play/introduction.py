@@ -16,7 +16,7 @@ from raftcore.vocabulary.commands import Set
 from widgets.play.commands import SubmitText, execute_command
 from widgets.play.playhead import Playhead
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
-from widgets.play.telling import PARTS, Step, Telling
+from widgets.play.story_steps import PARTS, Step, StoryProgress
 
 READING_MS_PER_LETTER = 80
 """In real milliseconds: about half the speed of reading, since the reader also watches the ring."""
@@ -37,16 +37,16 @@ class Introduction:
         self._branch = head.main.branch
         self._cluster = cluster
         self._given = len(cluster.simulation.requested_actions)
-        self.telling = Telling("Introduction", steps, "introduction")
+        self.story = StoryProgress("Introduction", steps, "introduction")
 
     @property
     def _next(self) -> Step | None:
-        return next(iter(self.telling.steps[self.telling.index + 1 :]), None)
+        return next(iter(self.story.steps[self.story.index + 1 :]), None)
 
     @property
     def speed(self) -> float:
         """The playback speed for the current step."""
-        step = self.telling.step
+        step = self.story.step
         following = self._next
         if following is None:
             return DEFAULT_SPEED
@@ -59,9 +59,9 @@ class Introduction:
         head = self._head
         return (
             head.main.branch is not self._branch
-            or not head.is_live(head.main)
+            or not head.accepts_actions(head.main)
             or len(self._cluster.simulation.requested_actions) != self._given
-            or (self._next is None and self._cluster.view.leader not in self.telling.step.servers)
+            or (self._next is None and self._cluster.view.leader not in self.story.step.servers)
         )
 
     def advance(self, span_ms: float) -> None:
@@ -71,8 +71,8 @@ class Introduction:
             self._head.advance(span_ms)
             return
         self._cluster.run_to(following.at_ms)
-        self.telling = replace(self.telling, index=self.telling.index + 1)
-        if self.telling.index == WRITE_STEP:
+        self.story = replace(self.story, index=self.story.index + 1)
+        if self.story.index == WRITE_STEP:
             self._branch.execute(_write(following.servers[0]))
             self._given = len(self._cluster.simulation.requested_actions)
 

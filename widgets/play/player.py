@@ -36,7 +36,7 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
 from widgets.play.commands import ClusterCommand, Question, SubmitText
-from widgets.play.forks import ForkBuilder, Forks, PendingAction, take_back
+from widgets.play.forks import ForkBuilder, Forks, PendingAction, undo_fork
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
 from widgets.play.hidden_run import HIDDEN_RUN, warn_of_hidden_run
 from widgets.play.introduction import Introduction, rehearse
@@ -48,7 +48,7 @@ from widgets.play.questions import OpenQuestion
 from widgets.play.run_adapter import adapt_run
 from widgets.play.schedule import Schedule
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
-from widgets.play.telling import Telling
+from widgets.play.story_steps import StoryProgress
 from widgets.text.error_text import error_text, log_unexpected
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
@@ -112,7 +112,7 @@ class Player:
         self._forks = Forks()
         self._open_question: OpenQuestion | None = None
         self._introduction: Introduction | None = None
-        self.telling: Telling | None = None
+        self.story: StoryProgress | None = None
         self._known_violations = KnownViolations()
         self._latest: tuple[object, ...] = ()  # what the latest frames were made of
         self._schedule = Schedule()
@@ -189,20 +189,20 @@ class Player:
         self.playing = self._resumes_when_shown = False
         self._pacer.wake()
         with self._lock:
-            self.playing = self._resumes_when_shown = False  # `note_shown` may have had the lock
+            self.playing = self._resumes_when_shown = False  # `set_visible` may have had the lock
 
-    def note_shown(self, shown: bool) -> None:
+    def set_visible(self, visible: bool) -> None:
         """Pause while no browser shows the run.
 
         Time goes on afterwards, unless somebody has called `play` or `pause` since.
         """
         # as for each confirmed frame, which must not wait for a slice
-        if not (self._resumes_when_shown if shown else self.playing):
+        if not (self._resumes_when_shown if visible else self.playing):
             return
         with self._lock:
             should_play = self.playing or self._resumes_when_shown
-            self.playing = should_play and shown
-            self._resumes_when_shown = should_play and not shown
+            self.playing = should_play and visible
+            self._resumes_when_shown = should_play and not visible
         self._pacer.wake()
 
     def set_speed(self, speed: float) -> None:
@@ -211,18 +211,18 @@ class Player:
         self.speed = clamp_speed(speed)
         self._pacer.wake()
 
-    def tell(self, telling: Telling, *, play: bool) -> None:
+    def show_step(self, story: StoryProgress, *, play: bool) -> None:
         """Show this step of a story about the first run. play: play the run to it."""
-        from_ms, speed = telling.way_to(telling.index)
+        from_ms, speed = story.playback_to(story.index)
         self.pause()
         with self._lock:
             self.dismiss()
             self.cancel_fork()
-            self.telling = telling
+            self.story = story
             self.speed = speed
             head = self.playhead
-            head.show(head.branches[0].run, from_ms if play else telling.step.at_ms)
-        if play and from_ms < telling.step.at_ms:
+            head.show(head.branches[0].run, from_ms if play else story.step.at_ms)
+        if play and from_ms < story.step.at_ms:
             self.play()
 
     def introduce(self) -> None:
@@ -276,7 +276,7 @@ class Player:
     def undo_now(self) -> None:
         """Take back the latest action up to the moment shown, and return when that is done."""
         self._forks.require_none()
-        builder = take_back(self.playhead.moments[0])
+        builder = undo_fork(self.playhead.moments[0])
         builder.advance()
         with self._lock:
             self._add_fork(builder)
@@ -311,11 +311,11 @@ class Player:
         """
         # otherwise a fork that is complete now would take the place of the run that the person saw
         with self._lock:
-            is_live = self.playhead.is_live(pane)
+            accepts_actions = self.playhead.accepts_actions(pane)
             self._forks.pending = (
-                None if is_live else PendingAction(self.playhead.moment_of(pane), command)
+                None if accepts_actions else PendingAction(self.playhead.moment_of(pane), command)
             )
-            if is_live:
+            if accepts_actions:
                 pane.branch.execute(command)
                 self._submitted += isinstance(command, SubmitText)
 
@@ -333,10 +333,10 @@ class Player:
         return asked.answer(self.playhead.moment_of(asked.pane)) if asked else None
 
     @property
-    def question(self) -> str:
+    def fork_prompt(self) -> str:
         """Whether to fork for the pending action; "" if there is none."""
         pending = self._forks.pending
-        return pending.question if pending else ""
+        return pending.fork_prompt if pending else ""
 
     # ---- views
 
@@ -433,8 +433,8 @@ class Player:
                 # one of the two has come to this cluster while it played
                 self._stop(PLAYED_ELSEWHERE)
                 return
-            if self.telling and self.telling.mode == "story":  # even past a violation
-                goal_ms = self.telling.step.at_ms
+            if self.story and self.story.mode == "story":  # even past a violation
+                goal_ms = self.story.step.at_ms
                 self.playhead.go_to(min(self.playhead.shown_ms + span_ms, goal_ms))
                 self.playing = self.playhead.shown_ms < goal_ms
                 return
@@ -520,8 +520,8 @@ class Player:
             speed=self.speed,
             notice=self.notice,
             confirmation=self.confirmation,
-            question=self.question,
-            telling=self._introduction.telling if self._introduction else self.telling,
+            fork_prompt=self.fork_prompt,
+            story=self._introduction.story if self._introduction else self.story,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
             submitted=self._submitted,

@@ -16,16 +16,16 @@ from widgets.play import commands, share
 from widgets.play.frame import ClipboardText
 from widgets.play.player import Player
 from widgets.play.speed import DEFAULT_SPEED
-from widgets.play.telling import Telling
+from widgets.play.story_steps import StoryProgress
 from widgets.text.error_text import violation_text
 
 
 def handle_command(player: Player, data: commands.UiCommand, *, compared: bool = False) -> None:
     """Execute a command for the selected run, or for the compared one."""
-    carry_out(player, lambda: _dispatch(player, data, compared))
+    handle_request(player, lambda: _dispatch(player, data, compared))
 
 
-def carry_out(player: Player, act: Callable[[], None]) -> None:
+def handle_request(player: Player, act: Callable[[], None]) -> None:
     """Do what a person has asked for. An error becomes the notice. A closed player does nothing."""
     if player.closed:
         return
@@ -125,11 +125,11 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
     (player.play if playing and not (violations or failure) else player.pause)()
 
 
-def story_of(player: Player) -> Telling:
+def story_of(player: Player) -> StoryProgress:
     """The story that this player tells. Raises ControlError."""
-    if player.telling is None:
+    if player.story is None:
         raise ControlError("this lab has no story")
-    return player.telling
+    return player.story
 
 
 def leave_story(player: Player) -> None:
@@ -137,11 +137,11 @@ def leave_story(player: Player) -> None:
 
     A cluster continues in a fork, which takes actions at once and leaves the story as it is.
     """
-    telling = story_of(player)
-    player.tell(replace(telling, mode="lab"), play=False)
+    story = story_of(player)
+    player.show_step(replace(story, mode="lab"), play=False)
     player.set_speed(DEFAULT_SPEED)
     if cluster := player.playhead.main.branch.cluster:
-        player.playhead.show(cluster.fork(telling.step.at_ms), telling.step.at_ms)
+        player.playhead.show(cluster.fork(story.step.at_ms), story.step.at_ms)
 
 
 PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
@@ -169,7 +169,7 @@ PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {
     commands.DeleteRun: lambda player, command: player.delete_run(command.run),
     commands.CancelFork: lambda player, _: player.cancel_fork(),
     commands.Dismiss: lambda player, _: player.dismiss(),
-    commands.GoToStep: lambda player, command: player.tell(
+    commands.GoToStep: lambda player, command: player.show_step(
         story_of(player).at(command.index), play=command.play
     ),
     commands.LeaveStory: lambda player, _: leave_story(player),

@@ -101,7 +101,7 @@ class Playhead:
             self._divergence = Divergence(one, other)
         return self._divergence.first_difference()
 
-    def is_live(self, pane: Pane) -> bool:
+    def accepts_actions(self, pane: Pane) -> bool:
         """Whether the run of this pane takes actions: not in the past, and not a recording."""
         moment = self.moment_of(pane)
         return moment.branch.adapter.can_continue and moment.at_ms >= moment.end_ms
@@ -226,7 +226,7 @@ class Playhead:
     def _add_undone(self, fork: ForkBuilder, undone: ExecutedCommand) -> Branch:
         """Add the fork made by Undo. It replaces an origin that was itself only an Undo."""
         origin = fork.origin
-        is_replaced = origin.parent is not None and origin.takes_back and not origin.has_own_actions
+        is_replaced = origin.parent is not None and origin.is_undo and not origin.has_own_actions
         parent = origin.parent if is_replaced and origin.parent else origin
         title = f"without: {undone.text}"
         branch = Branch(
@@ -237,7 +237,7 @@ class Playhead:
             title,
             len(fork.cluster.simulation.requested_actions),
         )
-        branch.takes_back = True
+        branch.is_undo = True
         self.branches.append(branch)
         self.main.branch = branch
         self.is_comparing = False

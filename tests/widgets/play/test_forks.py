@@ -233,13 +233,13 @@ def test_an_action_that_waits_for_a_fork_leaves_with_its_run(cluster: Cluster, i
         lab.undo()
         handle_command(player, {"type": "GoToTime", "at_ms": 1_000})
         handle_command(player, {"type": "Crash", "server": "S3"})
-        assert player.question
+        assert player.fork_prompt
         if is_undone:  # the run without both crashes replaces the run without the second
             lab.undo()
         else:
             handle_command(player, {"type": "DeleteRun", "run": 2})
         assert 2 not in [branch.number for branch in player.playhead.branches]
-        assert player.question == ""
+        assert player.fork_prompt == ""
 
 
 def test_undo_in_a_cell_is_refused_while_a_fork_is_made(

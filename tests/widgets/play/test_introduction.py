@@ -54,8 +54,8 @@ def watch(player: Player, until: Callable[[ClusterView], object], limit_s: float
 
 
 def caption(player: Player) -> str:
-    telling = player.lab_state(player.playhead.moments).telling
-    return telling.step.caption if telling else ""
+    story = player.lab_state(player.playhead.moments).story
+    return story.step.caption if story else ""
 
 
 def is_my_turn(player: Player) -> bool:

@@ -388,10 +388,10 @@ def test_an_action_in_the_past_is_taken_in_a_fork_after_a_question(cluster: Clus
         player = Player.of(cluster)
         handle_command(player, {"type": "GoToTime", "at_ms": 600})
         handle_command(player, {"type": "Crash", "server": "S1"})
-        assert player.question == Mentions("600 ms … past … Fork … crash S1")
+        assert player.fork_prompt == Mentions("600 ms … past … Fork … crash S1")
         assert cluster.now_ms == now_ms
         handle_command(player, {"type": "ForkRun"})
-        assert (player.question, player.notice) == ("", "")
+        assert (player.fork_prompt, player.notice) == ("", "")
         wait_until(lambda: player.cluster.scenario.actions)
         fork = player.cluster
         assert fork is not cluster
@@ -417,7 +417,7 @@ def test_without_consent_the_pending_action_is_dropped(cluster: Cluster, answer:
         handle_command(player, {"type": "GoToTime", "at_ms": 600})
         handle_command(player, {"type": "Crash", "server": "S1"})
         handle_command(player, answer)
-        assert player.question == ""
+        assert player.fork_prompt == ""
         assert cluster.scenario.actions == ()
         assert len(player.playhead.branches) == 1
 

@@ -374,16 +374,16 @@ def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
     the command is carried out.
     """
     player.pause()
-    is_live, threads = Playhead.is_live, []
+    accepts_actions, threads = Playhead.accepts_actions, []
 
     def select_then(head: Playhead, pane: object) -> bool:
-        live = is_live(head, pane)
+        live = accepts_actions(head, pane)
         threads.append(threading.Thread(target=lambda: head.select(2)))
         threads[0].start()
         threads[0].join(0.1)
         return live
 
-    monkeypatch.setattr(Playhead, "is_live", select_then)
+    monkeypatch.setattr(Playhead, "accepts_actions", select_then)
     handle_command(player, {"type": "Heal"})
     threads[0].join()
     assert (player.notice, player.cluster) == ("", fork)

@@ -138,8 +138,8 @@ def test_a_fork_of_a_recording_is_a_cluster_with_the_same_past(cluster: Cluster)
     fork = forked(head)
     past = cluster.trace[: cluster.trace.position_at(700)]
     assert fork.trace[: len(past)] == past
-    assert head.is_live(head.main)
-    assert not head.is_live(head.compared)
+    assert head.accepts_actions(head.main)
+    assert not head.accepts_actions(head.compared)
 
 
 def test_a_shorter_compared_run_is_shown_at_its_end_and_catches_up(cluster: Cluster):

@@ -9,7 +9,7 @@ from widgets.course.challenge.state import ChallengeState
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.player import Player
-from widgets.play.player_commands import carry_out, show_from_start
+from widgets.play.player_commands import handle_request, show_from_start
 from widgets.views.base import View
 from widgets.views.svg import text_svg
 
@@ -66,7 +66,7 @@ class ChallengePanel(View):
         if command["type"] != "RestartChallenge":
             super()._handle(command)
         elif (player := self._player) is not None:
-            carry_out(player, lambda: self._restart(player))
+            handle_request(player, lambda: self._restart(player))
 
     def _restart(self, player: Player) -> None:
         challenge = self._start.challenge

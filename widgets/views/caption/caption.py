@@ -3,7 +3,7 @@
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
-from widgets.play.telling import Telling
+from widgets.play.story_steps import StoryProgress
 from widgets.views.base import View
 from widgets.views.caption.state import CaptionState, StepState
 
@@ -15,12 +15,12 @@ class Caption(View):
     _css = read_assets("views/caption/caption.css", "views/caption/stage.css")
 
     def inputs(self, frame: Frame) -> object:
-        return frame.lab.telling, has_arrived(frame)
+        return frame.lab.story, has_arrived(frame)
 
     def view_state(self, frame: Frame) -> CaptionState:
-        if frame.lab.telling is None:
+        if frame.lab.story is None:
             return {"title": "", "steps": [], "mode": "", "index": 0, "arrived": False}
-        return caption_state(frame.lab.telling, arrived=has_arrived(frame))
+        return caption_state(frame.lab.story, arrived=has_arrived(frame))
 
     def static_svg(self, view: ClusterView) -> str:
         return ""  # a ClusterView has no story
@@ -28,22 +28,22 @@ class Caption(View):
 
 def has_arrived(frame: Frame) -> bool:
     """Whether the frame shows the moment of the story's step."""
-    return frame.lab.telling is not None and frame.view.at_ms == frame.lab.telling.step.at_ms
+    return frame.lab.story is not None and frame.view.at_ms == frame.lab.story.step.at_ms
 
 
-def caption_state(telling: Telling, *, arrived: bool) -> CaptionState:
+def caption_state(story: StoryProgress, *, arrived: bool) -> CaptionState:
     return {
-        "title": telling.title,
-        "steps": [_step_state(telling, index) for index in range(len(telling.steps))],
-        "mode": telling.mode,
-        "index": telling.index,
+        "title": story.title,
+        "steps": [_step_state(story, index) for index in range(len(story.steps))],
+        "mode": story.mode,
+        "index": story.index,
         "arrived": arrived,
     }
 
 
-def _step_state(telling: Telling, index: int) -> StepState:
-    step = telling.steps[index]
-    from_ms, speed = telling.way_to(index)
+def _step_state(story: StoryProgress, index: int) -> StepState:
+    step = story.steps[index]
+    from_ms, speed = story.playback_to(index)
     return {
         "at_ms": step.at_ms,
         "from_ms": from_ms,

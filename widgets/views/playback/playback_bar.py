@@ -134,7 +134,7 @@ class PlaybackBar(View, PlayerTraits):
         self._silence_s += 1
         if self._silence_s > MAX_SILENCE_S:
             self._confirmed = None
-            player.note_shown(False)
+            player.set_visible(False)
 
     def release(self) -> None:
         """Leave the player, and pause it unless it has another playback bar.
@@ -148,7 +148,7 @@ class PlaybackBar(View, PlayerTraits):
             and not player.closed
             and not any(isinstance(other, PlaybackBar) for other in player.playhead.observers)
         ):
-            player.note_shown(False)
+            player.set_visible(False)
 
     @property
     def is_behind(self) -> bool:
@@ -178,7 +178,7 @@ class PlaybackBar(View, PlayerTraits):
                 if isinstance(draw_ms, int | float):
                     self._draw_s = draw_ms / 1000
                 if self._player is not None:
-                    self._player.note_shown(True)
+                    self._player.set_visible(True)
             case _:
                 super()._on_message(widget, content, buffers)
 

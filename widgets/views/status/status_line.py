@@ -37,7 +37,7 @@ def status_state(frame: Frame) -> StatusState:
     return {
         "notice": frame.lab.notice,
         "confirmation": frame.lab.confirmation,
-        "question": frame.lab.question,
+        "question": frame.lab.fork_prompt,
         "forking": {"share": fork.done, "text": fork.text} if fork else None,
         "past": frame.past and frame.can_continue,
         "text": f"{whose}{finding}{status.text}",

@@ -15,7 +15,7 @@ from raftcore.vocabulary.validation import as_list, check_time
 PARTS = ("ring", "logs", "stores", "plot", "match_index")
 SLOWEST_SPEED = 1 / 75
 """The minimum speed between two steps, at which a message takes about half a second."""
-LONGEST_WAY_MS = 5_000.0
+MAX_PLAYBACK_MS = 5_000.0
 """The maximum real time for playing from one step to the next."""
 _UNPRINTABLE = re.compile(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 """`str.isprintable` would also refuse the joiners and marks that emoji, Persian and Hebrew need."""
@@ -85,7 +85,7 @@ def _names(name: str, values: object, example: str) -> tuple[str, ...]:
     return tuple(names)
 
 
-class Telling(Struct, frozen=True):
+class StoryProgress(Struct, frozen=True):
     """A story, and the step that it has come to, counted from 0.
 
     mode: "story" shows only the step's parts, and "lab" the whole lab once the reader has left the
@@ -102,12 +102,12 @@ class Telling(Struct, frozen=True):
         """The current step."""
         return self.steps[self.index]
 
-    def way_to(self, index: int) -> tuple[float, float]:
+    def playback_to(self, index: int) -> tuple[float, float]:
         """The moment from which the run plays to this step, and the speed."""
         from_ms = self.steps[index - 1].at_ms if index else 0.0
-        return from_ms, max(SLOWEST_SPEED, (self.steps[index].at_ms - from_ms) / LONGEST_WAY_MS)
+        return from_ms, max(SLOWEST_SPEED, (self.steps[index].at_ms - from_ms) / MAX_PLAYBACK_MS)
 
-    def at(self, index: int) -> "Telling":
+    def at(self, index: int) -> "StoryProgress":
         """The story at this step. Raises ControlError."""
         if not 0 <= index < len(self.steps):
             raise ControlError(f"this story has steps 1 to {len(self.steps)}, not {index + 1}")

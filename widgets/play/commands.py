@@ -11,9 +11,7 @@ from itertools import chain, count
 from typing import Any, Literal, TypeAlias, get_args
 
 from msgspec import Struct, ValidationError, convert
-from msgspec.structs import replace
 
-from raftcore import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action, ChangeMembership, Submit
 from raftcore.vocabulary.basic_types import ClientId, ServerId
@@ -260,37 +258,6 @@ def _with_times(data: UiCommand) -> UiCommand:
         **data,
         "actions": [_with_times(one) if isinstance(one, dict) else one for one in actions],
     }
-
-
-def execute_command(cluster: Cluster, command: ClusterCommand) -> None:
-    """Act on this cluster now. Raises what Cluster.act raises."""
-    match command:
-        case AddServer(voter=True):
-            cluster.add_server()
-        case AddServer():
-            cluster.create_server()
-        case SetMembership():
-            cluster.simulation.act_now(changed_membership(cluster.view.configuration, command))
-        case SubmitText():
-            client = free_client(cluster.view, command.client)
-            cluster.submit(client, command.text, through=command.through)
-        case TakeActions():
-            now_ms = cluster.now_ms
-            for action in command.actions:
-                if action.at_ms:
-                    cluster.act(replace(action, at_ms=now_ms + action.at_ms))
-                else:
-                    cluster.simulation.act_now(action)
-        case HoldMessages():
-            cluster.run_for(0)  # after a step, some may still arrive at this very moment
-            view = cluster.view
-            for message in sorted(set(view.messages) - set(view.held_ms)):
-                cluster.hold_message(message)
-        case ReleaseMessages():
-            for message in sorted(cluster.view.held_ms):
-                cluster.release_message(message)
-        case _:
-            cluster.simulation.act_now(command)
 
 
 def free_client(view: ClusterView, preferred: ClientId) -> ClientId:

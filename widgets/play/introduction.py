@@ -13,8 +13,9 @@ from raftcore import Cluster
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
-from widgets.play.commands import SubmitText, execute_command
+from widgets.play.commands import SubmitText
 from widgets.play.playhead import Playhead
+from widgets.play.run_adapter import ClusterAdapter
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.story_steps import PARTS, Step, StoryProgress
 
@@ -108,7 +109,7 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
     entries = leader.log.last_index
     no_op = " It begins its log with an empty entry, the no-op." if entries else ""
     yield step(f"A majority voted for {name}, so it leads.{no_op}", name, entry=entries or None)
-    execute_command(cluster, _write(name))
+    ClusterAdapter(cluster).execute(_write(name))
     index = wait_for(_ends_with_the_write).log.last_index
     yield step(
         f"Client C1 sends {WRITE}. {name} adds it to its log as entry {index}, "

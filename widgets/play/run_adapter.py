@@ -34,7 +34,6 @@ from widgets.play.commands import (
     TakeActions,
     changed_membership,
     describe_command,
-    execute_command,
     free_client,
 )
 
@@ -115,9 +114,8 @@ class RunAdapter:
         """Show what has happened in a live cluster up to now."""
 
     def execute(self, command: ClusterCommand) -> None:
-        """Act on the run now. Raises what Cluster.act raises."""
-        assert self.cluster is not None
-        execute_command(self.cluster, command)
+        """Turn a command into actions, and take them now. Raises what Cluster.act raises."""
+        raise AssertionError("a recording takes no actions; check can_continue first")
 
     @property
     def requested_actions(self) -> Sequence[RequestedAction]:
@@ -193,6 +191,36 @@ class ClusterAdapter(RunAdapter):
     @property
     def cluster(self) -> Cluster:
         return self._cluster
+
+    def execute(self, command: ClusterCommand) -> None:
+        cluster = self._cluster
+        match command:
+            case AddServer(voter=True):
+                cluster.add_server()
+            case AddServer():
+                cluster.create_server()
+            case SetMembership():
+                cluster.simulation.act_now(changed_membership(cluster.view.configuration, command))
+            case SubmitText():
+                client = free_client(cluster.view, command.client)
+                cluster.submit(client, command.text, through=command.through)
+            case TakeActions():
+                now_ms = cluster.now_ms
+                for action in command.actions:
+                    if action.at_ms:
+                        cluster.act(replace(action, at_ms=now_ms + action.at_ms))
+                    else:
+                        cluster.simulation.act_now(action)
+            case HoldMessages():
+                cluster.run_for(0)  # after a step, some may still arrive at this very moment
+                view = cluster.view
+                for message in sorted(set(view.messages) - set(view.held_ms)):
+                    cluster.hold_message(message)
+            case ReleaseMessages():
+                for message in sorted(cluster.view.held_ms):
+                    cluster.release_message(message)
+            case _:
+                cluster.simulation.act_now(command)
 
     def as_test(self, at_ms: float) -> str:
         return self._cluster.as_test() if at_ms >= self._cluster.now_ms else super().as_test(at_ms)

@@ -8,8 +8,9 @@ from raftcore.staging import cluster_with_leader
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from widgets.example_stories import raft_in_five_minutes
-from widgets.play.commands import SubmitText, execute_command
+from widgets.play.commands import SubmitText
 from widgets.play.frame import Frame
+from widgets.play.run_adapter import ClusterAdapter
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.commands.state import CommandBarState
 from widgets.views.ring.clients import client_states
@@ -21,7 +22,7 @@ def state_of(cluster: Cluster) -> CommandBarState:
 
 def write(cluster: Cluster, city: str, through: str | None) -> None:
     client = state_of(cluster)["free_clients"][0]
-    execute_command(cluster, SubmitText(client, f"SET city {city}", through))
+    ClusterAdapter(cluster).execute(SubmitText(client, f"SET city {city}", through))
 
 
 def logs_with(cluster: Cluster, city: str) -> set[str]:
@@ -68,7 +69,7 @@ def test_the_write_that_a_task_of_the_story_asks_for_reaches_a_log():
 def test_commands_that_come_faster_than_frames_are_not_queued():
     cluster = cluster_with_leader(1)
     for number in range(4):
-        execute_command(cluster, SubmitText("C1", f"SET x {number}"))
+        ClusterAdapter(cluster).execute(SubmitText("C1", f"SET x {number}"))
     assert set(cluster.view.pending) == {"C1", "C2", "C3", "C4"}
     assert state_of(cluster)["free_clients"] == ["C5"]
     assert client_states(cluster.view)[2]["about"] == Mentions("2 waiting")
@@ -123,7 +124,7 @@ def test_the_examples_have_every_verb_and_read_mode():
 def test_a_read_says_whether_its_key_is_absent():
     cluster = cluster_with_leader(1)
     for text, is_absent in [("GET x", True), ('SET x ""', False), ("GET x", False)]:
-        execute_command(cluster, SubmitText("C1", text))
+        ClusterAdapter(cluster).execute(SubmitText("C1", text))
         cluster.run_for(500)
         assert ("absent" in state_of(cluster)["requests"][0]["text"]) == is_absent
 

@@ -6,8 +6,9 @@ from helpers.view_builders import CUT, split_brain
 from raftcore import Cluster, Config
 from raftcore.vocabulary.actions import Heal, SetLink
 from raftcore.vocabulary.errors import ControlError
-from widgets.play.commands import describe_command, execute_command, parse_command
+from widgets.play.commands import describe_command, parse_command
 from widgets.play.frame import Frame
+from widgets.play.run_adapter import ClusterAdapter
 from widgets.text.timing import timing_requirement_text
 from widgets.views.links.links_panel import LinksPanel
 
@@ -48,7 +49,7 @@ def test_several_actions_are_taken_together_and_later_ones_at_their_time():
             "actions": [{"type": "Heal"}, {"type": "SetLink", **ends, "up": False}, later],
         }
     )
-    execute_command(cluster, command)
+    ClusterAdapter(cluster).execute(command)
 
     assert describe_command(command) == "flap"
     assert cluster.scenario.actions == (Heal(100.0), SetLink(100.0, "S1", "S2", up=False))

@@ -8,8 +8,9 @@ from msgspec.structs import replace
 from raftcore import PRODUCTION, Cluster
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import RequestVote
-from widgets.play.commands import execute_command, parse_command
+from widgets.play.commands import parse_command
 from widgets.play.frame import Frame
+from widgets.play.run_adapter import ClusterAdapter
 from widgets.views.drawer.drawer import messages_note
 from widgets.views.messages.messages_panel import MAX_ROWS, MessagesPanel
 from widgets.views.space_time.space_time_panel import MAX_EVENTS, SpaceTimePanel
@@ -63,11 +64,11 @@ def test_all_messages_are_held_and_delivered_also_those_without_a_row(held: Held
     for _ in range(MAX_ROWS):
         held.cluster.duplicate_message(held.message)
     messages = set(held.cluster.view.messages)
-    execute_command(held.cluster, parse_command({"type": "HoldMessages"}))
+    ClusterAdapter(held.cluster).execute(parse_command({"type": "HoldMessages"}))
     assert set(held.cluster.view.held_ms) == messages
 
     begin = len(held.cluster.trace)
-    execute_command(held.cluster, parse_command({"type": "ReleaseMessages"}))
+    ClusterAdapter(held.cluster).execute(parse_command({"type": "ReleaseMessages"}))
     assert not held.cluster.view.held_ms
     assert [
         it.id for it in held.cluster.trace[begin:] if isinstance(it, MessageDelivered)
@@ -79,7 +80,7 @@ def test_all_messages_can_be_held_between_two_that_arrive_at_one_moment():
     cluster.run_until(lambda _: isinstance(cluster.trace[-1], MessageDelivered))
     later = {it.id for it in cluster.view.messages.values() if it.deliver_at_ms > cluster.now_ms}
     assert later < set(cluster.view.messages)
-    execute_command(cluster, parse_command({"type": "HoldMessages"}))
+    ClusterAdapter(cluster).execute(parse_command({"type": "HoldMessages"}))
     assert later <= set(cluster.view.held_ms) == set(cluster.view.messages)
 
 

@@ -28,9 +28,10 @@ from raftcore.vocabulary.extension_messages import (
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 from widgets import Lab
-from widgets.play.commands import execute_command, parse_command
+from widgets.play.commands import parse_command
 from widgets.play.frame import Frame
 from widgets.play.player_commands import handle_command
+from widgets.play.run_adapter import ClusterAdapter
 from widgets.text.cluster_status import cluster_status
 from widgets.text.events import event_text
 from widgets.views.ring.ring import Ring
@@ -237,7 +238,7 @@ def led() -> Cluster:
 
 
 def do(cluster: Cluster, name: str, **more: object) -> None:
-    execute_command(cluster, parse_command({"type": name, **more}))
+    ClusterAdapter(cluster).execute(parse_command({"type": name, **more}))
 
 
 def test_servers_are_created_made_learners_and_voters_and_removed(led: Cluster):

@@ -4,6 +4,7 @@ A lab closes when its cell runs again, and when another lab is created on the sa
 """
 
 import atexit
+from enum import Enum, auto
 from functools import partial
 from types import TracebackType
 from typing import Self
@@ -41,6 +42,28 @@ from widgets.views.svg import StaticPicture
 CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is its last picture."
 
 
+class _Lifecycle(Enum):
+    """The stages of a lab, in order. It never returns to an earlier one."""
+
+    UNINITIALIZED = auto()
+    """`__init__` has not accepted its arguments, so there is nothing to close."""
+    ACTIVE = auto()
+    """The lab has a player, or is about to get one."""
+    CLOSED = auto()
+    """The player has stopped. The widgets keep their last frame until `remove`."""
+
+
+class _Visibility(Enum):
+    """Whether a browser shows a lab. This also applies to the last frame of a closed lab."""
+
+    EXPECTED = auto()
+    """The lab is new or was displayed again, and no browser has reported it yet."""
+    VISIBLE = auto()
+    """At least one browser shows it."""
+    HIDDEN = auto()
+    """The last browser has closed it, or another lab has taken its place in the docked pane."""
+
+
 class Lab(Unsendable, VBox, PlayerTraits):
     """The interactive lab: watch a cluster, crash its servers and partition its network.
 
@@ -76,7 +99,9 @@ class Lab(Unsendable, VBox, PlayerTraits):
     """
 
     _player: Player
-    # the actions that the ring offers; None: all
+    # A class attribute, because the garbage collector calls `close` even if `__init__` raised.
+    _lifecycle = _Lifecycle.UNINITIALIZED
+    # The commands that the ring and the command bar offer. None means all of them.
     _available_commands: tuple[str, ...] | None = None
 
     @checks_keywords
@@ -96,13 +121,15 @@ class Lab(Unsendable, VBox, PlayerTraits):
                 "introduction=True)"
             )
         run.trace.subscribe()  # refuses a cluster without a trace, before another lab is closed
-        self._closed = False
-        self._cells: set[str | None] = set()  # that have displayed it
-        self._docked_by: str | None = None  # the execution that has docked it
-        self._is_watched = False  # it is open in a browser
-        # it was open in a browser, no longer is, and has not been displayed since
-        self._is_hidden = False
-        self._left_cell: str | None = None  # the cell that has another lab by now
+        self._lifecycle = _Lifecycle.ACTIVE
+        self._visibility = _Visibility.EXPECTED
+        """Like `_lifecycle`, it changes only under LIFECYCLE_LOCK from here on."""
+        self._cells: set[str | None] = set()
+        """The ids of the cells that have displayed or docked the lab."""
+        self._docking_execution: str | None = None
+        """The id of the cell execution that called `dock` last."""
+        self._cell_to_leave: str | None = None
+        """The lab's cell, if it ran again in another tab. The lab closes once it is hidden."""
         try:
             with LIFECYCLE_LOCK:
                 _replace_predecessors(self, run)
@@ -129,17 +156,16 @@ class Lab(Unsendable, VBox, PlayerTraits):
         if isinstance(run, Cluster):
             player.guard(partial(skip_to_first_election, run))
         views = RunViews(self._available_commands)
-        bar, forks, narration, status, commands = controls = (
-            PlaybackBar(),
-            ForkTree(),
-            NarrationLine(),
-            StatusLine(),
-            CommandBar(available_commands=self._available_commands),
-        )
-        for view in (*views.all, *controls):
+        bar = PlaybackBar()
+        forks = ForkTree()
+        narration = NarrationLine()
+        status = StatusLine()
+        commands = CommandBar(available_commands=self._available_commands)
+        for view in (*views.all, bar, forks, narration, status, commands):
             view.follow(player)
         views.ring.on_watch(self._watch)
-        self._plot, self._timeline = views.plot, Timeline()
+        self._plot = views.plot
+        self._timeline = Timeline()
         actions = Box([commands, forks], "rl-lab-row", "rl-lab-actions")
         runs = CompareLayout(player, views.box, actions, self._available_commands)
         player.attach(runs)
@@ -215,12 +241,12 @@ class Lab(Unsendable, VBox, PlayerTraits):
     @property
     def is_closed(self) -> bool:
         """Whether the lab has stopped permanently."""
-        return self._closed or self._player.closed
+        return self._lifecycle is _Lifecycle.CLOSED or self._player.closed
 
     @property
     def is_open(self) -> bool:
         """Whether the lab may be visible in a browser: it is neither closed nor hidden."""
-        return not self.is_closed and not self._is_hidden
+        return not self.is_closed and self._visibility is not _Visibility.HIDDEN
 
     def has(self, run: Run | None) -> bool:
         """Whether a run is one of the lab's runs.
@@ -263,12 +289,12 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
         The last frame stays. The cluster can continue in code, or in a new lab.
         """
-        if getattr(self, "_closed", True):  # even if its __init__ raised, and it is being collected
+        if self._lifecycle is not _Lifecycle.ACTIVE:
             return
         with LIFECYCLE_LOCK:
-            if hasattr(self, "_player"):
+            if hasattr(self, "_player"):  # `__init__` may have failed before it got one
                 self._player.close(CLOSED_TEXT)
-            self._closed = True
+            self._lifecycle = _Lifecycle.CLOSED
             cell_outputs.unregister_output(self)
 
     def __enter__(self) -> Self:
@@ -299,12 +325,13 @@ class Lab(Unsendable, VBox, PlayerTraits):
             ControlError: The lab is closed.
         """
         view = self._player.playhead.view
-        # if no browser has opened it yet, none will report that it is closed
-        if isinstance(replaced := dock_pane.shown, Lab):
-            replaced._is_hidden = not replaced._is_watched  # noqa: SLF001  of the same class
+        replaced = dock_pane.shown
+        if isinstance(replaced, Lab):
+            # If no browser has opened it yet, none will report that it is hidden.
+            replaced._set_unless_visible(_Visibility.HIDDEN)  # noqa: SLF001  of the same class
         pane = dock_pane.show(self)
-        self._is_hidden = False
-        cell, self._docked_by = cell_outputs.current_execution()
+        self._set_unless_visible(_Visibility.EXPECTED)
+        cell, self._docking_execution = cell_outputs.current_execution()
         self._cells.add(cell)
         if cell_outputs.has_kernel():
             DockOutput(self, pane)
@@ -317,7 +344,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
         :meta private:
         """
-        (self.remove if self._cells <= {cell} else self.close)()
+        if self._cells <= {cell}:
+            self.remove()
+        else:
+            self.close()
 
     def remove(self) -> None:
         """Stop the lab, and remove its widgets from the kernel and the browser."""
@@ -330,32 +360,35 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
         :meta private:
         """
-        if self._is_watched:
-            self._left_cell = cell
+        if self._visibility is _Visibility.VISIBLE:
+            self._cell_to_leave = cell
         else:
             self.leave_cell(cell)
 
+    def _set_unless_visible(self, visibility: _Visibility) -> None:
+        """Change the visibility, unless it is VISIBLE: only a browser's report ends that."""
+        with LIFECYCLE_LOCK:
+            if self._visibility is not _Visibility.VISIBLE:
+                self._visibility = visibility
+
     def _watch(self, watched: bool) -> None:
-        """Pause while the lab is not open in any browser."""
-        self._is_watched = watched
-        self._is_hidden = not watched
+        """Record whether any browser shows the lab, and stop time while none does."""
+        self._visibility = _Visibility.VISIBLE if watched else _Visibility.HIDDEN
         dock_pane.watch(self, watched)
-        if not watched and self._left_cell:
-            self.leave_cell(self._left_cell)
+        if not watched and self._cell_to_leave:
+            self.leave_cell(self._cell_to_leave)
         self._player.set_visible(watched)
 
     def _ipython_display_(self) -> None:
-        """Display the lab and then a static picture, which the lab's style hides while a kernel
-        runs.
-        """
+        """Display the lab, and a static picture that is hidden while a kernel runs."""
         cell, execution = cell_outputs.current_execution()
         # Lab(cluster).dock() is the last line of the cell
-        if execution is not None and execution == self._docked_by:
+        if execution is not None and execution == self._docking_execution:
             return
         self._cells.add(cell)
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)
-        if not self._closed:
-            self._is_hidden = False
+        if self._lifecycle is _Lifecycle.ACTIVE:
+            self._set_unless_visible(_Visibility.EXPECTED)
             self._picture.display(self._player.playhead.view)
         self._timeline.reserve_figure()
 
@@ -369,8 +402,10 @@ class _LabInCell:
         self._page = cell_outputs.current_page()
 
     def close(self) -> None:
-        is_same_page = cell_outputs.current_page() == self._page
-        (self._lab.leave_cell if is_same_page else self._lab.leave_other_page)(self._cell)
+        if cell_outputs.current_page() == self._page:
+            self._lab.leave_cell(self._cell)
+        else:
+            self._lab.leave_other_page(self._cell)
 
 
 def _replace_predecessors(lab: Lab, run: Run) -> None:

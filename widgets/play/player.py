@@ -1,32 +1,31 @@
-"""Plays a run in a lab, or in a view that is shown alone: lets simulated time pass, sends frames to
-the views, carries out commands.
+"""The player: lets simulated time pass, sends frames to the views, and executes commands.
 
-States
-    paused    Simulated time stands still. A frame is sent only when something has changed.
-    playing   Each tick executes a slice of simulated time. A pause, a new violation, an error of a
-              rule or the end of a recording ends it.
-    closed    For good. The views keep their last frame, and the player no longer holds its run.
+Its parts are the playhead (which runs and which moment are shown), the pacer (the thread that calls
+`tick`) and the schedule (what is due in a tick). Each tick executes a *slice*: at most 20 ms of
+simulated time.
 
 Rules
-    - The views of a run share a player (`Player.of`). Only its pacer calls `tick`, and nothing else
-      lets time pass here.
+    - The views of a run share a player (`Player.of`). Only its pacer calls `tick`.
     - Other players may show the same cluster, but only one plays it: the one that was started last.
       A pause stops them all.
     - Commands and notebook cells act from any thread, between two slices. After `pause` has
-      returned, no time passes.
-    - Locks are taken in this order: LIFECYCLE_LOCK, the playhead's, the cluster's. The playhead's
-      is held for a slice, for a frame, and by whatever changes what is shown. Nobody holds those of
-      two playheads. Every slice ends, since custom rules have a timeout.
+      returned, no slice runs. Every slice ends, since custom rules have a timeout.
 
-Misuse
-    - A command that is refused or fails becomes the notice, and the lab continues. So does an error
-      of a view.
+Locks, in the order in which they are taken
+    1. LIFECYCLE_LOCK, one for the process, is held while a player, lab or view opens or closes.
+    2. The playhead's lock (`Player._lock`) is held for a slice, for a frame, and to change what is
+       shown. No thread holds those of two playheads.
+    3. The cluster's lock is taken by the cluster itself, while it advances or takes an action.
+
+Errors
+    - If a command or a view fails, the error becomes the `notice`, and the lab continues.
     - A custom rule that a cell executes must not call a lab: it holds the cluster's lock already.
-    - A closed player ignores commands and raises ControlError for everything else.
+    - A closed player ignores commands from the browser. Whatever needs its run raises ControlError.
 """
 
 from _thread import RLock
 from collections.abc import Callable, Sequence
+from enum import Enum, auto
 from functools import partial
 from itertools import count
 from weakref import ref
@@ -62,7 +61,20 @@ A cell and the messages of the browser may do so at the same time.
 """
 
 _players: "dict[Run, Player]" = {}
-_starts = count(1)
+"""The players that are not closed, by the run that each was opened with."""
+
+_play_orders = count(1)
+
+
+class PlayState(Enum):
+    """Whether a player lets simulated time pass."""
+
+    PAUSED = auto()
+    """Time stands still. A frame is sent only when something has changed."""
+    PLAYING = auto()
+    """Time passes, until a pause, a new violation, an error of a rule or the end of a recording."""
+    SUSPENDED = auto()
+    """Time stands still only because no browser shows the run. It resumes when one does."""
 
 
 def players_showing(runs: Sequence[Run | None]) -> "list[Player]":
@@ -91,30 +103,44 @@ def _warn_if_hidden(shown_by: "ref[Player]", run: ref[Cluster]) -> None:
 
 
 class Player:
-    """Plays one run and its forks.
-
-    speed: simulated milliseconds per real millisecond. notice: the latest error. confirmation: what
-    was done.
-    """
+    """Plays one run and its forks."""
 
     def __init__(self, run: Run) -> None:
-        self._root: Run | None = run
+        # The run. `close` sets both fields to None, to free its memory.
+        self._first_run: Run | None = run
         self._playhead: Playhead | None = Playhead(run)
-        self.playing = False
+        self.closed = False
+        """Once True, it stays True, and the pacer ends at its next tick."""
+
+        # Playback.
+        self._state = PlayState.PAUSED
+        """Any thread may set it to PAUSED at any time. Other changes need the lock."""
         self.speed = DEFAULT_SPEED
-        self.notice = adapt_run(run).ending_error
-        self.confirmation = ""
-        self.closed = self._resumes_when_shown = False
-        self._started = 0  # the later `play` was called, the higher
-        self.clipboard = ClipboardText()
-        self.challenge_of: Callable[[Scenario], str] = lambda _: ""  # its name, for a link
-        self._submitted = 0
-        self._forks = Forks()
-        self._open_question: OpenQuestion | None = None
-        self._introduction: Introduction | None = None
-        self.story: StoryProgress | None = None
+        """Simulated milliseconds per real millisecond."""
+        self._play_order = 0
+        """Of two players on one cluster, the one with the higher number was started later."""
         self._known_violations = KnownViolations()
-        self._latest: tuple[object, ...] = ()  # what the latest frames were made of
+        self._forks = Forks()
+        self.story: StoryProgress | None = None
+        """The lab's story, if it has one. In the mode "story", playing stops at its step."""
+        self._introduction: Introduction | None = None
+        """While there is one, it sets the speed and advances the cluster."""
+
+        # Feedback for the user, which each frame carries.
+        self.notice = adapt_run(run).ending_error
+        """The latest error or violation, or "". The next command clears it."""
+        self.confirmation = ""
+        """What the latest command did, or "". The next command clears it."""
+        self._open_question: OpenQuestion | None = None
+        self._submitted = 0
+        """Counts the typed commands. When it changes, views scroll to their newest data."""
+        self.clipboard = ClipboardText()
+        self.challenge_of: Callable[[Scenario], str] = lambda _: ""
+        """Returns the name of a scenario's challenge, or "", for the link that the user copies."""
+
+        # Frames. The pacer comes last, because it calls `tick` at once.
+        self._last_sent: tuple[tuple[RunMoment, ...], LabState] | None = None
+        """The inputs of the latest frames. While they stay equal, no new frame is needed."""
         self._schedule = Schedule()
         self._pacer = start_pacer(self.tick)
 
@@ -135,7 +161,13 @@ class Player:
         return self._playhead
 
     @property
+    def playing(self) -> bool:
+        """Whether simulated time passes."""
+        return self._state is PlayState.PLAYING
+
+    @property
     def _lock(self) -> RLock:
+        """The playhead's lock. A closed player has nothing to guard, so any lock will do."""
         head = self._playhead
         return head.lock if head else RLock()
 
@@ -171,10 +203,10 @@ class Player:
         with self._lock:
             self._known_violations.accept(self.playhead.moments[0])
             self._forks.pending = None
-            self.notice = "" if self.notice == PLAYED_ELSEWHERE else self.notice
-            self._started = next(_starts)
-            self.playing = True
-            self._resumes_when_shown = False
+            if self.notice == PLAYED_ELSEWHERE:
+                self.notice = ""
+            self._play_order = next(_play_orders)
+            self._state = PlayState.PLAYING
         self._pacer.wake()
 
     def pause(self) -> None:
@@ -186,23 +218,23 @@ class Player:
         """Pause this player only, and wait for its slice. The notice is shown if it was playing."""
         if notice and self.playing:
             self.notice = notice
-        self.playing = self._resumes_when_shown = False
+        self._state = PlayState.PAUSED  # before waiting for the lock, so that no new slice begins
         self._pacer.wake()
         with self._lock:
-            self.playing = self._resumes_when_shown = False  # `set_visible` may have had the lock
+            self._state = PlayState.PAUSED  # again: `set_visible` may have changed it meanwhile
 
     def set_visible(self, visible: bool) -> None:
-        """Pause while no browser shows the run.
+        """Suspend playing while no browser shows the run, and resume when one does.
 
-        Time goes on afterwards, unless somebody has called `play` or `pause` since.
+        A paused player stays paused.
         """
-        # as for each confirmed frame, which must not wait for a slice
-        if not (self._resumes_when_shown if visible else self.playing):
+        wanted = PlayState.PLAYING if visible else PlayState.SUSPENDED
+        # This is called for each frame that a browser confirms, which must not wait for the lock.
+        if self._state in (PlayState.PAUSED, wanted):
             return
         with self._lock:
-            should_play = self.playing or self._resumes_when_shown
-            self.playing = should_play and visible
-            self._resumes_when_shown = should_play and not visible
+            if self._state is not PlayState.PAUSED:
+                self._state = wanted
         self._pacer.wake()
 
     def set_speed(self, speed: float) -> None:
@@ -211,8 +243,10 @@ class Player:
         self.speed = clamp_speed(speed)
         self._pacer.wake()
 
+    # ---- stories and the introduction
+
     def show_step(self, story: StoryProgress, *, play: bool) -> None:
-        """Show this step of a story about the first run. play: play the run to it."""
+        """Go to the story's current step: by playing from the step before, or else at once."""
         from_ms, speed = story.playback_to(story.index)
         self.pause()
         with self._lock:
@@ -228,7 +262,8 @@ class Player:
     def introduce(self) -> None:
         """Let an introduction set the speed and act while time passes (introduction.py)."""
         with self._lock:
-            if steps := rehearse(self.cluster):
+            steps = rehearse(self.cluster)
+            if steps:
                 self._introduction = Introduction(self.playhead, self.cluster, steps)
                 self.speed = self._introduction.speed
 
@@ -239,6 +274,8 @@ class Player:
                 self._introduction = None
                 self.speed = DEFAULT_SPEED
 
+    # ---- what is shown
+
     def hide_fates(self, until_ms: float) -> None:
         """Up to this moment, show neither the fates of entries nor who can win; -inf: never."""
         with self._lock:
@@ -247,7 +284,7 @@ class Player:
         self._pacer.wake()
 
     def seek(self, move: Callable[[], None]) -> None:
-        """Pause, and move the playhead."""
+        """Pause, forget the pending action, and call `move`, which moves the playhead."""
         self.pause()
         self._forks.pending = None
         move()
@@ -256,6 +293,8 @@ class Player:
         """Show this run beside the selected one. Raises ConfigError."""
         self.playhead.compare(run)
         self._pacer.wake()
+
+    # ---- forks
 
     def fork(self) -> None:
         """Begin a fork at the moment shown; a pending action is carried out in it.
@@ -309,15 +348,15 @@ class Player:
 
         Raises ControlError.
         """
-        # otherwise a fork that is complete now would take the place of the run that the person saw
+        # Without the lock, a fork that completes now could replace the run that the user saw.
         with self._lock:
-            accepts_actions = self.playhead.accepts_actions(pane)
-            self._forks.pending = (
-                None if accepts_actions else PendingAction(self.playhead.moment_of(pane), command)
-            )
-            if accepts_actions:
-                pane.branch.execute(command)
-                self._submitted += isinstance(command, SubmitText)
+            if not self.playhead.accepts_actions(pane):
+                self._forks.pending = PendingAction(self.playhead.moment_of(pane), command)
+                return
+            self._forks.pending = None
+            pane.branch.execute(command)
+            if isinstance(command, SubmitText):
+                self._submitted += 1
 
     def ask(self, question: Question, pane: Pane) -> None:
         """Answer this at the moment shown, and at all later ones until `close_answer`."""
@@ -334,7 +373,7 @@ class Player:
 
     @property
     def fork_prompt(self) -> str:
-        """Whether to fork for the pending action; "" if there is none."""
+        """The sentence that offers a fork for the pending action; "" if no action is pending."""
         pending = self._forks.pending
         return pending.fork_prompt if pending else ""
 
@@ -349,7 +388,8 @@ class Player:
     def detach(self, observer: FrameObserver) -> None:
         """Send this observer no more frames. The player closes when there is no other."""
         with LIFECYCLE_LOCK:
-            if (head := self._playhead) is None:
+            head = self._playhead
+            if head is None:
                 return
             with self._lock:
                 self.guard(self._publish_if_changed)  # it keeps its last frame
@@ -363,26 +403,37 @@ class Player:
 
         When this returns, the pacer has ended, unless a custom rule calls this.
 
-        reason: shown by the views, over a last frame; "": they are shown nothing more, as when the
-        kernel ends.
+        Args:
+            reason: The text that the views show over a last frame. Without one, as when the kernel
+                ends, the views are sent nothing more.
         """
-        self.playing = self._resumes_when_shown = False
+        self._state = PlayState.PAUSED
         with LIFECYCLE_LOCK:
             if reason:
                 self._end_views(reason)
-            # after an interrupted call, the run may have a new one
-            if self._root is not None and _players.get(self._root) is self:
-                del _players[self._root]
+            # If an earlier `close` was interrupted, the run may have a new player by now.
+            if self._first_run is not None and _players.get(self._first_run) is self:
+                del _players[self._first_run]
             self.closed = True
         self._pacer.wake()
         self._pacer.join()
-        self._known_violations, self._latest, self._forks = KnownViolations(), (), Forks()
-        self._playhead = self._root = self._open_question = self._introduction = None
+        self._release_runs()
+
+    def _release_runs(self) -> None:
+        """Drop every reference to a run, since the widgets of a closed lab keep their player."""
+        self._known_violations = KnownViolations()
+        self._last_sent = None
+        self._forks = Forks()
+        self._playhead = None
+        self._first_run = None
+        self._open_question = None
+        self._introduction = None
 
     def _end_views(self, reason: str) -> None:
         """Send the last frame and the reason. No frame follows, even if a fork is being made."""
         with self._lock:
-            if (head := self._playhead) is not None:
+            head = self._playhead
+            if head is not None:
                 self.guard(self.publish)
                 for pane in head.panes:
                     pane.end(reason, self.guard)
@@ -390,9 +441,13 @@ class Player:
     # ---- the pacer's thread
 
     def tick(self, woken: bool) -> float | None:
-        """Do what is due; `woken`: a frame is wanted soon.
+        """Do what is due: a slice of the run, a part of a fork, a frame and a heartbeat.
 
-        Returns real seconds until the next tick, None once the player is closed.
+        Args:
+            woken: Whether `wake` has asked for a frame since the previous tick.
+
+        Returns:
+            The real seconds until the next tick, or None once the player is closed.
         """
         if self.closed:
             return None
@@ -426,41 +481,61 @@ class Player:
         with self._lock:
             if not self.playing or span_ms <= 0:
                 return
-            if any(
-                other.playing and other._started > self._started  # noqa: SLF001
-                for other in players_showing(self.clusters)
-            ):
-                # one of the two has come to this cluster while it played
+            if self._is_superseded():
                 self._stop(PLAYED_ELSEWHERE)
                 return
-            if self.story and self.story.mode == "story":  # even past a violation
-                goal_ms = self.story.step.at_ms
-                self.playhead.go_to(min(self.playhead.shown_ms + span_ms, goal_ms))
-                self.playing = self.playhead.shown_ms < goal_ms
+            if self.story and self.story.mode == "story":
+                self._advance_story(span_ms, self.story.step.at_ms)
                 return
             try:
-                if self._known_violations.branch is not self.playhead.main.branch:
-                    self._known_violations.accept(self.playhead.moments[0])
-                if self._introduction and self._introduction.is_over:
-                    self.end_introduction()
-                if self._introduction:
-                    self._introduction.advance(span_ms)
-                    self.speed = self._introduction.speed
-                elif not self.playhead.advance(span_ms):
-                    self.playing = False
-                if violation := self._known_violations.accept(self.playhead.moments[0]):
-                    self.playing = False
-                    self.notice = violation
+                self._advance_run(span_ms)
             except Exception as error:  # noqa: BLE001  a custom rule may raise anything
-                self.playing = False
+                self._state = PlayState.PAUSED
                 self._report_error(error)
-            if self.notice:  # the caption would cover the status line
+            if self.notice:  # the introduction's caption would cover the status line
                 self.end_introduction()
 
+    def _is_superseded(self) -> bool:
+        """Whether a player that was started later plays one of these clusters.
+
+        `play` pauses the others, but a player can also select a cluster while it is playing.
+        """
+        return any(
+            other.playing and other._play_order > self._play_order  # noqa: SLF001
+            for other in players_showing(self.clusters)
+        )
+
+    def _advance_story(self, span_ms: float, step_ms: float) -> None:
+        """Move towards the story's step, and pause there. A violation does not stop a story."""
+        self.playhead.go_to(min(self.playhead.shown_ms + span_ms, step_ms))
+        if self.playhead.shown_ms >= step_ms:
+            self._state = PlayState.PAUSED
+
+    def _advance_run(self, span_ms: float) -> None:
+        """Execute a slice, and pause at a new violation or at the end of a recording."""
+        if self._known_violations.branch is not self.playhead.main.branch:
+            self._known_violations.accept(self.playhead.moments[0])
+        if self._introduction and self._introduction.is_over:
+            self.end_introduction()
+
+        if self._introduction:
+            self._introduction.advance(span_ms)
+            self.speed = self._introduction.speed
+        else:
+            continues = self.playhead.advance(span_ms)
+            if not continues:
+                self._state = PlayState.PAUSED
+
+        new_violation = self._known_violations.accept(self.playhead.moments[0])
+        if new_violation:
+            self._state = PlayState.PAUSED
+            self.notice = new_violation
+
     def _add_fork(self, builder: ForkBuilder) -> None:
+        """Select a complete fork, and take its pending action. The caller holds the lock."""
         branch = self.playhead.add_fork(builder)
         self._watch_clusters()  # a cell may hide the fork again before its first frame
-        # one that takes something back may replace its origin
+        # The fork of an Undo may have replaced its origin.
         self._forks.forget_deleted(self.playhead.branches)
         if builder.pending_action is not None:
             branch.execute(builder.pending_action)
@@ -494,14 +569,14 @@ class Player:
         with self._lock:
             moments = self.playhead.moments
             lab = self.lab_state(moments)
-            if (moments, lab) != self._latest or any(
-                pane.is_reopened for pane in self.playhead.panes[: len(moments)]
-            ):
+            has_changed = (moments, lab) != self._last_sent
+            shown_panes = self.playhead.panes[: len(moments)]
+            if has_changed or any(pane.is_reopened for pane in shown_panes):
                 self._send(moments, lab)
 
     def _send(self, moments: tuple[RunMoment, ...], lab: LabState) -> None:
         """Send the compared run first, so its frame is ready when its views are created."""
-        self._latest = moments, lab
+        self._last_sent = moments, lab
         self._watch_clusters()
         for pane, moment in reversed([*zip(self.playhead.panes, moments, strict=False)]):
             pane.publish(moment, lab, self.guard)
@@ -543,7 +618,7 @@ class Player:
             self._report_error(error)
 
     def _report_error(self, error: Exception) -> None:
-        if self.closed:  # which is what the error says
+        if self.closed:  # errors are expected then, and no view could show them
             return
         notice = error_text(error)
         if notice != self.notice:  # an error that repeats is reported once

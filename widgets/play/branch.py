@@ -86,21 +86,22 @@ class Branch:
 
     @property
     def name(self) -> str:
-        """A fork is named after the first thing that was done in it, such as "S3
-        crashed at 275 ms".
-        """
+        """The name in the lab. A fork is named after its first action: "S3 crashed at 275 ms"."""
         if self.parent and not self._is_named and self.has_own_actions:
-            given = self.adapter.requested_actions[self._inherited]
+            requested = self.adapter.requested_actions[self._inherited]
             executed = self.command_of(self._inherited)
             self._title = (
-                f"{done_text(given.action) if executed.count == 1 else executed.text} at "
-                f"{given.action.at_ms:,.0f} ms"
+                f"{done_text(requested.action) if executed.count == 1 else executed.text} at "
+                f"{requested.action.at_ms:,.0f} ms"
             )
             self._is_named = True
         return self._title
 
     def execute(self, command: ClusterCommand) -> None:
-        """Act on the cluster now. Raises what Cluster.act raises."""
+        """Execute a command, and record its actions so that Undo removes them together.
+
+        Raises what Cluster.act raises.
+        """
         first = len(self.adapter.requested_actions)
         try:
             self.adapter.execute(command)
@@ -148,24 +149,23 @@ class Divergence:
 
     def __init__(self, one: Branch, other: Branch) -> None:
         self.branches = (one, other)
-        apart = set(one.ancestry) ^ set(other.ancestry)
-        same_ms = min((branch.at_ms for branch in apart), default=0.0)
-        self._same = one.run.trace.position_before(same_ms)
+        unshared = set(one.ancestry) ^ set(other.ancestry)
+        forked_ms = min((branch.at_ms for branch in unshared), default=0.0)
+        self._equal_until = one.run.trace.position_before(forked_ms)
         self._found: Difference | None = None
 
     def first_difference(self) -> Difference | None:
         """The first difference; None while one run is a prefix of the other."""
-        if self._found is None:
-            one, other = self.branches
-            difference = diff(one.run, other.run, since=self._same)
-            if difference is not None:
-                self._same = difference.position
-            if (
-                difference is not None
-                and difference.event_a is not None
-                and difference.event_b is not None
-            ):
-                self._found = difference
+        if self._found is not None:
+            return self._found
+        one, other = self.branches
+        difference = diff(one.run, other.run, since=self._equal_until)
+        if difference is None:
+            return None
+        self._equal_until = difference.position
+        is_prefix = difference.event_a is None or difference.event_b is None
+        if not is_prefix:
+            self._found = difference
         return self._found
 
 

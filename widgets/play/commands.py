@@ -53,7 +53,9 @@ class SubmitText(Struct, frozen=True, tag=True):
 class TakeActions(Struct, frozen=True, tag=True):
     """Take several actions together.
 
-    The `at_ms` of each counts from now. what: what they do, such as "cut everything that S1 sends".
+    Attributes:
+        actions: The `at_ms` of each counts from now.
+        what: Their description, such as "cut everything that S1 sends".
     """
 
     actions: tuple[Action, ...]
@@ -132,9 +134,7 @@ class SelectRun(Struct, frozen=True, tag=True):
 
 
 class OpenRecipe(Struct, frozen=True, tag=True):
-    """Show the run of this recipe (raftcore/recipes.py), paused at the moment at which to
-    start watching.
-    """
+    """Show the run of this recipe (raftcore/recipes.py), paused where it gets interesting."""
 
     name: str
 
@@ -166,7 +166,7 @@ class Dismiss(Struct, frozen=True, tag=True):
 
 
 class GoToStep(Struct, frozen=True, tag=True):
-    """Show this step of the story, counted from 0. play: play the run to it."""
+    """Show this step of the story, counted from 0. With `play`, play the run to it."""
 
     index: int
     play: bool
@@ -288,7 +288,8 @@ def describe_command(command: ClusterCommand) -> str:
             several = len(command.servers) > 1
             if command.become == "outsider":
                 return f"remove {names} from the cluster"
-            return f"make {names} {f'{command.become}s' if several else f'a {command.become}'}"
+            status = f"{command.become}s" if several else f"a {command.become}"
+            return f"make {names} {status}"
         case SubmitText():
             return f"let {command.client} {clip(command.text, 60)}"
         case Submit():

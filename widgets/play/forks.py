@@ -53,12 +53,12 @@ class PendingAction(Struct, frozen=True):
 
 
 class ForkBuilder:
-    """Makes the fork of a branch at a moment.
+    """Makes the fork of a branch at a moment. Raises what RunAdapter.begin_fork raises.
 
-    `cluster` is the fork: at time 0 at first, complete once `advance` returns True.
-
-    pending_action: the command to be carried out in the fork then. undone: what the fork does not
-    repeat; it is the latest command by then. Raises what RunAdapter.begin_fork raises.
+    Attributes:
+        cluster: The fork. It starts at time 0, and is complete once `advance` returns True.
+        pending_action: The command to execute in the complete fork, if any.
+        undone: For an Undo, the command that the fork leaves out.
     """
 
     def __init__(
@@ -72,9 +72,8 @@ class ForkBuilder:
         self.at_ms = at_ms
         self.pending_action = pending_action
         self.undone = undone
-        self.cluster = origin.adapter.begin_fork(
-            at_ms, range(undone.first, undone.first + undone.count) if undone else ()
-        )
+        left_out = range(undone.first, undone.first + undone.count) if undone else ()
+        self.cluster = origin.adapter.begin_fork(at_ms, left_out)
 
     def advance(self, real_s: float = math.inf) -> bool:
         """Replay the past for this many real seconds; return whether it is complete."""
@@ -129,10 +128,11 @@ class Forks:
         ControlError while another one is being made.
         """
         self.require_none()
-        moment, command = (
-            (self.pending.moment, self.pending.command) if self.pending else (shown, None)
-        )
-        self.builder = ForkBuilder(moment.branch, moment.at_ms, command)
+        pending = self.pending
+        if pending:
+            self.builder = ForkBuilder(pending.moment.branch, pending.moment.at_ms, pending.command)
+        else:
+            self.builder = ForkBuilder(shown.branch, shown.at_ms)
         self.pending = None
 
     def begin_undo(self, shown: RunMoment) -> None:
@@ -153,11 +153,12 @@ class Forks:
             raise ControlError("a fork is being created; wait for it, or stop it first")
 
     def advance(self, lock: RLock, add: Callable[[ForkBuilder], None]) -> None:
-        """Make a slice of the fork, without the owner's lock.
+        """Replay some more of the fork's past, without holding the player's `lock`.
 
-        Call `add` when it is complete. Raises what a rule raises.
+        When the fork is complete, `add` is called under the lock. Raises what a rule raises.
         """
-        if (builder := self.builder) is None:
+        builder = self.builder
+        if builder is None:
             return
         try:
             complete = builder.advance(FORK_SLICE_S)

@@ -16,9 +16,12 @@ from widgets.play.story_steps import StoryProgress
 
 
 class BranchInfo(Struct, frozen=True):
-    """A run of the lab, up to `end_ms`.
+    """A run of the lab, as the list of runs shows it.
 
-    A fork began at `at_ms` of its parent. recipe: the one that it began with, or "".
+    Attributes:
+        parent: The number of the run from which it was forked at `at_ms`, or None.
+        end_ms: The latest time of the run.
+        recipe: The name of the recipe that it began with, or "".
     """
 
     number: int

@@ -1,8 +1,7 @@
-"""The first minute of a new cluster, as a story that goes on by itself in the whole lab: an
-election, one write, and then the invitation to crash the leader.
+"""The introduction: plays a new cluster's first election and one write, with captions.
 
-Its steps come from a rehearsal in a fork. The cluster itself stays live, so that a person can act
-at any time.
+The steps are found by running a fork ahead (`rehearse`). The lab shows the cluster itself, so the
+user can act at any time.
 """
 
 from collections.abc import Callable, Iterator
@@ -31,24 +30,25 @@ WRITE_STEP = 2
 
 
 class Introduction:
-    """Shows each caption from its step's moment on, and reaches the next one when it is read."""
+    """Plays from step to step, at a speed that leaves time to read each caption."""
 
     def __init__(self, head: Playhead, cluster: Cluster, steps: tuple[Step, ...]) -> None:
         self._head = head
         self._branch = head.main.branch
         self._cluster = cluster
-        self._given = len(cluster.simulation.requested_actions)
+        self._action_count = len(cluster.simulation.requested_actions)
         self.story = StoryProgress("Introduction", steps, "introduction")
 
     @property
-    def _next(self) -> Step | None:
-        return next(iter(self.story.steps[self.story.index + 1 :]), None)
+    def _next_step(self) -> Step | None:
+        remaining = self.story.steps[self.story.index + 1 :]
+        return remaining[0] if remaining else None
 
     @property
     def speed(self) -> float:
         """The playback speed for the current step."""
         step = self.story.step
-        following = self._next
+        following = self._next_step
         if following is None:
             return DEFAULT_SPEED
         reading_ms = READING_MS_PER_LETTER * len(step.caption)
@@ -61,13 +61,15 @@ class Introduction:
         return (
             head.main.branch is not self._branch
             or not head.accepts_actions(head.main)
-            or len(self._cluster.simulation.requested_actions) != self._given
-            or (self._next is None and self._cluster.view.leader not in self.story.step.servers)
+            or len(self._cluster.simulation.requested_actions) != self._action_count
+            or (
+                self._next_step is None and self._cluster.view.leader not in self.story.step.servers
+            )
         )
 
     def advance(self, span_ms: float) -> None:
         """Let this simulated time pass, but no more than up to the next step."""
-        following = self._next
+        following = self._next_step
         if following is None or self._cluster.now_ms + span_ms < following.at_ms:
             self._head.advance(span_ms)
             return
@@ -75,7 +77,7 @@ class Introduction:
         self.story = replace(self.story, index=self.story.index + 1)
         if self.story.index == WRITE_STEP:
             self._branch.execute(_write(following.servers[0]))
-            self._given = len(self._cluster.simulation.requested_actions)
+            self._action_count = len(self._cluster.simulation.requested_actions)
 
 
 def rehearse(cluster: Cluster) -> tuple[Step, ...]:
@@ -93,8 +95,9 @@ def _write(leader: str) -> SubmitText:
 def _steps(cluster: Cluster) -> Iterator[Step]:
     def wait_for(holds: Callable[[ServerView], object]) -> ServerView:
         for _ in range(LONGEST_WAIT_MS):
-            if found := next(filter(holds, cluster.view.servers.values()), None):
-                return found
+            for server in cluster.view.servers.values():
+                if holds(server):
+                    return server
             cluster.run_for(1)
         raise TimeoutError
 

@@ -1,4 +1,4 @@
-"""A violation stops time once: those that a person has seen do not stop it again."""
+"""Remembers which violations the user has seen, so that each pauses the lab only once."""
 
 from widgets.play.branch import Branch
 from widgets.play.pane import RunMoment

@@ -1,6 +1,4 @@
-"""Checks convergence: some time after the last fault the servers must agree, and clients must have
-their answers.
-"""
+"""Checks liveness: soon after the last fault, servers must agree and clients have their answers."""
 
 from bisect import bisect_right
 from collections.abc import Sequence
@@ -40,22 +38,22 @@ class LivenessChecker:
 
     def __init__(self, run: Run) -> None:
         self._run = run
-        self._done_ms: list[float] = []  # of FAULTS, and of actions other than a client's command
+        self._fault_times_ms: list[float] = []
+        """The times of FAULTS, and of all actions except clients' commands, in order."""
         self._views: dict[float, ClusterView] = {}
+        """A cache of earlier views by their time, with at most MAX_VIEWS entries."""
 
     def absorb(self, events: Sequence[Event]) -> None:
         for event in events:
             kind = type(event)
             # Acted has an action
             if (kind is Acted and type(event.action) is not Submit) or kind in FAULTS:  # type: ignore[attr-defined]
-                self._done_ms.append(event.at_ms)
+                self._fault_times_ms.append(event.at_ms)
 
     def overdue_at(self, view: ClusterView) -> NotConverged | None:
-        """What should have converged by the moment of this view, and has not; None if nothing is
-        overdue.
-        """
-        before = bisect_right(self._done_ms, view.at_ms)
-        since_ms = self._done_ms[before - 1] if before else 0.0
+        """What should have converged by the moment of this view and has not, or None."""
+        before = bisect_right(self._fault_times_ms, view.at_ms)
+        since_ms = self._fault_times_ms[before - 1] if before else 0.0
         step_ms = convergence_limit_ms(view.config) / PAST_SAMPLES
         return overdue(view, since_ms, view.config, partial(self._past, step_ms), self._view_at)
 

@@ -1,5 +1,6 @@
-"""The notable events of a run, in order: the narration and the keyboard step through them, and the
-scrubber marks the faults.
+"""Finds the notable events of a run, such as elections, commits and faults.
+
+The narration and the keyboard step through them, and the scrubber marks the faults.
 """
 
 from bisect import bisect_left
@@ -68,14 +69,17 @@ class NotableEvent(Struct, frozen=True, gc=False):
 
 
 class NotableEvents:
-    """Finds them while the run continues.
+    """An index of a run's notable events, which reads each event of the trace once.
 
-    Each event is read once, and a look-up takes as long in a long run as in a short one.
+    Besides the types in KINDS, these are notable:
 
-    A lost leadership counts as an election. Of equal refusals in a row only the first is notable. A
-    follower that tells a client who leads refuses its request. A write has four: the request, the
-    leader's entry, the commit that answers the client, and the first follower that applies it.
-    Copies and commits of entries that a leader has from earlier terms are notable, too (§5.4.2).
+    - Elections: a server becomes a candidate or the leader, or stops leading.
+    - Refusals: of a vote, of a client that is redirected to the leader, and of AppendEntries (only
+      the first of several equal ones in a row).
+    - Four events of a write: the request, the leader's entry, the commit that answers the client,
+      and the first follower that applies it.
+    - Copies and commits of entries that a leader has from earlier terms (§5.4.2).
+    - Faults, membership changes and violations.
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -85,12 +89,18 @@ class NotableEvents:
             kind: [] for kind in get_args(NotableKind)
         }
         self._leaders: set[ServerId] = set()
-        self._no_op: Index = 0  # of the latest leader; the entries before it are of earlier terms
-        self._copied: dict[ServerId, Index] = {}  # how many of those each follower has confirmed
+        self._no_op: Index = 0
+        """The index of the latest leader's no-op. The entries before it are of earlier terms."""
+        self._copied: dict[ServerId, Index] = {}
+        """For each follower, the last of those earlier entries that it has confirmed."""
         self._committed: Index = 0
-        self._unapplied: Index = 0  # the entry of the latest answer, until a follower applies it
-        self._refused: dict[ServerId, Index] = {}  # where the latest refused AppendEntries began
-        self._commit = NotableEvent(-1, -1.0, "commit")  # the latest, and whose it is
+        """The highest index that any leader has committed."""
+        self._unapplied: Index = 0
+        """The commit index at the latest answer to a client; 0 once a follower has reached it."""
+        self._refused: dict[ServerId, Index] = {}
+        """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
+        self._commit = NotableEvent(-1, -1.0, "commit")
+        """The latest commit of a leader, `_committer`. It is notable if an answer follows."""
         self._committer: ServerId = ""
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
@@ -108,15 +118,18 @@ class NotableEvents:
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
                     self._add_reply(event, event.message, position)
-            elif (
-                kind := KINDS.get(type(event))
-                or self._kind_of(event)
-                or self._kind_in_log(event, position)
-            ):
+                continue
+            kind = (
+                KINDS.get(type(event))
+                or self._absorb_cluster_event(event)
+                or self._absorb_log_event(event, position)
+            )
+            if kind:
                 self._found[kind].append(NotableEvent(position, event.at_ms, kind))
         self._position = max(self._position, end)
 
-    def _kind_of(self, event: Event) -> NotableKind | None:
+    def _absorb_cluster_event(self, event: Event) -> NotableKind | None:
+        """Track leaders and refusals, and return the event's kind if it is notable."""
         match event:
             case events.RoleChanged(role=Role.LEADER, server=server):
                 self._leaders.add(server)
@@ -146,12 +159,14 @@ class NotableEvents:
                 return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "fault"
         return None
 
-    def _kind_in_log(self, event: Event, position: int) -> NotableKind | None:
+    def _absorb_log_event(self, event: Event, position: int) -> NotableKind | None:
+        """Track replication and commits, and return the event's kind if it is notable."""
         match event:
             case events.EntriesAppended(server=server, first_index=index, entries=entries) if (
                 server in self._leaders
             ):
-                self._no_op = index if entries[0].command is None else self._no_op
+                if entries[0].command is None:
+                    self._no_op = index
                 return "copy" if entries[-1].sequence_num > 0 else None
             case events.ProgressChanged(follower=follower, match_index=index) if (
                 self._committed < index < self._no_op
@@ -186,23 +201,21 @@ class NotableEvents:
 
     def before(self, position: int) -> NotableEvent | None:
         """The latest notable event before this position of the trace; None if there is none."""
-        places = (
-            (found, bisect_left(found, position, key=_position)) for found in self._found.values()
-        )
-        return max(
-            (found[place - 1] for found, place in places if place), key=_position, default=None
-        )
+        candidates = []
+        for found in self._found.values():
+            place = bisect_left(found, position, key=_position)
+            if place > 0:
+                candidates.append(found[place - 1])
+        return max(candidates, key=_position, default=None)
 
     def after(self, position: int) -> NotableEvent | None:
         """The first notable event at this position or later; None if there is none."""
-        places = (
-            (found, bisect_left(found, position, key=_position)) for found in self._found.values()
-        )
-        return min(
-            (found[place] for found, place in places if place < len(found)),
-            key=_position,
-            default=None,
-        )
+        candidates = []
+        for found in self._found.values():
+            place = bisect_left(found, position, key=_position)
+            if place < len(found):
+                candidates.append(found[place])
+        return min(candidates, key=_position, default=None)
 
     def all(self) -> Iterator[NotableEvent]:
         """All notable events, by kind."""
@@ -211,18 +224,14 @@ class NotableEvents:
     def between(
         self, start_ms: float, end_ms: float, kind: NotableKind, most: int
     ) -> tuple[NotableEvent, ...]:
-        """The notable events of this kind in a span of time; if there are more than `most`, an even
-        selection.
-        """
+        """The events of this kind in a span of time, thinned out evenly to at most `most`."""
         found = self._found[kind]
-        first, last = (bisect_left(found, at_ms, key=_time) for at_ms in (start_ms, end_ms))
-        count = last - first
-        places = (
-            range(first, last)
-            if count <= most
-            else (first + number * count // most for number in range(most))
-        )
-        return tuple(found[place] for place in places)
+        first = bisect_left(found, start_ms, key=_time)
+        end = bisect_left(found, end_ms, key=_time)
+        count = end - first
+        if count <= most:
+            return tuple(found[first:end])
+        return tuple(found[first + number * count // most] for number in range(most))
 
 
 def _position(event: NotableEvent) -> int:

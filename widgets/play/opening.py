@@ -8,17 +8,19 @@ LEAD_MS = 20.0
 An election takes up to 80 ms, so a leader appears within 2 s at the default speed.
 """
 
-MOST_MS = 60_000.0
+MAX_SKIP_MS = 60_000.0
 """The lab does not skip to a later timeout: such clusters are meant for manual elections."""
 
 
 def skip_to_first_election(cluster: Cluster) -> None:
-    """Let the time of a new cluster pass until shortly before its first election timeout, or until
-    a scheduled action.
+    """Run a new cluster until shortly before its first election timeout.
+
+    It stops earlier if something happens, such as a scheduled action.
     """
     timeouts = [server.timer_ms[1] for server in cluster.view.servers.values() if server.timer_ms]
-    if cluster.now_ms > 0 or not timeouts or min(timeouts) > MOST_MS:
+    if cluster.now_ms > 0 or not timeouts or min(timeouts) > MAX_SKIP_MS:
         return
-    before = len(cluster.trace)
-    while len(cluster.trace) == before and cluster.now_ms < min(timeouts) - LEAD_MS:
-        cluster.run_for(min(LEAD_MS, min(timeouts) - LEAD_MS - cluster.now_ms))
+    target_ms = min(timeouts) - LEAD_MS
+    event_count = len(cluster.trace)
+    while len(cluster.trace) == event_count and cluster.now_ms < target_ms:
+        cluster.run_for(min(LEAD_MS, target_ms - cluster.now_ms))

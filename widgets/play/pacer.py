@@ -1,8 +1,7 @@
-"""Calls a function again and again in real time: from a thread, or from an asyncio task where
-Python has no threads (Pyodide).
+"""A pacer calls a function repeatedly, in real time.
 
-The function does a short piece of work and returns how many seconds may pass before the next call;
-None ends the pacer.
+It uses a thread, or an asyncio task where Python has no threads (Pyodide). The function does a
+short piece of work, and returns how many seconds may pass before the next call, or None to stop.
 """
 
 import asyncio
@@ -69,8 +68,9 @@ class ThreadPacer:
 
 
 class AsyncioPacer:
-    """Calls the function from a task of the running event loop, so only while no notebook cell
-    blocks it. RuntimeError without a loop.
+    """Calls the function from an asyncio task, so only while no cell blocks the event loop.
+
+    Raises RuntimeError if no event loop is running.
     """
 
     def __init__(self, tick: Tick) -> None:

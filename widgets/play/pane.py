@@ -52,8 +52,10 @@ class FrameObserver:
 class RunMoment(Struct, frozen=True):
     """A run at one time, `at_ms`.
 
-    position: how many events there are up to then. end_ms: the latest time of the run.
-    hides_fates: whether the view tells neither the fates of entries nor who can win.
+    Attributes:
+        position: The number of events up to that time.
+        end_ms: The latest time of the run.
+        hides_fates: Whether `view` omits the fates of entries, and who can win an election.
     """
 
     branch: Branch
@@ -69,7 +71,7 @@ class RunMoment(Struct, frozen=True):
 
 
 def without_fates(view: ClusterView) -> ClusterView:
-    """The view for a question, which the fates of entries or who can win might give away."""
+    """The view without the fates of entries and who can win, which could give away a prediction."""
     return replace(view, entry_history=None)
 
 
@@ -84,8 +86,10 @@ class Pane:
         self.observers: list[FrameObserver] = []
         self.hides_fates_until_ms = -inf
         self._frame = Frame(view=branch.run.trace.view_after(0))
-        self._latest_branch: Branch | None = None  # the one of the latest frame
-        self._unserved: list[FrameObserver] = []  # those that the latest frame was not sent to
+        self._latest_branch: Branch | None = None
+        """The branch of the latest frame; None before the first frame."""
+        self._skipped: list[FrameObserver] = []
+        """The observers that did not get the latest frame, because no browser showed them."""
 
     def moment_at(self, at_ms: float | None) -> RunMoment:
         """The state of the run at this time; at its end if it has not got that far, or for None."""
@@ -98,7 +102,7 @@ class Pane:
     @property
     def is_reopened(self) -> bool:
         """Whether an observer needs frames again, and has missed the latest."""
-        return any(observer.watched for observer in self._unserved)
+        return any(observer.watched for observer in self._skipped)
 
     def publish(
         self, moment: RunMoment, lab: LabState, guard: Callable[[Callable[[], None]], None]
@@ -109,15 +113,15 @@ class Pane:
         """
         watched = [observer for observer in self.observers if observer.watched]
         self._frame = self._next_frame(
-            moment, lab, reopened=any(observer in self._unserved for observer in watched)
+            moment, lab, reopened=any(observer in self._skipped for observer in watched)
         )
-        self._unserved = [observer for observer in self.observers if observer not in watched]
+        self._skipped = [observer for observer in self.observers if observer not in watched]
         for observer in watched:
             guard(partial(observer.show, self._frame))
 
     def detach(self, observer: FrameObserver) -> None:
         self.observers = [other for other in self.observers if other is not observer]
-        self._unserved = [other for other in self._unserved if other is not observer]
+        self._skipped = [other for other in self._skipped if other is not observer]
 
     def end(self, reason: str, guard: Callable[[Callable[[], None]], None]) -> None:
         """Tell all observers why no frame will follow, and forget them. `guard` calls each."""
@@ -127,16 +131,11 @@ class Pane:
             guard(partial(observer.end, reason))
 
     def attach(self, observer: FrameObserver) -> None:
-        """Send the latest frame to this observer, with all its recent events, and from now on every
-        frame.
-        """
+        """Add an observer, and send it the latest frame with the run's recent events."""
         frame = self._frame
-        events = (
-            frame.events
-            if self._latest_branch is None
-            else latest_events(self._latest_branch.run, frame.position)
-        )
-        observer.show(replace(frame, events=events))
+        if self._latest_branch is not None:
+            frame = replace(frame, events=latest_events(self._latest_branch.run, frame.position))
+        observer.show(frame)
         self.observers.append(observer)
 
     def _next_frame(self, moment: RunMoment, lab: LabState, *, reopened: bool) -> Frame:
@@ -149,15 +148,15 @@ class Pane:
             or branch is not self._latest_branch
             or not 0 <= position - before.position <= MAX_EVENTS
         )
-        events = (
-            latest_events(branch.run, position)
-            if jumped
-            else tuple(branch.run.trace[before.position : position])
-        )
+        if jumped:
+            events = latest_events(branch.run, position)
+        else:
+            new_events = branch.run.trace[before.position : position]
+            events = cast("tuple[AnyEvent, ...]", tuple(new_events))
         view = moment.view
-        goes_on = branch is self._latest_branch and position >= before.position
+        moved_forward = branch is self._latest_branch and position >= before.position
         paused_position = 0
-        if goes_on:
+        if moved_forward:
             stepped = before.is_paused_at_event
             paused_position = before.position if stepped else before.paused_position
         self._latest_branch = branch
@@ -173,10 +172,10 @@ class Pane:
             past=moment.at_ms < moment.end_ms,
             can_continue=branch.adapter.can_continue,
             check_report=branch.checker.report_at(position, not lab.playing, view),
-            events=cast("tuple[AnyEvent, ...]", events),
+            events=events,
             position=position,
             paused_position=paused_position,
-            discontinuity=before.discontinuity + jumped,
+            discontinuity=before.discontinuity + 1 if jumped else before.discontinuity,
         )
 
 

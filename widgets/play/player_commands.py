@@ -29,7 +29,8 @@ def handle_request(player: Player, act: Callable[[], None]) -> None:
     """Do what a person has asked for. An error becomes the notice. A closed player does nothing."""
     if player.closed:
         return
-    player.notice = player.confirmation = ""
+    player.notice = ""
+    player.confirmation = ""
     player.end_introduction()
     player.guard(act)
     player.wake()
@@ -56,13 +57,16 @@ def copy_run(player: Player, what: str, caption: str) -> None:
 def save_run(player: Player) -> None:
     """Write the selected run to files in the folder of the notebook."""
     scenario, recording = share.save_run(player.playhead.main.branch.run, Path.cwd())
-    player.confirmation = (
-        f"Saved {scenario.name}, which repeats the run, and {recording.name}, its data, "
-        f"in {scenario.parent}."
-        if recording
-        else f"Saved {scenario.name}, which repeats the run, in {scenario.parent}. "
-        "To save its data too, the lab needs pandas and pyarrow."
-    )
+    if recording:
+        player.confirmation = (
+            f"Saved {scenario.name}, which repeats the run, and {recording.name}, its data, "
+            f"in {scenario.parent}."
+        )
+    else:
+        player.confirmation = (
+            f"Saved {scenario.name}, which repeats the run, in {scenario.parent}. "
+            "To save its data too, the lab needs pandas and pyarrow."
+        )
 
 
 def go_to_end(player: Player) -> None:
@@ -97,14 +101,16 @@ def show_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) ->
     player.cancel_fork()
     player.dismiss()
     player.seek(lambda: player.playhead.show(run, at_ms))
-    (player.play if playing else player.pause)()
+    if playing:
+        player.play()
+    else:
+        player.pause()
 
 
 def open_run(player: Player, run: Run, *, playing: bool) -> None:
-    """Begin a lab on this run.
+    """Show the run with which a lab opens, and play it if `playing`.
 
-    A violation, or the cause of a failure that the run ends with, should be looked at first.
-    Without either, let time pass if `playing`.
+    A run with a violation or a failure opens paused, at the likely cause if one is known.
     """
     head = player.playhead
     with head.lock:
@@ -116,13 +122,17 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
         failure = shown.branch.adapter.failure
         if failure and run.now_ms > failure.violation.at_ms:  # somebody has continued the run
             failure = None
-        if failure and failure.cause:
-            head.go_to(failure.cause.at_ms)
-    if violations and not (failure and failure.cause):
+        cause = failure.cause if failure else None
+        if cause:
+            head.go_to(cause.at_ms)
+    if violations and not cause:
         player.notice = violation_text(violations[0].violation)
     elif failure:
         player.notice = player.notice or str(failure)  # an error that has ended the run stays
-    (player.play if playing and not (violations or failure) else player.pause)()
+    if playing and not violations and not failure:
+        player.play()
+    else:
+        player.pause()
 
 
 def story_of(player: Player) -> StoryProgress:
@@ -140,7 +150,8 @@ def leave_story(player: Player) -> None:
     story = story_of(player)
     player.show_step(replace(story, mode="lab"), play=False)
     player.set_speed(DEFAULT_SPEED)
-    if cluster := player.playhead.main.branch.cluster:
+    cluster = player.playhead.main.branch.cluster
+    if cluster:
         player.playhead.show(cluster.fork(story.step.at_ms), story.step.at_ms)
 
 

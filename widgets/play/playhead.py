@@ -1,6 +1,8 @@
-"""The moment that a lab shows, and its one or two runs at that moment.
+"""The playhead: the runs of a lab, which one or two of them are shown, and at which moment.
 
-Moving the playhead changes no run. Only `advance` and `step_forward` do, at the end of a cluster.
+Three methods can change a run: `advance`, `step_forward` and `next_notable`. They continue the
+selected cluster if they reach its end, and the compared cluster if it is behind the moment shown.
+All others only change what is shown.
 """
 
 from _thread import RLock
@@ -76,10 +78,10 @@ class Playhead:
     def moments(self) -> tuple[RunMoment, ...]:
         """The selected run at the moment shown, and the compared one if there is one."""
         with self.lock:
-            chosen = self.main.moment_at(self._moment_ms)
-            return (
-                (chosen, self.compared.moment_at(chosen.at_ms)) if self.is_comparing else (chosen,)
-            )
+            selected = self.main.moment_at(self._moment_ms)
+            if self.is_comparing:
+                return (selected, self.compared.moment_at(selected.at_ms))
+            return (selected,)
 
     def moment_of(self, pane: Pane) -> RunMoment:
         with self.lock:
@@ -91,9 +93,7 @@ class Playhead:
         return self.moments[0].view
 
     def first_difference(self, moments: tuple[RunMoment, ...]) -> Difference | None:
-        """Where the two runs shown first differ; None for a single run, and while they do not
-        differ.
-        """
+        """Where the two runs first differ; None if they don't, or if only one is shown."""
         if len(moments) == 1:
             return None
         one, other = (moment.branch for moment in moments)
@@ -111,7 +111,7 @@ class Playhead:
     def go_to(self, at_ms: float) -> None:
         """Show this moment, or the end if the run has not got that far. Raises ConfigError."""
         with self.lock:
-            self.main.branch.run.trace.position_at(at_ms)
+            self.main.branch.run.trace.position_at(at_ms)  # refuses an invalid time
             self._moment_ms = float(at_ms) if at_ms < self.main.branch.adapter.end_ms else None
 
     def go_to_event(self, position: int) -> None:
@@ -178,9 +178,9 @@ class Playhead:
             self._catch_up()
 
     def advance(self, span_ms: float) -> bool:
-        """Go on by this simulated time; at the end, run the cluster.
+        """Move forward by this simulated time; at the end of a cluster, continue it.
 
-        False at the end of a recording.
+        Returns False at the end of a recording.
         """
         with self.lock:
             self.main.branch.adapter.read_new_events()
@@ -194,16 +194,18 @@ class Playhead:
         return True
 
     def _catch_up(self) -> None:
-        late = self.compared.branch.cluster if self.is_comparing else None
-        if late is not None and late.now_ms < self.shown_ms:
+        """Let the compared cluster run towards the moment shown, if it is behind."""
+        compared = self.compared.branch.cluster if self.is_comparing else None
+        if compared is not None and compared.now_ms < self.shown_ms:
             with suppress(IncompleteStepError):  # an error of a rule has ended it
-                late.run_for(min(self.shown_ms - late.now_ms, CATCH_UP_MS))
+                compared.run_for(min(self.shown_ms - compared.now_ms, CATCH_UP_MS))
 
     # ---- forks
 
     def add_fork(self, fork: ForkBuilder) -> Branch:
-        """Select this complete fork, and compare it with its parent; one that takes something back
-        is shown alone. Raises ControlError.
+        """Select a complete fork, and compare it with its parent.
+
+        The fork of an Undo is shown alone. Raises ControlError.
         """
         with self.lock:
             if fork.origin not in self.branches:
@@ -281,7 +283,10 @@ class Playhead:
             self.branches = [one for one in self.branches if branch not in one.ancestry]
             if self.main.branch not in self.branches:
                 self.main.branch = branch.parent or self.branches[0]
-                self.go_to_end() if branch.recipe else self.go_to(at_ms)
+                if branch.recipe:
+                    self.go_to_end()
+                else:
+                    self.go_to(at_ms)
             if (
                 self.compared.branch not in self.branches
                 or self.compared.branch is self.main.branch
@@ -291,17 +296,17 @@ class Playhead:
                 self._divergence = None
 
     def select(self, number: object) -> None:
-        """Select the run with this number, and compare it with the one before: a recipe only with
-        its forks. Raises ConfigError.
+        """Select the run with this number, and compare it with the one selected before.
+
+        A recipe is compared only with its own forks. Raises ConfigError.
         """
         with self.lock:
             branch = self._numbered(number)
             before = self.main.branch
             at_ms = self.shown_ms
-            is_unrelated = branch.ancestry[-1] is not before.ancestry[-1] and (
-                branch.is_recipe or before.is_recipe
-            )
-            if is_unrelated:
+            is_related = branch.ancestry[-1] is before.ancestry[-1]
+            involves_recipe = branch.is_recipe or before.is_recipe
+            if involves_recipe and not is_related:
                 self.main.branch = branch
                 self.is_comparing = False
                 self.go_to_end()

@@ -33,10 +33,12 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
     """
     match question:
         case AskAboutEntry(server, index):
-            held = view.servers[server].log.window(index, index) if server in view.servers else ()
-            whole = "".join(f" {entry_text(entry)}" for entry in held)
+            entries = (
+                view.servers[server].log.window(index, index) if server in view.servers else ()
+            )
+            description = "".join(f" {entry_text(entry)}" for entry in entries)
             return (
-                f"Why is entry {index} of {server} not committed?{whole}",
+                f"Why is entry {index} of {server} not committed?{description}",
                 lambda view: why_not_committed(view, index, server),
             )
         case AskAboutLeader():
@@ -70,20 +72,24 @@ class OpenQuestion:
 
     def __init__(self, question: Question, pane: Pane, moment: RunMoment) -> None:
         self.pane = pane
+        self._cached: tuple[RunMoment, AnsweredQuestion]
+        """The latest moment and its answer, in one field so that threads see a matching pair."""
         try:
             self._text, self._answer = resolve(question, moment.branch.run, moment.view)
         except RaftLabError as error:  # what it is about has gone since the browser showed it
             refusal = f"{error}."
             self._text = ""
             self._answer = lambda _: refusal
-        self._latest = moment, self._find(moment)
+        self._cached = moment, self._compute_answer(moment)
 
     def answer(self, moment: RunMoment) -> AnsweredQuestion:
-        if self._latest[0] != moment:
-            self._latest = moment, self._find(moment)
-        return self._latest[1]
+        cached_moment, answer = self._cached
+        if cached_moment != moment:
+            answer = self._compute_answer(moment)
+            self._cached = moment, answer
+        return answer
 
-    def _find(self, moment: RunMoment) -> AnsweredQuestion:
+    def _compute_answer(self, moment: RunMoment) -> AnsweredQuestion:
         try:
             return AnsweredQuestion(self._text, self._answer(moment.view))
         except RaftLabError as error:

@@ -1,6 +1,7 @@
-"""What a lab can do with a run: continue, fork, check, copy or save it.
+"""What a lab can do with each kind of run: execute commands, fork, check, copy or save it.
 
-Only this file distinguishes the kinds of runs.
+`adapt_run` chooses the adapter for a recording, a cluster, a live cluster or a path of the model
+checker.
 """
 
 from collections.abc import Container, Mapping, Sequence
@@ -42,7 +43,7 @@ if TYPE_CHECKING:
 
 
 @runtime_checkable
-class LiveActor(Protocol):
+class LiveClusterLike(Protocol):
     """A LiveCluster.
 
     Its package is not imported here, since Windows does not have what it needs.
@@ -54,7 +55,7 @@ class LiveActor(Protocol):
 
 
 @runtime_checkable
-class ChosenPath(Protocol):
+class ModelPathLike(Protocol):
     """A ModelPath. Its package is not imported here, so that a lab opens without it."""
 
     def choose(self, index: int) -> None: ...
@@ -63,8 +64,11 @@ class ChosenPath(Protocol):
 
 
 class InvariantResults(Struct, frozen=True):
-    """The violations so far, in order, and where in the trace each situation
-    (raftcore.checks.coverage) first occurred.
+    """What the invariants have found so far.
+
+    Attributes:
+        violations: All of them, in order.
+        situations: Where in the trace each situation (raftcore.checks.coverage) first occurred.
     """
 
     violations: tuple[Violation, ...]
@@ -72,9 +76,9 @@ class InvariantResults(Struct, frozen=True):
 
 
 class RunAdapter:
-    """A run that does not change: a recording.
+    """The adapter for a recording, and the base class of the others.
 
-    `source`: the cluster in this process that it was recorded from, if there is one.
+    `source` is the cluster in this process that the run was recorded from, if there is one.
     """
 
     has_state_invariants = False
@@ -127,10 +131,10 @@ class RunAdapter:
         return [RequestedAction(action.at_ms, action) for action in self.run.scenario.actions]
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> Cluster:
-        """A cluster at time 0 that repeats this run up to `at_ms`, without `requested_actions` at
-        some places.
+        """A cluster at time 0 that will repeat this run up to `at_ms`.
 
-        Raises ControlError and UnknownRulesError.
+        `without` has the positions of the actions to leave out. Raises ControlError and
+        UnknownRulesError.
         """
         if self._source:
             return begin_fork(self._source, at_ms, without)
@@ -239,7 +243,7 @@ class ClusterAdapter(RunAdapter):
 class ModelPathAdapter(RunAdapter):
     """A path of the model checker. It is repeated by its choices, not by a scenario."""
 
-    def __init__(self, run: Run, path: ChosenPath) -> None:
+    def __init__(self, run: Run, path: ModelPathLike) -> None:
         super().__init__(run)
         self._path = path
 
@@ -295,9 +299,9 @@ class LiveClusterAdapter(LiveRecordingAdapter):
 
     is_live = True
 
-    def __init__(self, run: Run, actor: LiveActor) -> None:
+    def __init__(self, run: Run, live_cluster: LiveClusterLike) -> None:
         super().__init__(run)
-        self._actor = actor
+        self._live_cluster = live_cluster
         self._end_ms = run.now_ms
 
     @property
@@ -311,29 +315,29 @@ class LiveClusterAdapter(LiveRecordingAdapter):
         match command:
             case SubmitText():
                 client = free_client(self.run.trace.view(), command.client)
-                self._actor.act_now(
+                self._live_cluster.act_now(
                     Submit(0.0, client, parse_command(command.text), command.through),
                 )
             case TakeActions() if not any(action.at_ms for action in command.actions):
                 for action in command.actions:
-                    self._actor.act_now(action)
+                    self._live_cluster.act_now(action)
             case SetMembership():
-                self._actor.act_now(
+                self._live_cluster.act_now(
                     changed_membership(self.run.trace.view().configuration, command)
                 )
             case TakeActions() | AddServer() | HoldMessages() | ReleaseMessages():
                 raise ControlError(f"only a simulated cluster can {describe_command(command)}")
             case _:
-                self._actor.act_now(command)
+                self._live_cluster.act_now(command)
         self.read_new_events()
 
 
 def adapt_run(run: Run) -> RunAdapter:
     if isinstance(run, Cluster):
         return ClusterAdapter(run)
-    if isinstance(run, ChosenPath):
+    if isinstance(run, ModelPathLike):
         return ModelPathAdapter(run, run)
-    if isinstance(run, LiveActor):
+    if isinstance(run, LiveClusterLike):
         return LiveClusterAdapter(run, run)
     if run.scenario.live:
         return LiveRecordingAdapter(run)

@@ -1,6 +1,4 @@
-"""Checks a run while it continues: the invariants, the clients' history (linearizability) and
-convergence.
-"""
+"""Checks a run while it continues: invariants, linearizability and convergence."""
 
 from collections.abc import Mapping
 from math import inf
@@ -56,9 +54,10 @@ class ViolationReport(Struct, frozen=True):
 class UncheckedLeaseReads(Struct, frozen=True):
     """Lease reads that are exempt from linearizability.
 
-    why: what had violated the assumption of leases before the latest was answered.
-
-    contradiction: the violation if they were not exempt; None while the run plays.
+    Attributes:
+        reads: Their number.
+        why: What had violated the assumption of leases before the latest one was answered.
+        contradiction: The violation if they were not exempt; None while the run plays.
     """
 
     reads: int
@@ -143,6 +142,7 @@ class HistoryChecker:
     def check(self, operations: tuple[Operation, ...]) -> LinearizabilityResult:
         """Whether this history is linearizable, as far as BUDGET allows."""
         if operations != self._operations:
+            # One statement, so that an interrupt can't pair a history with an older result.
             self._operations, self._result = operations, check(operations, BUDGET)
         return self._result
 
@@ -159,13 +159,16 @@ class RunChecker:
         self._situations: Mapping[str, int] = {}
         self._liveness = LivenessChecker(run)
         self._history = ClientHistory(run.trace.server_ids, run.scenario.config)
-        # the latest found, or none: no later history is linearizable either
         self._not_linearizable: tuple[ViolationReport, ...] = ()
+        """The latest violation of linearizability that was found; empty if there is none."""
         self._position = 0
+        """The number of events that have been read."""
         self._history_checker = HistoryChecker()
         self._strict_history_checker = HistoryChecker()
-        # the furthest such position, and its result
-        self._linearizable_until, self._linearizable = 0, self._history_checker.check(())
+        """Checks the history as if no lease read were exempt."""
+        self._linearizable_until = 0
+        """The history is known to be linearizable up to here, with the result `_linearizable`."""
+        self._linearizable = self._history_checker.check(())
 
     def violations_at(self, position: int) -> tuple[ViolationReport, ...]:
         """The violations of invariants up to this position."""
@@ -185,7 +188,8 @@ class RunChecker:
     ) -> CheckReport:
         """The results up to this position.
 
-        paused: check the clients' history too. view: that of the moment, to check convergence.
+        Linearizability is checked only if `paused`, and convergence only if the `view` of that
+        moment is given.
         """
         has_invariants = self._catch_up()
         begun = self._history.count_begun(position) if paused else 0
@@ -249,18 +253,20 @@ class RunChecker:
         operations = self._history.first(begun)
         if position >= self._position:
             return operations
-        return tuple(
-            operation
-            if operation.ended < position
-            else replace(operation, ended=inf, ok=None, value=UNSET)
-            for operation in operations
-        )
+        history = []
+        for operation in operations:
+            if operation.ended < position:
+                history.append(operation)
+            else:
+                history.append(replace(operation, ended=inf, ok=None, value=UNSET))
+        return tuple(history)
 
     def _check_history(
         self, position: int, operations: tuple[Operation, ...]
     ) -> LinearizabilityResult:
-        """Check the operations of this position, unless those of a later one are linearizable: then
-        every prefix of them is, too.
+        """Check the history up to this position.
+
+        If a longer history is known to be linearizable, so is this prefix, and no check is needed.
         """
         if position > self._linearizable_until:
             result = self._history_checker.check(operations)

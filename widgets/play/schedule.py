@@ -15,40 +15,48 @@ class Schedule:
     """Simulated time that is due, and when the next frame is."""
 
     def __init__(self) -> None:
-        self._began_s = self._now_s = self._frame_s = self._next_frame_s = time.monotonic()
+        self._now_s = time.monotonic()
+        """The real time of the latest `update`."""
+        self._began_s = self._now_s
+        self._last_frame_s = self._now_s
+        self._next_frame_s = self._now_s
         self._interval_s = FRAME_INTERVAL_S
         self._due_ms = 0.0
+        """Simulated time that should have passed by now, and has not been executed yet."""
         self._heartbeat = 0
 
     def update(self, woken: bool, speed: float, draw_s: float) -> None:
-        """Read the clock.
-
-        woken: a frame is wanted soon. speed: simulated milliseconds per real millisecond, 0 while
-        paused. draw_s: how long the browser takes to draw a frame.
+        """Read the clock, and work out what is due.
 
         If the machine is too slow for this speed, the time that it lags behind is dropped.
+
+        Args:
+            woken: Whether a frame is wanted soon.
+            speed: Simulated milliseconds per real millisecond; 0 while paused.
+            draw_s: How long the browser takes to draw a frame.
         """
         before_s = self._now_s
         self._now_s = time.monotonic()
         shortest_s = FRAME_INTERVAL_S if speed else PAUSED_INTERVAL_S
         self._interval_s = max(shortest_s, min(draw_s / DRAWING_SHARE, MAX_FRAME_INTERVAL_S))
-        self._due_ms = min(
-            self._due_ms + (self._now_s - before_s) * 1000 * speed, FRAME_INTERVAL_S * 1000 * speed
-        )
+        elapsed_ms = (self._now_s - before_s) * 1000 * speed
+        max_due_ms = FRAME_INTERVAL_S * 1000 * speed
+        self._due_ms = min(self._due_ms + elapsed_ms, max_due_ms)
         if woken:
-            self._next_frame_s = min(self._next_frame_s, self._frame_s + MIN_FRAME_INTERVAL_S)
+            self._next_frame_s = min(self._next_frame_s, self._last_frame_s + MIN_FRAME_INTERVAL_S)
 
     def take_slice_ms(self) -> float:
-        """The simulated time to be executed now."""
+        """Remove one slice from the simulated time that is due, and return its length."""
         slice_ms = min(self._due_ms, SLICE_MS)
         self._due_ms -= slice_ms
         return slice_ms
 
     def take_frame(self) -> bool:
-        """Whether a frame is due."""
+        """If a frame is due, schedule the next one and return True."""
         if self._now_s < self._next_frame_s:
             return False
-        self._frame_s, self._next_frame_s = self._now_s, self._now_s + self._interval_s
+        self._last_frame_s = self._now_s
+        self._next_frame_s = self._now_s + self._interval_s
         return True
 
     def postpone_frame(self) -> None:
@@ -63,9 +71,9 @@ class Schedule:
         self._heartbeat = seconds
         return seconds
 
-    def wait_s(self, busy: bool) -> float:
-        """Real seconds until there is work again. busy: the run is playing."""
+    def wait_s(self, playing: bool) -> float:
+        """Real seconds until there is work again."""
         if self._due_ms > 0:
             return 0.0
         until_frame_s = max(0.0, self._next_frame_s - time.monotonic())
-        return min(until_frame_s, TICK_INTERVAL_S) if busy else until_frame_s
+        return min(until_frame_s, TICK_INTERVAL_S) if playing else until_frame_s

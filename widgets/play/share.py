@@ -42,8 +42,9 @@ def run_as_text(
 
 
 def save_run(run: Run, folder: Path) -> tuple[Path, Path | None]:
-    """Write the run's scenario and its recording to two new files in this folder, and return their
-    paths. Without pandas and pyarrow there is no recording. Raises OSError, ControlError.
+    """Write the run's scenario and recording to new files in this folder, and return their paths.
+
+    Without pandas and pyarrow there is no recording. Raises OSError and ControlError.
     """
     adapter = adapt_run(run)
     stem = f"run-seed{run.scenario.seed}-{int(run.now_ms)}ms"

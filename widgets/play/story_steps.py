@@ -72,9 +72,11 @@ class Step:
 
 def check_text(name: str, text: object, *, may_be_empty: bool = False) -> str:
     """The text, if a page can show it. Raises ConfigError."""
-    words = " ".join(text.split()) if isinstance(text, str) else None
-    if words is not None and not _UNPRINTABLE.search(words) and (words or may_be_empty):
-        return words
+    if isinstance(text, str):
+        words = " ".join(text.split())
+        is_printable = not _UNPRINTABLE.search(words)
+        if is_printable and (words or may_be_empty):
+            return words
     raise ConfigError(f"{name}={short_repr(text)} must be a string with printable text")
 
 
@@ -86,10 +88,12 @@ def _names(name: str, values: object, example: str) -> tuple[str, ...]:
 
 
 class StoryProgress(Struct, frozen=True):
-    """A story, and the step that it has come to, counted from 0.
+    """A story, and the reader's position in it.
 
-    mode: "story" shows only the step's parts, and "lab" the whole lab once the reader has left the
-        story. An "introduction" shows the whole lab too, and goes on by itself.
+    Attributes:
+        mode: "story" shows only the parts that the step names. "lab" shows the whole lab, after the
+            reader has left the story. "introduction" shows the whole lab, and advances by itself.
+        index: The current step, counted from 0.
     """
 
     title: str

@@ -54,7 +54,10 @@ class PlayerTrait(TraitType[T, T]):
 def _set_playing(player: Player, playing: object) -> None:
     if not isinstance(playing, bool):
         raise ConfigError(f"playing={short_repr(playing)} must be True or False")
-    (player.play if playing else player.pause)()
+    if playing:
+        player.play()
+    else:
+        player.pause()
 
 
 def _go_to(player: Player, at_ms: float) -> None:
@@ -103,8 +106,10 @@ class PlayerTraits(HasTraits):
 
         :meta private:
         """
-        self._observed: dict[str, object] = {}  # by name, the value that observers know
-        self._changes: dict[tuple[int, str], Bunch] = {}  # being reported, by thread and name
+        self._observed: dict[str, object] = {}
+        """For each observed trait, the latest value that its observers know."""
+        self._changes: dict[tuple[int, str], Bunch] = {}
+        """The change that is being reported right now, by thread id and trait name."""
         self._notifying = Lock()
         super().setup_instance(*args, **kwargs)
 
@@ -120,10 +125,11 @@ class PlayerTraits(HasTraits):
             type: The type of notification, as in traitlets.
         """
         super().observe(handler, names, type)
-        wanted = (
-            self.trait_names() if names is All else [names] if isinstance(names, str) else names
-        )
-        for name in wanted:
+        if names is All:
+            names = self.trait_names()
+        elif isinstance(names, str):
+            names = [names]
+        for name in names:
             if isinstance(vars(PlayerTraits).get(name), PlayerTrait) and name not in self._observed:
                 self._observed[name] = getattr(self, name)
         self._start_notifying()

@@ -189,7 +189,7 @@ def test_the_memory_for_a_long_run_is_bounded() -> None:
         cluster.run_for(WAIT_MS)
         sign(cluster, checking=checking)
     assert len(checking._liveness._views) <= 32
-    assert checking._liveness._done_ms == []
+    assert checking._liveness._fault_times_ms == []
 
 
 def sign_after_giving_up(cluster: Cluster) -> str:

@@ -22,14 +22,12 @@ class RunViews:
     """
 
     def __init__(self, available_commands: tuple[str, ...] | None) -> None:
-        ring = Ring(available_commands=available_commands)
-        title, self.ring, self.plot, logs, stores = self.all = (
-            RunTitle(),
-            ring,
-            CommitPlot(),
-            LogGrid(),
-            KvTable(),
-        )
+        self.ring = Ring(available_commands=available_commands)
+        title = RunTitle()
+        self.plot = CommitPlot()
+        logs = LogGrid()
+        stores = KvTable()
+        self.all = (title, self.ring, self.plot, logs, stores)
         self.box = VBox(
             [
                 title,
@@ -41,8 +39,10 @@ class RunViews:
 
 
 class CompareLayout(FrameObserver):
-    """`box` holds the views of the selected run, and those of the compared run while there is one;
-    they are created when first needed. `actions` lies across both, between the ring and the logs.
+    """Keeps the views of the selected run in `box`, and those of the compared run if there is one.
+
+    The views of the compared run are created when they are first needed. `actions` spans both runs,
+    between the ring and the logs.
     """
 
     def __init__(
@@ -60,14 +60,22 @@ class CompareLayout(FrameObserver):
         """Show one run or two: the older one, from which the other was forked, on the left."""
         selected = frame.lab.selected_run
         compared = frame.lab.compared_run
-        two = compared is not None
-        if (compared is not None and selected > compared) != self._is_swapped:
-            self._is_swapped = not self._is_swapped
-            (self.box.add_class if self._is_swapped else self.box.remove_class)("rl-lab-swapped")
-        if two != (self._second in self.box.children):
-            second = [self._compared_views()] if two else []
+        is_comparing = compared is not None
+        is_swapped = compared is not None and selected > compared
+        if is_swapped != self._is_swapped:
+            self._is_swapped = is_swapped
+            self._set_class("rl-lab-swapped", is_swapped)
+        was_comparing = self._second in self.box.children
+        if is_comparing != was_comparing:
+            second = [self._compared_views()] if is_comparing else []
             self.box.children = (self._first, *second, self._actions)
-            (self.box.add_class if two else self.box.remove_class)("rl-lab-comparing")
+            self._set_class("rl-lab-comparing", is_comparing)
+
+    def _set_class(self, name: str, present: bool) -> None:
+        if present:
+            self.box.add_class(name)
+        else:
+            self.box.remove_class(name)
 
     def end(self, _reason: str) -> None:
         """Close the views of a finished comparison, which no box contains any more."""

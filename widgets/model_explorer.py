@@ -1,6 +1,4 @@
-"""Explores a model by hand: a person chooses each next transition, and sees the servers and their
-logs.
-"""
+"""The model explorer: the user chooses each transition, and sees the servers and their logs."""
 
 from typing import cast
 
@@ -44,14 +42,11 @@ class ModelExplorer(Unsendable, VBox):
             )
         self.model_path = model_path
         self._choices = Choices(model_path)
-        self._views = (
-            Ring(available_commands=(*SERVER_CHOICES, *MESSAGE_CHOICES)),
-            LogGrid(),
-            self._choices,
-        )
+        ring = Ring(available_commands=(*SERVER_CHOICES, *MESSAGE_CHOICES))
+        logs = LogGrid()
+        self._views = (ring, logs, self._choices)
         self._frame_number = 0
         self._static_output = StaticOutput(lab_svg, "The model")
-        ring, logs, _ = self._views
         KernelHeartbeat(*self._views)
         ring.on_command(self._handle)
         self._choices.on_command(self._handle)
@@ -80,7 +75,7 @@ class ModelExplorer(Unsendable, VBox):
         Each frame is a discontinuity: a choice also decides when an earlier message arrives.
         """
         model_path = self.model_path
-        self._frame_number = self._frame_number + 1
+        self._frame_number += 1
         frame = Frame(
             view=model_path.view,
             end_ms=model_path.now_ms,
@@ -101,8 +96,6 @@ class ModelExplorer(Unsendable, VBox):
         super().close()
 
     def _ipython_display_(self) -> None:
-        """Display the views and then a static picture, which their style hides while
-        a kernel runs.
-        """
+        """Display the views, and a static picture that is hidden while a kernel runs."""
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)
         self._static_output.display(self.model_path.view)

@@ -1,5 +1,4 @@
-"""Shows a cluster or a view as a small picture where it is the last expression of a
-notebook cell. Terminals show text.
+"""Shows a cluster or a view as a small picture when it ends a notebook cell.
 
 A sentence comes first, as an output of its own: JupyterLab shows the first line of a collapsed
 output, and that of an SVG is markup.

@@ -97,9 +97,12 @@ class RuleEditor(View):
     def __init__(
         self, lab: Lab, edited: EditedRule | None = None, *, layout: LayoutLike = None
     ) -> None:
-        self._status = self._error = ""
-        self._cluster: Cluster | None = None  # that Run has started
+        self._status = ""
+        self._error = ""
+        self._cluster: Cluster | None = None
+        """The cluster that the button Run has started."""
         self._hunt: Generator[str, None, str] | None = None
+        """The hunt in progress (`_search`). Each request of the browser advances it by one step."""
         self._steps = 0
         given: object = lab
         if not isinstance(given, Lab):
@@ -107,9 +110,10 @@ class RuleEditor(View):
         super().__init__()
         place(self, layout)
         texts = {edited.rule: edited.source} if edited else {}
+        names = sorted(RULES, key=lambda name: name not in texts)  # the edited rule comes first
         self.rules = [
             RuleText(name=name, source=source_of(name), text=texts.get(name, source_of(name)))
-            for name in dict.fromkeys([*(name for name in texts if name in RULES), *RULES])
+            for name in names
         ]
         self.suggestion = dict(suggestion())
         self.follow(lab._player)  # noqa: SLF001  it is a part of that lab
@@ -131,7 +135,9 @@ class RuleEditor(View):
                 case _:
                     return False
         except RaftLabError as error:
-            self._hunt, self._status, self._error = None, "", str(error)
+            self._hunt = None
+            self._status = ""
+            self._error = str(error)
         return True
 
     def _begin(self, rule: str, source: str) -> Rulebook:
@@ -142,17 +148,18 @@ class RuleEditor(View):
         self._error = ""
         return Rulebook(everywhere=Rules(**{rule: EditedRule(rule, source).define()}))
 
-    def _lab_player(self) -> Player:
-        """The player, without its notice and its introduction, as after any other click."""
+    def _prepare_player(self) -> Player:
+        """Clear the player's notice and end its introduction, as any click does, and return it."""
         player = self._player
         if player is None or player.closed:
             raise ControlError(CLOSED)
-        player.notice = player.confirmation = ""
+        player.notice = ""
+        player.confirmation = ""
         player.end_introduction()
         return player
 
     def _run_lab(self, rule: str, rules: Rulebook) -> None:
-        player = self._lab_player()
+        player = self._prepare_player()
         cluster = Cluster(config=FIGURE_2, rules=rules)
         skip_to_first_election(cluster)
         show_from_start(player, cluster, f"Your {rule}")
@@ -171,7 +178,7 @@ class RuleEditor(View):
 
     def _search(self, rule: str, rules: Rulebook) -> Generator[str, None, str]:
         """Yield the status before each step, and return the outcome. Raises RuleError."""
-        self._lab_player().pause()
+        self._prepare_player().pause()
         for seed in range(DEFAULT_RUNS):
             yield f"Hunting: run {seed + 1:,} of {DEFAULT_RUNS:,}, with random faults …"
             failure = run_seed(seed, rules, config=FIGURE_2, run_type=RunFromEmptyLogs).failure
@@ -185,7 +192,7 @@ class RuleEditor(View):
         return f"No violation in {DEFAULT_RUNS:,} runs. That does not prove the rule correct."
 
     def _show_counterexample(self, rule: str, found: Counterexample) -> str:
-        player = self._lab_player()
+        player = self._prepare_player()
         cluster = found.cluster()
         show_from_start(player, cluster, f"Counterexample to your {rule}")
         open_run(player, cluster, playing=False)
@@ -199,9 +206,9 @@ class RuleEditor(View):
 
     def view_state(self, frame: Frame) -> RuleEditorState:
         cluster = self._cluster
-        error = self._error or (
-            cluster.simulation.ending_error.removeprefix("RuleError: ") if cluster else ""
-        )
+        error = self._error
+        if cluster and not error:
+            error = cluster.simulation.ending_error.removeprefix("RuleError: ")
         place = re.search(rf"line (\d+) of {FILE}", error)
         return {
             "status": "" if error else self._status,
@@ -212,7 +219,8 @@ class RuleEditor(View):
 
     def release_trace(self) -> None:
         super().release_trace()
-        self._cluster = self._hunt = None
+        self._cluster = None
+        self._hunt = None
 
     def static_svg(self, view: ClusterView) -> str:
         return ""  # useless without a kernel

@@ -1,4 +1,4 @@
-"""A run with captions."""
+"""`Story`: a run with captions, shown step by step in a lab or exported as a page."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -64,7 +64,9 @@ class Story:
         self.run = run
         self.steps: tuple[Step, ...] = tuple(listed)
         for index, step in enumerate(self.steps):
-            if problem := _problem(run, step, self.steps[index - 1].at_ms if index else 0.0):
+            earliest_ms = self.steps[index - 1].at_ms if index else 0.0
+            problem = _problem(run, step, earliest_ms)
+            if problem:
                 raise ConfigError(f"step {index + 1}, at {step.at_ms:,g} ms, {problem}")
 
     def __repr__(self) -> str:
@@ -136,6 +138,8 @@ def _problem(run: Run, step: Step, earliest_ms: float) -> str:
 
 
 class _StoryLab(Lab):
+    """A lab with the story's caption above it."""
+
     def __init__(self, run: Run, story: StoryProgress) -> None:
         self._steps_svg = _steps_svg(run, story)
         super().__init__(run, playing=False)

@@ -44,15 +44,16 @@ class Timeline(View):
         self._window: Window | None = None
         self._shapes = NOTHING
         self._drawn: object = None
+        """What `_shapes` was drawn from. While it stays equal, nothing is drawn again."""
         self._next_number = 0
+        """While the run plays, the number of the first frame that may send new shapes."""
         self._figure: DisplayHandle | None = None
+        """The output that is reserved for the live plot."""
         self._plot: LivePlot | None = None
         super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:
-        """Send the moment, and new shapes if there are any: in every second frame while the run
-        plays.
-        """
+        """Send the moment and any new shapes. While the run plays, skip every second frame."""
         if not self.is_due(frame, FRAMES_PER_MOMENT, turn=1):
             return
         with self._lock, self.hold_sync():  # one message
@@ -61,12 +62,12 @@ class Timeline(View):
 
     def release_trace(self) -> None:
         super().release_trace()
-        self._window = self._latest_frame = self._drawn = None
+        self._window = None
+        self._latest_frame = None
+        self._drawn = None
 
     def view_state(self, frame: Frame) -> TimelineState:
-        """The moment shown, the run's end, and the length of time that is shown unless the person
-        has zoomed.
-        """
+        """The moment shown, the run's end, and the span of time to show unless the user zooms."""
         return {
             "at_ms": frame.view.at_ms,
             "end_ms": frame.end_ms,
@@ -76,7 +77,8 @@ class Timeline(View):
         }
 
     def handle_locally(self, command: UiCommand) -> bool:
-        if command["type"] != "OpenFigure" or (player := self._player) is None:
+        player = self._player
+        if command["type"] != "OpenFigure" or player is None:
             return False
         player.guard(lambda: self._show_figure(player))
         return True
@@ -125,8 +127,9 @@ class Timeline(View):
             return
         self._window.follow(frame.end_ms)
         violations = tuple(broken.violation for broken in frame.check_report.visible_violations)
-        if self._drawn != (drawn := (self._window, self._window.series.changes, violations)):
-            self._drawn = drawn
+        inputs = (self._window, self._window.series.changes, violations)
+        if inputs != self._drawn:
+            self._drawn = inputs
             self._next_number = frame.number + FRAMES_PER_DRAWING
             self._shapes = draw(self._window.series, violations)
             self.drawing = browser_data(self._shapes, self._window.begin_ms)

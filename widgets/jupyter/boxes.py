@@ -1,7 +1,7 @@
-"""Boxes that only style sheets arrange, and the layout of the widgets that users place.
+"""Boxes that are arranged by CSS alone, and helpers to lay out and close widgets.
 
-A box of ipywidgets also has a model for its layout, with 80 properties. JupyterLab 4.6 keeps closed
-models as long as the kernel runs.
+An ordinary ipywidgets box has a layout model with 80 properties, and JupyterLab 4.6 keeps closed
+models for as long as the kernel runs. To save that memory, these boxes have no layout by default.
 """
 
 from collections.abc import Iterable
@@ -18,8 +18,9 @@ LayoutLike: TypeAlias = "ipywidgets.Layout | dict[str, str] | None"
 
 
 def place(widget: ipywidgets.DOMWidget, layout: LayoutLike) -> None:
-    """Let users place this widget: it gets this layout or a new one, and takes the width that its
-    neighbours leave (layout.css). Raises ConfigError.
+    """Give a widget this layout, or a new one, so that users can arrange it among their own.
+
+    The widget takes the width that its neighbours leave (layout.css). Raises ConfigError.
     """
     if not isinstance(layout, ipywidgets.Layout | dict | None):
         raise ConfigError(
@@ -30,7 +31,8 @@ def place(widget: ipywidgets.DOMWidget, layout: LayoutLike) -> None:
     if isinstance(layout, ipywidgets.Layout):
         widget.layout = layout
         return
-    widget.layout = own = ipywidgets.Layout(**layout or {})
+    own = ipywidgets.Layout(**(layout or {}))
+    widget.layout = own
     # A user's layout may be shared with other widgets, so only this one closes with the widget.
     widget.observe(lambda _: own.close(), "comm")
 
@@ -72,7 +74,8 @@ def close_widgets(widgets: Iterable[ipywidgets.DOMWidget]) -> None:
 def close_children(box: ipywidgets.Box) -> None:
     """Close everything in this box.
 
-    In the browser, a closed box would keep its children, and the children before its last change.
+    The browser keeps a closed box's current and previous children in memory, so the empty list is
+    sent twice.
     """
     children = box.children
     box.children = ()

@@ -1,4 +1,8 @@
-"""Closes the widgets of a notebook cell when the cell runs again."""
+"""Finds out which notebook cell is running, and closes its widgets when it runs again.
+
+An output is registered at a *place*, such as a cell, for an *owner*, such as one execution of that
+cell. A new owner closes what the previous one left at that place.
+"""
 
 from collections.abc import Callable
 from inspect import currentframe
@@ -16,11 +20,11 @@ class Closable(Protocol):
 
 
 _outputs: dict[object, tuple[object, list[Closable]]] = {}
-"""By place, such as a cell: the latest owner, such as an execution of the cell, and its outputs."""
+"""For each place, its latest owner and that owner's outputs."""
 
 
 def register_output(output: Closable, place: object, owner: object) -> None:
-    """Close the outputs of other owners at this place. An owner may have several."""
+    """Add an output at this place, after closing those of a previous owner."""
     latest_owner, outputs = _outputs.get(place, (owner, []))
     if latest_owner != owner:
         for old in tuple(outputs):
@@ -55,8 +59,9 @@ def has_kernel() -> bool:
 
 
 def current_execution() -> tuple[str | None, str | None]:
-    """The ids of the cell that runs and of this execution; None if the front end does not send
-    them. The output of `interact` counts as a cell, since each call replaces it too.
+    """The ids of the running cell and of this execution; None if the front end does not send them.
+
+    The output of `interact` counts as a cell, since each call replaces it too.
     """
     message = _current_message()
     cell = _current_interact() or message.get("metadata", {}).get("cellId")

@@ -13,7 +13,7 @@ from sidecar import Sidecar
 
 
 class DockPane:
-    """Opens when a widget is shown in it, and closes after the cell that has ended its widget."""
+    """Opens when a widget is shown in it, and closes after a cell has closed that widget."""
 
     def __init__(self) -> None:
         self._sidecar: Sidecar | None = None
@@ -67,7 +67,8 @@ class DockPane:
                 shell.events.unregister("post_run_cell", self._close_after_widget)
             self._sidecar.layout.close()
             self._sidecar.close()
-            self._sidecar = self._shown = None
+            self._sidecar = None
+            self._shown = None
 
     def _open(self) -> None:
         self._sidecar = Sidecar(title=_title(), anchor="split-right")

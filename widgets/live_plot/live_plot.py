@@ -95,7 +95,8 @@ class LivePlot(View):
         measure = commit_indexes if what == "commit_index" else what
         is_plain = not find_spec("plotly")
         self._live = PlainLines(measure) if callable(measure) and is_plain else _plotly(what)
-        self._drawing = RLock()  # held while the figure changes; the player never waits for it
+        self._figure_lock = RLock()
+        """Held while the figure changes. The player never waits for it."""
         self._what = what
         self._drawn: Frame | None = None
         # The static picture is made from these, so the player never calls the user's function.
@@ -104,7 +105,8 @@ class LivePlot(View):
         self._zoom: Span | None = None
         self._width_px: int | None = None  # in the browser that reported it last
         self._is_stale = True
-        self._following: object = None  # another object each time that it begins to follow a player
+        self._pacer_token: object = None
+        """Identifies the current pacer. A pacer stops when this is no longer its own token."""
         super().__init__(run, layout=layout)
         self._catch_up()
 
@@ -134,7 +136,7 @@ class LivePlot(View):
         Values that a crashed server lacks are missing.
         """
         self._catch_up()
-        with self._drawing:
+        with self._figure_lock:
             return self._live.table()
 
     def _catch_up(self) -> None:
@@ -142,7 +144,7 @@ class LivePlot(View):
         self._rejoin()
         if (player := self._player) is not None:
             player.guard(player.flush)
-        with self._drawing:
+        with self._figure_lock:
             if (frame := self._latest_frame) is not None:
                 self._draw(frame)
 
@@ -162,25 +164,27 @@ class LivePlot(View):
 
         Without one, a recording is shown at its end.
         """
-        player = next(iter(players_showing([run])), None) or Player.of(run)
+        players = players_showing([run])
+        player = players[0] if players else Player.of(run)
         if not player.playhead.observers:
             player.playhead.go_to_end()
         return player
 
     def follow(self, player: Player) -> Self:
         super().follow(player)
-        self._following = object()
-        start_pacer(partial(self._tick, self._following))
+        self._pacer_token = object()
+        start_pacer(partial(self._tick, self._pacer_token))
         return self
 
     def release(self) -> None:
-        self._following = None
+        self._pacer_token = None
         super().release()
 
     def release_trace(self) -> None:
         """Keep the figure and its table, but no frame."""
         self._static_output.end("")
-        self._latest_frame = self._drawn = None
+        self._latest_frame = None
+        self._drawn = None
         self._live.forget()
 
     def end(self, _reason: str) -> None:
@@ -188,14 +192,15 @@ class LivePlot(View):
         self._player = None
 
     def _rejoin(self) -> None:
+        """If its lab has closed, follow the run's next player, or stop if the run is gone."""
         if self._player is not None:
             return
         with LIFECYCLE_LOCK:
             run = self._run()
             if run is None:
-                self._following = None
+                self._pacer_token = None
                 self.release_trace()
-            elif self._following is not None and self._player is None:
+            elif self._pacer_token is not None and self._player is None:
                 super().follow(self.player_of(run))
 
     def show(self, frame: Frame) -> None:
@@ -221,9 +226,9 @@ class LivePlot(View):
                 self._zoom = None
         return True
 
-    def _tick(self, following: object, _woken: bool) -> float | None:
+    def _tick(self, token: object, _woken: bool) -> float | None:
         self._rejoin()
-        if following is not self._following:
+        if token is not self._pacer_token:
             return None
         if self._is_stale and (frame := self._latest_frame) is not None:
             self._is_stale = False
@@ -231,13 +236,14 @@ class LivePlot(View):
         return INTERVAL_S
 
     def view_state(self, frame: Frame) -> LivePlotState:
-        with self._drawing:
+        with self._figure_lock:
             try:
                 problem = self._draw(frame)
                 figure = self._live.to_json()
             except Exception as error:  # noqa: BLE001
                 # a cell may change the figure in any way, and at any time
-                figure, problem = self.state.get("figure", ""), error_text(error)
+                figure = self.state.get("figure", "")
+                problem = error_text(error)
         return {"figure": figure, "moment": _moment_text(frame), "problem": problem}
 
     # ---- without a kernel
@@ -293,6 +299,7 @@ def _subject(what: Part | Measure | None, view: ClusterView) -> str:
 
 def _plotly(what: Part | Measure | None) -> "PanelFigure":
     # plotly and pandas take seconds to load, and a lab does not need them
+    """Create the plotly figure. The first call also adds plotly.js to the view's script."""
     from plotly.offline import get_plotlyjs  # noqa: PLC0415
 
     from widgets.figures.commit_index import CommitIndexes  # noqa: PLC0415

@@ -51,8 +51,12 @@ def _names(samples: list[Sample]) -> list[str]:
 
 def lines_problem(samples: list[Sample]) -> str:
     """What `lines_svg` leaves out, and why; "" if nothing."""
-    crowded = f"Your function returns more than {len(SERVERS)} names; the others are not drawn."
-    return failure_text(samples) or (crowded if len(_names(samples)) > len(SERVERS) else "")
+    failure = failure_text(samples)
+    if failure:
+        return failure
+    if len(_names(samples)) > len(SERVERS):  # there is one colour for each line
+        return f"Your function returns more than {len(SERVERS)} names; the others are not drawn."
+    return ""
 
 
 def lines_svg(samples: list[Sample], end_ms: float) -> str:

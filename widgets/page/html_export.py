@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from enum import Enum
 from html import escape
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import asdict
 
@@ -70,6 +71,14 @@ MAX_STEPS = 60_000
 POLICY = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'"
 
 
+class FailureLine(NamedTuple):
+    """A violation, an error or its likely cause, as the page lists it above the timeline."""
+
+    at_ms: float
+    headline: str
+    sentence: str
+
+
 def to_html(run: Run, path: str | Path) -> None:
     """Export a run as one HTML page that plays without a kernel, a server or a network.
 
@@ -92,13 +101,6 @@ def to_html(run: Run, path: str | Path) -> None:
 
 def page_html(run: Run, story: CaptionState | None = None) -> str:
     """The page's HTML, which opens with `story` if one is given."""
-    is_live = run.scenario.live
-    servers = counted(run.scenario.size, "server")
-    title = (
-        f"A live Raft run: {servers}"
-        if is_live
-        else f"A Raft run: {servers}, seed {run.scenario.seed}"
-    )
     checked = RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
     broken = tuple(first.violation for first in checked.first_violations)
     notable = NotableEvents(run.trace)
@@ -109,23 +111,19 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
         "overview": overview_of(run, notable, checked),
     }
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
-    failures = [(one.at_ms, one.headline(), violation_sentence(one, checked)) for one in broken]
-    if error := adapt_run(run).ending_error:
-        failures.append((run.now_ms, "An error ends the run", error))
-    elif checked.failure and not broken:
-        effect = checked.failure.violation
-        failures.append((effect.at_ms, effect.headline(), effect.sentence))
-    start_ms = max(
-        min((failure[0] for failure in failures), default=0.0) - SHOWN_BEFORE_VIOLATION_MS, 0.0
-    )
-    if checked.failure and (cause := checked.failure.cause):
-        failures.insert(0, (cause.at_ms, "Likely cause", cause.sentence))
+    failures = failure_lines(run, checked)
+    cause = checked.failure.cause if checked.failure else None
+    if cause:
+        failures.insert(0, FailureLine(cause.at_ms, "Likely cause", cause.sentence))
         start_ms = cause.at_ms
+    else:
+        first_failure_ms = min((failure.at_ms for failure in failures), default=0.0)
+        start_ms = max(first_failure_ms - SHOWN_BEFORE_VIOLATION_MS, 0.0)
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
     replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments, "story": story}
     return PAGE.format(
         policy=escape(POLICY),
-        title=escape(story["title"] if story else title),
+        title=escape(story["title"] if story else run_title(run)),
         style=style(),
         facts=escape(" · ".join(run_facts(run))),
         broken="".join(failure_html(*failure) for failure in failures),
@@ -136,11 +134,34 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
             f"{', node=…' if checked.has_nodes else ''}); "
             f"cluster.run_to({run.now_ms!r})"
         ),
-        repeatable="hidden" if is_live else "",
+        repeatable="hidden" if run.scenario.live else "",
         scenario=escape(run.scenario.to_json()),
         replay_data=pack(replay_data),
         script=read_assets("js/dist/replay_controller.js"),
     )
+
+
+def run_title(run: Run) -> str:
+    servers = counted(run.scenario.size, "server")
+    if run.scenario.live:
+        return f"A live Raft run: {servers}"
+    return f"A Raft run: {servers}, seed {run.scenario.seed}"
+
+
+def failure_lines(run: Run, checked: CheckReport) -> list[FailureLine]:
+    """The first violation of each property, and the error or failure that ended the run."""
+    lines = []
+    for report in checked.first_violations:
+        violation = report.violation
+        sentence = violation_sentence(violation, checked)
+        lines.append(FailureLine(violation.at_ms, violation.headline(), sentence))
+    error = adapt_run(run).ending_error
+    if error:
+        lines.append(FailureLine(run.now_ms, "An error ends the run", error))
+    elif checked.failure and not lines:
+        effect = checked.failure.violation
+        lines.append(FailureLine(effect.at_ms, effect.headline(), effect.sentence))
+    return lines
 
 
 def violation_sentence(violation: Violation, checked: CheckReport) -> str:
@@ -159,24 +180,26 @@ def overview_of(run: Run, notable: NotableEvents, checked: CheckReport) -> Overv
 
 
 def invariants_text(checked: CheckReport) -> str:
-    """Which invariants hold at the run's end, which ones the run has not exercised, and whether it
-    failed to converge.
-    """
+    """Say how many invariants hold, which were not exercised, and what has failed to converge."""
     if not checked.has_invariants:
         return "The invariants were not checked."
     broken = {first.violation.property for first in checked.first_violations}
-    whole = [one for one in INVARIANTS if one.name not in (*broken, *checked.not_checked)]
-    hold = exercised(whole, checked.situations)
-    idle = ", ".join(invariant.name for invariant in whole if invariant.name not in hold)
-    skipped = ", ".join(checked.not_checked)
-    missing = overdue_state(checked.overdue) if checked.overdue else None
-    late = f" {missing['title']}: {missing['sentence']}" if missing else ""
-    return (
-        f"Of {len(INVARIANTS)} invariants {len(hold)} hold"
-        + (f"; not checked: {skipped}" if skipped else "")
-        + (f"; not exercised: {idle}." if idle else ".")
-        + late
+    unviolated = [one for one in INVARIANTS if one.name not in (*broken, *checked.not_checked)]
+    hold = exercised(unviolated, checked.situations)
+    unexercised = ", ".join(
+        invariant.name for invariant in unviolated if invariant.name not in hold
     )
+    skipped = ", ".join(checked.not_checked)
+    text = f"Of {len(INVARIANTS)} invariants {len(hold)} hold"
+    if skipped:
+        text += f"; not checked: {skipped}"
+    if unexercised:
+        text += f"; not exercised: {unexercised}"
+    text += "."
+    if checked.overdue:
+        overdue = overdue_state(checked.overdue)
+        text += f" {overdue['title']}: {overdue['sentence']}"
+    return text
 
 
 def failure_html(at_ms: float, headline: str, sentence: str) -> str:
@@ -218,41 +241,35 @@ def value_text(value: object) -> str:
 def left_out(replay_data: ReplayData) -> str:
     """A sentence on what is left out; "" if nothing is."""
     missing = [f"{count:,} {what}" for what, count in replay_data["left_out"].items() if count]
+    if not missing:
+        return ""
     return (
-        (
-            f"The run is long: {' and '.join(missing)} are left out, "
-            "evenly over its length and heartbeats first."
-        )
-        if missing
-        else ""
+        f"The run is long: {' and '.join(missing)} are left out, "
+        "evenly over its length and heartbeats first."
     )
 
 
 def coarse_steps(run: Run) -> str:
     """A note that the commit plot of a very long run is coarse; otherwise ""."""
     step_ms = run.now_ms / MAX_STEPS
-    return (
-        f" The commit plot may show a step up to {step_ms:,.0f} ms late."
-        if step_ms > STEP_MS
-        else ""
-    )
+    if step_ms <= STEP_MS:
+        return ""
+    return f" The commit plot may show a step up to {step_ms:,.0f} ms late."
 
 
 def pack(replay_data: ReplayData) -> str:
     """The replay data, compressed, as base64."""
-    return b64encode(
-        zlib.compress(
-            json.dumps(replay_data, ensure_ascii=False, separators=(",", ":")).encode(), 9
-        )
-    ).decode()
+    text = json.dumps(replay_data, ensure_ascii=False, separators=(",", ":"))
+    compressed = zlib.compress(text.encode(), level=9)
+    return b64encode(compressed).decode()
 
 
 def style() -> str:
-    # anywidget's name for it
+    """All style sheets of the page."""
     return "\n".join(
         [
             read_assets("js/runtime.css", "js/layout.css"),
-            *(str(view._css) for view in VIEWS),  # noqa: SLF001
+            *(str(view._css) for view in VIEWS),  # noqa: SLF001  anywidget's name
             read_assets("page/theme.css", "page/page.css"),
         ]
     )

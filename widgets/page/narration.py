@@ -1,6 +1,4 @@
-"""The narration of an exported page: a sentence for each notable event, since a page has no kernel
-that could tell more.
-"""
+"""The narration of an exported page: a sentence for each notable event, computed in advance."""
 
 from typing import Any
 
@@ -16,9 +14,7 @@ MAX_SENTENCES = 1_000
 
 
 def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> list[dict[str, Any]]:
-    """The sentences with their times in milliseconds, and the servers and the log entry that each
-    is about, as in NarrationState.
-    """
+    """The sentences, each with its times and the servers and log entry that it is about."""
     times = sorted({event.at_ms for event in notable.all()})
     count = min(len(times), MAX_SENTENCES)
     chosen = {times[place * len(times) // count] for place in range(count)}
@@ -27,16 +23,17 @@ def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> lis
     frames = (frame_at(run, at_ms, checked) for at_ms in sorted(chosen))
     narrated = [(frame.view, narration_of(frame)) for frame in frames]
     start = run.trace.view_at(0)
-    return [
-        {
+    sentences = []
+    for view, narration in [(start, beginning(start)), *narrated]:
+        sentence = {
             "at_ms": view.at_ms,
             "until_ms": view.at_ms + narration_span_ms(view),
-            "text": one.text,
-            "servers": list(one.servers),
-            "entry": one.entry,
+            "text": narration.text,
+            "servers": list(narration.servers),
+            "entry": narration.entry,
         }
-        for view, one in [(start, beginning(start)), *narrated]
-    ]
+        sentences.append(sentence)
+    return sentences
 
 
 def frame_at(run: Run, at_ms: float, checked: CheckReport) -> Frame:

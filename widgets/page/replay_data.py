@@ -1,5 +1,4 @@
-"""Packs a run for an exported page: the states of the lab's views, the messages, and the lines of
-the event feed.
+"""Packs a run for an exported page: the states of the views, the messages and the event feed.
 
 The states come from the same functions as in the live lab, each as a patch to the one before. Each
 message is stored once, and replay_data.js finds those in flight. The size is bounded: of a long run
@@ -61,8 +60,8 @@ MAX_LINES = 40_000
 LONGEST_LINE = 120
 
 TRAFFIC = (MessageSent, MessageDelivered, MessageDropped)
-IN_STATES = (RequestVoteReply, PreVoteReply, ClientRequest, ClientReply)
-TIMED = (TimerSet, QuorumHeard)
+MESSAGES_THAT_CHANGE_THE_RING = (RequestVoteReply, PreVoteReply, ClientRequest, ClientReply)
+TIMER_EVENTS = (TimerSet, QuorumHeard)
 SHAPE_FIELDS = ("kind", "reply", "ok", "hollow", "term")
 
 
@@ -74,8 +73,8 @@ def build_replay_data(run: Run) -> ReplayData:
     names = ValueIndex[str]()
     texts = ValueIndex[str]()
     marks = ValueIndex[tuple[Any, ...]]()
-    messages, drops, left_out = messages_of(run, names, texts, marks)
-    lines, more_left_out = feed_lines_of(run, names, texts)
+    messages, drops, omitted_messages = messages_of(run, names, texts, marks)
+    lines, omitted_lines = feed_lines_of(run, names, texts)
     return {
         "end": microseconds(run.now_ms),
         "kinds": shown_kinds(run.trace.view()),
@@ -88,7 +87,7 @@ def build_replay_data(run: Run) -> ReplayData:
         "marks": [dict(zip(SHAPE_FIELDS, mark, strict=True)) for mark in marks],
         "max_flights": MAX_FLIGHTS,
         "max_lines_per_kind": MAX_LINES_PER_KIND,
-        "left_out": {"messages": left_out, "lines": more_left_out},
+        "left_out": {"messages": omitted_messages, "lines": omitted_lines},
     }
 
 
@@ -120,20 +119,12 @@ def thinned(items: list[T], most: int, matters: Callable[[T], bool]) -> list[T]:
     """
     if len(items) <= most:
         return items
-    others = sum(not matters(item) for item in items)
-    places = most - (len(items) - others)
-    if places < 0:
+    optional = [number for number, item in enumerate(items) if not matters(item)]
+    room = most - (len(items) - len(optional))
+    if room < 0:
         return evenly(items, most)
-    kept = iter(evenly([number for number, item in enumerate(items) if not matters(item)], places))
-    following = next(kept, None)
-    chosen = []
-    for number, item in enumerate(items):
-        if number == following:
-            following = next(kept, None)
-        elif not matters(item):
-            continue
-        chosen.append(item)
-    return chosen
+    kept = set(evenly(optional, room))
+    return [item for number, item in enumerate(items) if number in kept or matters(item)]
 
 
 def evenly(items: list[T], count: int) -> list[T]:
@@ -158,13 +149,13 @@ def view_states_of(run: Run) -> ReplayData:
     first: ViewState | None = None
     times: list[int] = []
     patches: list[Patch] = []
-    for at_ms, picture in changed_view_states(run, entries):
+    for at_ms, state in changed_view_states(run, entries):
         if first is None:
-            first = rounded(picture)
-        elif (change := patch(shown, picture)) is not None:
+            first = rounded(state)
+        elif (change := patch(shown, state)) is not None:
             times.append(microseconds(at_ms))
             patches.append(change)
-        shown = picture
+        shown = state
     return {
         "first": first,
         "at": deltas(times),
@@ -180,16 +171,20 @@ def changed_view_states(run: Run, entries: ValueIndex[Entry]) -> Iterator[tuple[
     view = events.view_after(0)
     yield 0.0, draw(view, ())
     gap_ms = view_state_interval_ms(events)
-    news: list[Event] = []
+    new_events: list[Event] = []
     next_ms = 0.0
     for position, event in enumerate(events, 1):
         view = apply_event(view, event)
         if changes_view_state(event):
-            news.append(event)
-        last = position == len(events)
-        if news and (last or (events[position].at_ms > event.at_ms >= next_ms)):
-            yield event.at_ms, draw(view, news)
-            news = []
+            new_events.append(event)
+        if not new_events:
+            continue
+        is_last = position == len(events)
+        ends_moment = is_last or events[position].at_ms > event.at_ms
+        is_due = is_last or event.at_ms >= next_ms
+        if ends_moment and is_due:
+            yield event.at_ms, draw(view, new_events)
+            new_events = []
             next_ms = event.at_ms + gap_ms
 
 
@@ -202,11 +197,13 @@ class ViewStateBuilder:
     def __init__(self, entries: ValueIndex[Entry]) -> None:
         self._entries = entries
         self._keys = StoreKeys()
-        self._quiet: ViewState = {}
+        self._logs_and_stores: ViewState = {}
 
-    def __call__(self, view: ClusterView, news: Sequence[Event]) -> ViewState:
-        if not self._quiet or not all(isinstance(event, TIMED) for event in news):
-            self._quiet = {
+    def __call__(self, view: ClusterView, new_events: Sequence[Event]) -> ViewState:
+        if not self._logs_and_stores or not all(
+            isinstance(event, TIMER_EVENTS) for event in new_events
+        ):
+            self._logs_and_stores = {
                 "log": log_state(view, None, self._entries.__getitem__),
                 "kv": stores_state(view, self._keys, count=MAX_KEYS),
             }
@@ -214,7 +211,7 @@ class ViewStateBuilder:
             "ring": ring_state(view),
             # a page has no kernel that could explain it
             "status": {**status_state(Frame(view=view)), "unclear": False},
-            **self._quiet,
+            **self._logs_and_stores,
         }
 
 
@@ -223,7 +220,9 @@ def changes_view_state(event: Event) -> bool:
 
     Messages are stored apart; only those of votes and clients also change the ring.
     """
-    return not isinstance(event, TRAFFIC) or isinstance(event.message, IN_STATES)
+    return not isinstance(event, TRAFFIC) or isinstance(
+        event.message, MESSAGES_THAT_CHANGE_THE_RING
+    )
 
 
 def view_state_interval_ms(events: Iterable[Event]) -> float:
@@ -238,7 +237,10 @@ def view_state_interval_ms(events: Iterable[Event]) -> float:
 def messages_of(
     run: Run, names: ValueIndex[str], texts: ValueIndex[str], marks: ValueIndex[tuple[Any, ...]]
 ) -> tuple[ReplayData, ReplayData, int]:
-    """The messages, the dropped ones with the reason, and how many are left out."""
+    """The table of messages, the table of dropped ones, and how many messages are left out.
+
+    The column "n" has the position of each event in the trace.
+    """
     all_sent = [(n, event) for n, event in enumerate(run.trace) if type(event) is MessageSent]
     shown = thinned(all_sent, MAX_MESSAGES, lambda one: is_significant(one[1]))
     numbers = {sent.id: number for number, (_, sent) in enumerate(shown)}
@@ -247,7 +249,7 @@ def messages_of(
         for n, event in enumerate(run.trace)
         if type(event) is MessageDropped and event.id in numbers
     ]
-    moved = arrivals_of_moved(run)
+    rescheduled = rescheduled_arrivals(run)
     kinds = LineKinds()
     flights = [flight(sent) for _, sent in shown]
     shape = itemgetter(*SHAPE_FIELDS)
@@ -255,7 +257,7 @@ def messages_of(
         "n": deltas([n for n, _ in shown]),
         "at": deltas([microseconds(sent.at_ms) for _, sent in shown]),
         "durations": [
-            microseconds(moved.get(sent.id, sent.deliver_at_ms)) - microseconds(sent.at_ms)
+            microseconds(rescheduled.get(sent.id, sent.deliver_at_ms)) - microseconds(sent.at_ms)
             for _, sent in shown
         ],
         "kind": [KINDS.index(kinds.of(sent)) for _, sent in shown],
@@ -274,15 +276,13 @@ def messages_of(
     return messages, drops, len(all_sent) - len(shown)
 
 
-def arrivals_of_moved(run: Run) -> dict[int, float]:
-    """When those messages arrived that were held or delayed, by id; the end of the run for those
-    that did not.
-    """
-    moved = {event.id: run.now_ms for event in run.trace if type(event) is MessageRescheduled}
-    return moved | {
+def rescheduled_arrivals(run: Run) -> dict[int, float]:
+    """The arrival time of each held or delayed message by id; the run's end if it never arrived."""
+    rescheduled = {event.id: run.now_ms for event in run.trace if type(event) is MessageRescheduled}
+    return rescheduled | {
         event.id: event.at_ms
         for event in run.trace
-        if type(event) is MessageDelivered and event.id in moved
+        if type(event) is MessageDelivered and event.id in rescheduled
     }
 
 
@@ -304,12 +304,12 @@ def feed_lines_of(
     view = run.trace.view()
     hidden = (*hidden_events(view), *TRAFFIC)
     known = view.known
-    told = [
+    listed = [
         (n, cast("AnyEvent", event))
         for n, event in enumerate(run.trace)
         if not isinstance(event, hidden)
     ]
-    shown = thinned(told, MAX_LINES, lambda one: event_kind(one[1]) not in ("log", "clients"))
+    shown = thinned(listed, MAX_LINES, lambda one: event_kind(one[1]) not in ("log", "clients"))
     lines = {
         "n": deltas([n for n, _ in shown]),
         "at": deltas([microseconds(event.at_ms) for _, event in shown]),
@@ -317,4 +317,4 @@ def feed_lines_of(
         "who": [[names[name] for name in event_participants(event)] for _, event in shown],
         "text": [texts[clip(event_text(event, known), LONGEST_LINE)] for _, event in shown],
     }
-    return lines, len(told) - len(shown)
+    return lines, len(listed) - len(shown)

@@ -68,14 +68,20 @@ class UncheckedLeaseReads(Struct, frozen=True):
 class CheckReport(Struct, frozen=True):
     """The results of all checks up to a position of the trace.
 
-    has_invariants, has_state_invariants: whether these are checked in this run. violations: all up
-    to the position. first_violations: the first one of each property in the whole run, since later
-    ones mostly follow from it. situations: the names of those that occurred
-    (raftcore.checks.coverage). overdue: what should have converged by now, and has not.
-    operation_count, result: the length of the clients' history, and whether it is linearizable; 0
-    and None while the run plays, and None for a history that is too long. A linearizable result may
-    be that of a later position. unchecked_lease_reads: those that are exempt. known: what the
-    lab knows about every server. failure: that of the test or hunt that the run repeats.
+    Attributes:
+        has_invariants: Whether this run's invariants are checked.
+        violations: All violations up to the position.
+        first_violations: The first violation of each property in the whole run. Later ones mostly
+            follow from it.
+        operation_count: The length of the clients' history; 0 while the run plays.
+        result: Whether that history is linearizable; None while the run plays, or if the history is
+            too long. A linearizable result may be that of a later position.
+        has_state_invariants: Whether the servers' internal state is checked too.
+        unchecked_lease_reads: The reads that are exempt from linearizability.
+        situations: The names of the situations that have occurred (raftcore.checks.coverage).
+        overdue: What should have converged by now, and has not.
+        known: What the lab knows about every server.
+        failure: The failure of the test or hunt that the run repeats.
     """
 
     has_invariants: bool = True

@@ -24,26 +24,17 @@ class _Election(Struct):
 def elections_frame(rows: EventRows) -> pd.DataFrame:
     elections: dict[Term, _Election] = {}
     for _, event in rows.events(ev.RoleChanged, ev.VoteCounted):
+        election = elections.get(event.term)
         if type(event) is ev.VoteCounted:
-            votes = (
-                elections[event.term].votes
-                if event.term in elections and not event.pre_vote
-                else {}
-            )
             # with a wrong rule, a server may count votes without being a candidate
-            if event.server in votes:
-                votes[event.server] += 1
+            if election is not None and not event.pre_vote and event.server in election.votes:
+                election.votes[event.server] += 1
         elif event.role is CANDIDATE:
-            elections.setdefault(event.term, _Election(event.at_ms, {})).votes[event.server] = 0
-        elif (
-            event.role is LEADER
-            and event.term in elections
-            and elections[event.term].winner is None
-        ):
-            elections[event.term].winner, elections[event.term].won_at_ms = (
-                event.server,
-                event.at_ms,
-            )
+            election = elections.setdefault(event.term, _Election(event.at_ms, {}))
+            election.votes[event.server] = 0
+        elif event.role is LEADER and election is not None and election.winner is None:
+            election.winner = event.server
+            election.won_at_ms = event.at_ms
     ends_ms = _ends_of_candidacies(rows)
     found = [_election(term, election, ends_ms.get(term)) for term, election in elections.items()]
     return intervals_to_frame(ELECTIONS, found, "started_at_ms", "ended_at_ms", rows.now_ms)
@@ -52,15 +43,15 @@ def elections_frame(rows: EventRows) -> pd.DataFrame:
 def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
     """When each term lost its last candidate, or a later term got one."""
     ends_ms: dict[Term, float] = {}
-    standing: dict[ServerId, Term] = {}
+    candidates: dict[ServerId, Term] = {}
     for _, event in rows.events(ev.RoleChanged, ev.Crashed, ev.Halted):
-        before = set(standing.values())
-        standing.pop(event.server, None)
+        before = set(candidates.values())
+        candidates.pop(event.server, None)
         if type(event) is ev.RoleChanged and event.role is CANDIDATE:
-            standing = {server: term for server, term in standing.items() if term >= event.term}
-            standing[event.server] = event.term
-        ends_ms |= dict.fromkeys(before - set(standing.values()), event.at_ms)
-    return {term: at_ms for term, at_ms in ends_ms.items() if term not in standing.values()}
+            candidates = {server: term for server, term in candidates.items() if term >= event.term}
+            candidates[event.server] = event.term
+        ends_ms |= dict.fromkeys(before - set(candidates.values()), event.at_ms)
+    return {term: at_ms for term, at_ms in ends_ms.items() if term not in candidates.values()}
 
 
 def _election(term: Term, election: _Election, ended_ms: float | None) -> dict[str, Any]:
@@ -95,13 +86,14 @@ def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
     for _, event in rows.events(
         ev.VoteCounted, ev.VoteDenied, ev.PreVoteStarted, *_ENDS_OF_PRE_VOTES
     ):
-        if type(event) is ev.VoteCounted or type(event) is ev.VoteDenied:
-            _count(
-                running.get(event.candidate if type(event) is ev.VoteDenied else event.server),
-                event,
-            )
+        if type(event) is ev.VoteCounted:
+            _count(running.get(event.server), event)
             continue
-        if (ended := running.pop(event.server, None)) is not None:
+        if type(event) is ev.VoteDenied:
+            _count(running.get(event.candidate), event)
+            continue
+        ended = running.pop(event.server, None)
+        if ended is not None:
             ended |= {
                 "outcome": _outcome(event, ended["term"]),
                 "ended_at_ms": event.at_ms,
@@ -159,7 +151,8 @@ def leaderships_frame(rows: EventRows) -> pd.DataFrame:
     running: dict[ServerId, dict[str, Any]] = {}
     commits = _Commits(rows)
     for position, event in rows.events(ev.RoleChanged, ev.Crashed, ev.Halted):
-        if (leadership := running.pop(event.server, None)) is not None:
+        leadership = running.pop(event.server, None)
+        if leadership is not None:
             leadership |= {
                 "to_ms": event.at_ms,
                 "ended_by": _ended_by(event, leadership["term"]),
@@ -182,9 +175,9 @@ def leaderships_frame(rows: EventRows) -> pd.DataFrame:
             leadership["leader"], leadership["position"], len(rows)
         )
     table = intervals_to_frame(LEADERSHIPS, leaderships, "from_ms", "to_ms", rows.now_ms)
-    replaced_ms = (
-        table.sort_values(["term", "from_ms"], ascending=False)["from_ms"].cummin().shift()
-    )
+    # A leader is stale from the moment at which any later term has a leader.
+    newest_first = table.sort_values(["term", "from_ms"], ascending=False)
+    replaced_ms = newest_first["from_ms"].cummin().shift()
     stale_ms = (table["to_ms"].fillna(rows.now_ms) - replaced_ms).fillna(0.0)
     return table.assign(stale_ms=stale_ms.clip(0.0, table["duration_ms"]))
 
@@ -199,9 +192,7 @@ class _Commits:
         self._at = {server: at[codes == code] for code, server in enumerate(rows.words("server"))}
 
     def between(self, server: ServerId, begin: int, end: int) -> Index | None:
-        """The last index that this server committed between two positions; None if
-        there is none.
-        """
+        """The last index that this server committed between two positions, or None."""
         at = self._at[server]
         last = bisect_left(at, end) - 1
         return int(self._index[at[last]]) if last >= 0 and at[last] > begin else None

@@ -18,24 +18,32 @@ def entries_frame(rows: EventRows, log: pd.DataFrame) -> pd.DataFrame:
     )
     # the command tells entries apart where a wrong rule has violated Log Matching
     copies = log.groupby(["index", "term", "command"], sort=False, dropna=False)
-    fates = copies.agg(
+    of_all_copies = copies.agg(
         {"committed_at_ms": "min", "removed_at_ms": "max", "is_held": "any", "was_replaced": "any"}
     )
     table = copies.head(1).reset_index(drop=True)
-    table[fates.columns] = fates.reset_index(drop=True)
-    roles = (event for _, event in rows.events(ev.RoleChanged))
-    table["leader"] = table["term"].map({it.term: it.server for it in roles if it.role is LEADER})
+    table[of_all_copies.columns] = of_all_copies.reset_index(drop=True)
+    leader_of_term = {
+        event.term: event.server for _, event in rows.events(ev.RoleChanged) if event.role is LEADER
+    }
+    table["leader"] = table["term"].map(leader_of_term)
     table["commit_latency_ms"] = table["committed_at_ms"] - table["proposed_at_ms"]
-    return to_frame(ENTRIES, dict(_with_effects(_with_status(table, rows.now_ms), rows)))
+    table = _with_status(table, rows.now_ms)
+    table = _with_effects(table, rows)
+    return to_frame(ENTRIES, dict(table))
 
 
 def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
+    """Add whether and when each entry was committed, lost or overwritten."""
     is_committed = table["committed_at_ms"].notna()
     committed = table[is_committed].drop_duplicates("index").set_index("index")
+    # The rival of an uncommitted entry is the entry that was committed at its index, if any.
     rivals = committed.reindex(table["index"].mask(is_committed)).reset_index(drop=True)
     is_gone = ~table["is_held"]
+    is_lost = is_gone & ~table["was_replaced"]
+    is_overwritten = is_gone | rivals["term"].notna()
     status = np.select(
-        [is_committed, is_gone & ~table["was_replaced"], is_gone | rivals["term"].notna()],
+        [is_committed, is_lost, is_overwritten],
         ["committed", "lost", "overwritten"],
         "pending",
     )
@@ -57,7 +65,8 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
 def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     """Add what each entry did on the first server that applied it."""
     at = rows.where(ev.Applied)
-    first = at[np.unique(rows.numbers("index")[at], return_index=True)[1]]
+    _, first_of_each_index = np.unique(rows.numbers("index")[at], return_index=True)
+    first = at[first_of_each_index]
     applied = list(decode_events(ev.Applied, rows.table, first, {})) if len(first) else []
     index = table["index"].where(table["status"] == "committed")
     return table.assign(

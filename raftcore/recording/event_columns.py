@@ -95,9 +95,9 @@ _TERM_AND_INDEX_OF: Mapping[type, tuple[str, str | None]] = {
 Clients' messages have neither.
 """
 
-_FLIGHTS_END = (ev.MessageDelivered, ev.MessageDropped)
-OF_SENT_MESSAGES = (ev.MessageRescheduled, *_FLIGHTS_END)
-_LOG_GROWS = (ev.Started, ev.EntriesAppended, ev.Restarted)
+_END_OF_FLIGHT = (ev.MessageDelivered, ev.MessageDropped)
+OF_SENT_MESSAGES = (ev.MessageRescheduled, *_END_OF_FLIGHT)
+_WITH_ENTRIES = (ev.Started, ev.EntriesAppended, ev.Restarted)
 _ENCODE = msgspec.msgpack.Encoder().encode
 _MESSAGES = msgspec.msgpack.Decoder(Message)
 
@@ -107,8 +107,11 @@ Positions: TypeAlias = np.ndarray[Any, np.dtype[np.int64]]
 class ColumnLayout(Struct, frozen=True):
     """The columns of one event type.
 
-    columns: by field. enums: the Enum of each field that has one. rest: the fields without a
-    column. decode: reads them from `rest`.
+    Attributes:
+        columns: The column of each field that has one.
+        enums: The Enum class of each field whose value is an enum.
+        rest: The fields without a column, which are encoded together in the column `rest`.
+        decode: Converts a value of that column to a tuple of those fields.
     """
 
     columns: Mapping[str, str]
@@ -136,7 +139,7 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
     assert len(set(columns.values())) == len(columns), (
         f"two fields of {kind.__name__} have the same column"
     )
-    # a dynamic type
+    # mypy can't check a type that is built at run time
     decoder = msgspec.msgpack.Decoder(
         tuple[tuple(types[field] for field in rest)] if rest else tuple[()]  # type: ignore[misc]
     )
@@ -151,6 +154,7 @@ def _columns_of(kind: type[Event]) -> list[str]:
 
 
 def _fits(field: Any, column: str) -> bool:
+    """Whether this column exists, and can hold a field of this type."""
     if column in NUMERIC_COLUMNS:
         return field is int or field is float
     return column in STRING_COLUMNS and column not in ("kind", "what")
@@ -235,22 +239,22 @@ class EventEncoder:
         columns: dict[str, Any] = {name: _StringColumn(count) for name in STRING_COLUMNS}
         columns |= {name: _NumericColumn(count, dtype) for name, dtype in NUMERIC_COLUMNS.items()}
         rest = np.empty(count, dtype=object)  # filled with None
-        for kind, positions, ours in _by_kind(events):
-            columns["at_ms"].put(positions, [event.at_ms for event in ours])
+        for kind, positions, of_kind in _by_kind(events):
+            columns["at_ms"].put(positions, [event.at_ms for event in of_kind])
             columns["kind"].fill(positions, kind.__name__)
-            left: Iterable[bytes | None] | None = _put_fields(
-                column_layout(kind), ours, positions, columns
+            encoded: Iterable[bytes | None] | None = _put_fields(
+                column_layout(kind), of_kind, positions, columns
             )
             if kind is ev.MessageSent:
-                left = self._sent(ours, positions, columns)
+                encoded = self._sent(of_kind, positions, columns)
             elif kind in OF_SENT_MESSAGES:
-                left = self._of_sent_messages(
-                    ours, self._in_flight.pop if kind in _FLIGHTS_END else self._in_flight.get
+                encoded = self._of_sent_messages(
+                    of_kind, self._in_flight.pop if kind in _END_OF_FLIGHT else self._in_flight.get
                 )
-            elif kind in _LOG_GROWS:
-                columns["entries"].put(positions, map(len, map(attrgetter("entries"), ours)))
-            if left is not None:
-                rest[positions] = np.fromiter(left, object, len(positions))
+            elif kind in _WITH_ENTRIES:
+                columns["entries"].put(positions, map(len, map(attrgetter("entries"), of_kind)))
+            if encoded is not None:
+                rest[positions] = np.fromiter(encoded, object, len(positions))
         arrays = [
             pa.array(rest, pa.binary()) if name == "rest" else columns[name].to_arrow()
             for name in SCHEMA.names
@@ -265,18 +269,20 @@ class EventEncoder:
         self._in_flight.update(zip([event.id for event in events], messages, strict=True))
         encoded = list(map(_ENCODE, messages))
         columns["size_bytes"].put(positions, map(len, encoded))
-        for kind, rows, ours in _by_kind(messages):
+        for kind, rows, of_kind in _by_kind(messages):
             columns["what"].fill(positions[rows], kind.__name__)
             term, index = _TERM_AND_INDEX_OF.get(kind, (None, None))
             if term:
-                columns["term"].put(positions[rows], map(attrgetter(term), ours))
+                columns["term"].put(positions[rows], map(attrgetter(term), of_kind))
             if index:
-                columns["index"].put(positions[rows], map(attrgetter(index), ours))
+                columns["index"].put(positions[rows], map(attrgetter(index), of_kind))
             if kind is msg.Opaque:
-                terms = np.array([message.term for message in ours])
+                terms = np.array([message.term for message in of_kind])
                 columns["term"].put(positions[rows][terms > 0], terms[terms > 0])
             if kind is msg.AppendEntries:
-                columns["entries"].put(positions[rows], map(len, map(attrgetter("entries"), ours)))
+                columns["entries"].put(
+                    positions[rows], map(len, map(attrgetter("entries"), of_kind))
+                )
         return encoded
 
     def _of_sent_messages(
@@ -296,7 +302,7 @@ def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]
     """
     numbers = _Numbering()
     codes = np.fromiter(map(numbers.__getitem__, map(type, values)), np.int32, len(values))
-    # an assignment would ask each value whether it is a sequence
+    # faster than np.array, which would ask each value whether it is a sequence
     all_values = np.fromiter(values, object, len(values))
     for kind in sorted(numbers, key=_order):
         positions = np.flatnonzero(codes == numbers[kind])
@@ -305,7 +311,9 @@ def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]
 
 def _order(kind: type) -> int:
     """Sort deliveries and drops last, since they remove a message from those in flight."""
-    return (kind in OF_SENT_MESSAGES) + (kind in _FLIGHTS_END)
+    if kind in _END_OF_FLIGHT:
+        return 2
+    return 1 if kind in OF_SENT_MESSAGES else 0
 
 
 def _put_fields(
@@ -317,9 +325,9 @@ def _put_fields(
         columns[column].put(positions, map(_VALUE, values) if field in layout.enums else values)
     if not layout.rest:
         return None
-    return list(
-        map(_ENCODE, zip(*(map(attrgetter(field), events) for field in layout.rest), strict=True))
-    )
+    values_by_field = [map(attrgetter(field), events) for field in layout.rest]
+    values_by_event = zip(*values_by_field, strict=True)
+    return list(map(_ENCODE, values_by_event))
 
 
 _VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow
@@ -354,8 +362,8 @@ def decode_events(
     in_flight: the messages by id, from their MessageSent to their end.
     """
     layout = column_layout(kind)
-    ours = table.select(_columns_of(kind)).take(positions)
-    columns = {name: column_to_list(ours.column(name)) for name in ours.column_names}
+    of_kind = table.select(_columns_of(kind)).take(positions)
+    columns = {name: column_to_list(of_kind.column(name)) for name in of_kind.column_names}
     fields: dict[str, Iterable[Any]] = {"at_ms": columns["at_ms"]}
     for field, column in layout.columns.items():
         fields[field] = columns[column]
@@ -363,15 +371,15 @@ def decode_events(
             enum = {value.value: value for value in layout.enums[field]}
             fields[field] = [enum[value] for value in columns[column]]
     if layout.rest:
-        fields |= zip(
-            layout.rest, zip(*map(layout.decode, columns["rest"]), strict=True), strict=True
-        )
+        values_by_event = map(layout.decode, columns["rest"])
+        values_by_field = zip(*values_by_event, strict=True)
+        fields.update(zip(layout.rest, values_by_field, strict=True))
     if kind is ev.MessageSent:
         fields["message"] = list(map(_MESSAGES.decode, columns["rest"]))
         in_flight.update(zip(columns["id"], fields["message"], strict=True))
     elif kind in OF_SENT_MESSAGES:
         stored = zip(columns["id"], columns["rest"], strict=True)
-        find = in_flight.pop if kind in _FLIGHTS_END else in_flight.__getitem__
+        find = in_flight.pop if kind in _END_OF_FLIGHT else in_flight.__getitem__
         fields["message"] = [
             _MESSAGES.decode(rest) if rest is not None else find(number) for number, rest in stored
         ]
@@ -382,7 +390,7 @@ def column_to_list(column: pa.ChunkedArray) -> list[Any]:
     """The values of a column, with 0 for missing numbers. Much faster than to_pylist."""
     if pa.types.is_dictionary(column.type):
         codes, strings = dictionary_codes(column)
-        # -1 is the last
+        # the code -1 selects the None at the end
         values: list[Any] = np.array([*strings, None], dtype=object)[codes].tolist()
         return values
     if pa.types.is_binary(column.type):
@@ -427,7 +435,7 @@ def is_present(values: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
 def _in_one_piece(values: pa.Array | pa.ChunkedArray) -> pa.Array:
     if isinstance(values, pa.Array):
         return values
-    # which would copy a single chunk
+    # combine_chunks would copy even a single chunk
     return values.chunk(0) if values.num_chunks == 1 else values.combine_chunks()
 
 

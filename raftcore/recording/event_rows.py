@@ -1,5 +1,6 @@
-"""The columns of a recording as NumPy arrays, from which tables are made without decoding all
-events.
+"""The columns of a recording as NumPy arrays.
+
+Tables are made from these, which is much faster than decoding every event.
 """
 
 from operator import itemgetter
@@ -56,17 +57,18 @@ class EventRows:
     def _coded(self, column: str) -> tuple[Array, list[str]]:
         if column not in self._words:
             codes, words = dictionary_codes(self.table.column(column))
-            self._words[column] = codes.astype(np.min_scalar_type(-len(words) - 1)), words
+            smallest_signed_type = np.min_scalar_type(-len(words) - 1)
+            self._words[column] = codes.astype(smallest_signed_type), words
         return self._words[column]
 
     def where(self, *kinds: type[Event]) -> Array:
         """The positions of all events of these types, in order."""
         wanted = {kind.__name__ for kind in kinds}
-        among = np.zeros(len(self), dtype=bool)
+        is_wanted = np.zeros(len(self), dtype=bool)
         for code, name in enumerate(self.words("kind")):
             if name in wanted:
-                among |= self.codes("kind") == code
-        return np.flatnonzero(among)
+                is_wanted |= self.codes("kind") == code
+        return np.flatnonzero(is_wanted)
 
     def events(self, *kinds: type[Event]) -> list[tuple[int, Any]]:
         """The events of these types with their positions, in order.

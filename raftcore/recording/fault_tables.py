@@ -4,6 +4,7 @@ A fault affects parts of the cluster, such as a server's clock or the delay of a
 until all of them are repaired or affected by another fault instead.
 """
 
+from itertools import product
 from math import inf
 from typing import Any, TypeAlias
 
@@ -22,7 +23,10 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.scenario import Scenario
 
 Part: TypeAlias = tuple[str, ...]
-"""What is affected, followed by its server or by the ends of its link."""
+"""What is affected, followed by its server or by the ends of its link.
+
+For example, ("clock", "S1") is a clock, and ("up", "S1", "S2") is whether a link carries messages.
+"""
 
 _LINK_FAULTS = {
     "delay_ms": "delay",
@@ -35,7 +39,15 @@ _OF_HARDWARE = (ev.LinkChanged, ev.DiskChanged, ev.DiskDamaged, ev.ClockRateChan
 
 
 class _Fault(Struct):
-    """A fault, with the `leaders` at its start. `began` and `ended` are trace positions."""
+    """A row of the table, while the events are read.
+
+    Attributes:
+        names: The servers and clients that it affects.
+        leaders: The servers that were leaders when it began.
+        began: The position in the trace at which it began.
+        ended: The position at which it ended; infinite while it lasts.
+        parts: The parts that it still affects. It ends when none is left.
+    """
 
     kind: str
     detail: str | None
@@ -63,17 +75,15 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
     outages = intervals_to_frame(OUTAGES, found, "from_ms", "to_ms", rows.now_ms)
     outage_ms = outages.groupby("fault")["duration_ms"].sum()
     commits_ms = _commit_times(rows)
-    faults = [
-        asdict(fault)
-        | {
-            "fault": number,
-            "servers": _join({name for name in fault.names if not is_client_name(name)}),
-            "hit_leader": bool(fault.names & fault.leaders),
-            "outage_ms": outage_ms.get(number, 0.0),
-            "longest_commit_gap_ms": _longest_gap(commits_ms, fault, rows.now_ms),
-        }
-        for number, fault in numbered
-    ]
+    faults = []
+    for number, fault in numbered:
+        row = asdict(fault)
+        row["fault"] = number
+        row["servers"] = _join({name for name in fault.names if not is_client_name(name)})
+        row["hit_leader"] = bool(fault.names & fault.leaders)
+        row["outage_ms"] = outage_ms.get(number, 0.0)
+        row["longest_commit_gap_ms"] = _longest_gap(commits_ms, fault, rows.now_ms)
+        faults.append(row)
     return {
         "faults": intervals_to_frame(FAULTS, faults, "from_ms", "to_ms", rows.now_ms),
         "outages": outages,
@@ -171,24 +181,27 @@ class _Finder:
     def _partition(self, groups: list[set[Address]]) -> None:
         """A partition connects or cuts every link, so it replaces all earlier cuts."""
         self._repair(*(part for part in self.active if part[0] == "up"))
-        groups = [group for group in (*groups, self.servers.difference(*groups)) if group]
+        unnamed = self.servers.difference(*groups)
+        groups = [group for group in (*groups, unnamed) if group]
+        # The fault affects the servers outside the largest group; of equal ones, the last counts.
         largest = max(reversed(groups), key=lambda group: len(group & self.servers))
         self._split("partition", " | ".join(map(_join, groups)), self.servers - largest, groups)
 
     def _split(
         self, kind: str, detail: str | None, names: set[Address], groups: list[set[Address]]
     ) -> None:
-        parts: set[Part] = {
-            ("up", source, target)
-            for group in groups
-            for source in group
-            for target in set().union(*groups) - group
-            if source in self.servers or target in self.servers
-        }
+        """Start a fault for the links between these groups, unless all of them are already cut."""
+        everyone: set[Address] = set().union(*groups)
+        parts: set[Part] = set()
+        for group in groups:
+            for source, target in product(group, everyone - group):
+                if source in self.servers or target in self.servers:
+                    parts.add(("up", source, target))
         if parts - self.active.keys():
             self._begin(kind, detail, names, parts)
 
     def _set(self, part: Part, kind: str, detail: str | None, is_faulty: bool = True) -> None:
+        """Record the new state of a part: its earlier fault ends, and another may begin."""
         if is_faulty and any(fault.detail == detail for fault in self.active.get(part, ())):
             return
         self._repair(part)
@@ -211,9 +224,11 @@ class _Finder:
         """Equal changes of several links at one moment, as in both directions, are one fault."""
         if kind not in ("cut", *_LINK_FAULTS.values()):
             return None
-        active = (fault for faults in self.active.values() for fault in faults)
-        wanted = kind, detail, self.at_ms
-        return next((it for it in active if (it.kind, it.detail, it.from_ms) == wanted), None)
+        for faults in self.active.values():
+            for fault in faults:
+                if fault.kind == kind and fault.detail == detail and fault.from_ms == self.at_ms:
+                    return fault
+        return None
 
     def _repair(self, *parts: Part) -> None:
         for part in parts:

@@ -68,11 +68,11 @@ def _decode(table: pa.Table, ids: Array, sent: Array, count: int, start: int) ->
     chunk = EventRows(table.slice(start, count))
     places = np.searchsorted(ids, chunk.numbers("id")[chunk.where(*OF_SENT_MESSAGES)])
     needed = np.unique(sent[places[places < len(ids)]])
-    # only these have the messages that were in flight at the start
+    # A message is stored only with its MessageSent, which may be in an earlier chunk.
     earlier = needed[needed < start]
-    return to_events(table.take(np.concatenate([earlier, np.arange(start, start + len(chunk))])))[
-        len(earlier) :
-    ]
+    positions = np.concatenate([earlier, np.arange(start, start + len(chunk))])
+    events = to_events(table.take(positions))
+    return events[len(earlier) :]
 
 
 class FileTrace(Trace):
@@ -93,7 +93,7 @@ class FileTrace(Trace):
             self._events = list(self._events)
         else:  # views take most of the memory then, and decoding a chunk takes most of the time
             self._keyframe_every = CHUNK_EVENTS // 2
-        # so that the first jump is as fast as later ones
+        # Compute all keyframes now, so that the first jump in time is as fast as later ones.
         for position in range(0, len(table), CHUNK_EVENTS):
             self.view_after(position + CHUNK_EVENTS)
 

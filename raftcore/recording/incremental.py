@@ -20,12 +20,17 @@ MAX_PARTS = 32
 
 
 class IncrementalColumns:
-    """The columns of the events so far. table: the columns of a finished run."""
+    """The columns of the events so far.
+
+    Args:
+        run: The run whose trace is converted.
+        table: For a loaded file, its complete columns. Nothing is converted then.
+    """
 
     def __init__(self, run: Source, table: pa.Table | None = None) -> None:
         self._run = run
         self._finished = table is not None
-        self._converter = EventEncoder()
+        self._encoder = EventEncoder()
         self._lock = RLock()  # a widget and a cell may ask at the same time
         self._parts: list[pa.Table] = [table] if table is not None else []
         self._count = sum(map(len, self._parts))
@@ -68,10 +73,10 @@ class IncrementalColumns:
     def _convert(self, events: list[Event]) -> None:
         """Convert the next chunk."""
         try:
-            self._parts.append(self._converter.table(events))
+            self._parts.append(self._encoder.table(events))
             self._count += len(events)
         except BaseException:  # the encoder's state is incomplete, so start again
-            self._converter = EventEncoder()
+            self._encoder = EventEncoder()
             self._parts = []
             self._count = 0
             raise

@@ -1,9 +1,10 @@
-"""The tables of log entries, one row for each server that had the entry, and of
-removals from logs.
+"""The tables `log`, with a row for each server's copy of an entry, and `removals`.
+
+The events are replayed on one `_Log` for each server, and all of those write to one `_Table`.
 """
 
 from collections.abc import Iterable, Sequence
-from math import nan
+from math import isnan, nan
 from typing import Any, NamedTuple, TypeAlias
 
 import pandas as pd
@@ -37,7 +38,7 @@ class EntryFields(NamedTuple):
 
 Kinds: TypeAlias = tuple[type[ev.ServerEvent], ...]
 
-_SIMPLE: Kinds = (
+_READ_FROM_COLUMNS: Kinds = (
     ev.EntriesAppended,
     ev.Committed,
     ev.Applied,
@@ -46,7 +47,8 @@ _SIMPLE: Kinds = (
     ev.RoleChanged,
     ev.LeaderRecognized,
 )
-_RARE: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted, ev.Created)
+# These are rare enough to be decoded into objects.
+_DECODED: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted, ev.Created)
 
 
 def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
@@ -55,10 +57,10 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
     servers = rows.words("server")
     is_opaque = any(event.is_opaque for _, event in rows.events(ev.NodeStarted))
     logs = [_Log(table, number, server, is_opaque) for number, server in enumerate(servers)]
-    rare = dict(rows.events(*_RARE))
-    kinds = {kind.__name__: kind for kind in (*_SIMPLE, *_RARE)}
+    decoded = dict(rows.events(*_DECODED))
+    kinds = {kind.__name__: kind for kind in (*_READ_FROM_COLUMNS, *_DECODED)}
     kind_of = [kinds.get(name) for name in rows.words("kind")]
-    at = rows.where(*_SIMPLE, *_RARE)
+    at = rows.where(*_READ_FROM_COLUMNS, *_DECODED)
     columns = [
         rows.codes("kind")[at],
         rows.codes("server")[at],
@@ -82,15 +84,16 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
         elif kind is ev.SnapshotTaken:
             log.compact(at_ms, index)
         elif kind is ev.SnapshotInstalled:
-            log.install(at_ms, rare[position])
+            log.install(at_ms, decoded[position])
         elif kind is ev.Started:
-            log.append(at_ms, 1, list(map(_entry_fields, rare[position].entries)))
+            log.append(at_ms, 1, list(map(_entry_fields, decoded[position].entries)))
         elif kind is ev.Restarted:
-            log.restart(at_ms, rare[position])
+            log.restart(at_ms, decoded[position])
         elif kind is ev.Created:
             log.empty(at_ms)
-        else:
-            log.term, log.leader = int(rows.numbers("term")[position]), _peer(rows, position)
+        else:  # RoleChanged or LeaderRecognized
+            log.term = int(rows.numbers("term")[position])
+            log.leader = _peer(rows, position)
     return {
         "log": _with_proposal_times(table.frame(servers), rows, is_opaque),
         "removals": rows_to_frame(REMOVALS, table.removals),
@@ -164,8 +167,10 @@ def command_columns(command: Command) -> dict[str, Any]:
 
 
 def compact_configuration(configuration: Configuration) -> str:
-    """The voters, after | the next voters, after + the learners, and after > the voters that become
-    learners.
+    """A cluster configuration as short text.
+
+    The form is `voters | next voters + learners > voters that become learners`, without the parts
+    that are empty.
 
     >>> compact_configuration(Configuration(("S1", "S2"), ("S1", "S3"), ("S4",), ("S2",)))
     'S1 S2 | S1 S3 + S4 > S2'
@@ -221,8 +226,9 @@ class _Table:
 
 
 class _Log:
-    """One server's log as row numbers of the table: `rows[i - 1]` is that of the entry at index i,
-    or NO_ROW.
+    """One server's log as row numbers of the table.
+
+    `rows[i - 1]` is the row of the entry at index i, or NO_ROW if it arrived in a snapshot.
 
     base: the last index in the server's snapshot. is_opaque: whether the rows are only what the
     server has applied, so that a restart says nothing about its log.
@@ -319,8 +325,7 @@ class _Log:
         self.rows += [NO_ROW] * (last_index - len(self.rows))
 
     def _is_uncommitted(self, row: int) -> bool:
-        # only NaN differs from itself
-        return row != NO_ROW and self.table.committed_at_ms[row] != self.table.committed_at_ms[row]
+        return row != NO_ROW and isnan(self.table.committed_at_ms[row])
 
     def _remove(self, at_ms: float, removed_by: str, rows: Sequence[int]) -> None:
         """Record that these rows have left the log."""
@@ -351,5 +356,5 @@ class _Log:
     def _set_first_time(column: list[float], at_ms: float, rows: Iterable[int]) -> None:
         """Set the time in these rows, unless they have one."""
         for row in rows:
-            if row != NO_ROW and column[row] != column[row]:
+            if row != NO_ROW and isnan(column[row]):
                 column[row] = at_ms

@@ -39,11 +39,11 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     """One row for each message, in the order of sending."""
     sent = rows.where(ev.MessageSent)
     ended = ends_of(rows, sent)
-    ends = np.maximum(ended, 0)
-    happened = ended >= 0
+    ends = np.maximum(ended, 0)  # valid positions, which mean something only where `has_ended`
+    has_ended = ended >= 0
     at_ms = rows.numbers("at_ms")
     what = rows.codes("what")
-    dropped = happened & (what[ends] >= 0) if len(sent) else happened  # only a drop has a reason
+    dropped = has_ended & (what[ends] >= 0)  # only a drop has a reason
     copy_of = rows.numbers("copy_of")[sent]
     data: dict[str, Any] = {
         name: CategoryValues(rows.codes(name)[sent], rows.words(name))
@@ -51,16 +51,19 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     }
     data["kind"] = CategoryValues(what[sent], rows.words("what"))
     data["reason"] = CategoryValues(np.where(dropped, what[ends], -1), rows.words("what"))
-    data["outcome"] = CategoryValues(np.where(dropped, 1, np.where(happened, 0, 2)), MESSAGE_ENDS)
+    outcomes = np.full(len(sent), MESSAGE_ENDS.index("in flight"))
+    outcomes[has_ended] = MESSAGE_ENDS.index("delivered")
+    outcomes[dropped] = MESSAGE_ENDS.index("dropped")
+    data["outcome"] = CategoryValues(outcomes, MESSAGE_ENDS)
     data |= {
         name: NullableIntegers(rows.numbers(name)[sent], rows.present(name)[sent])
         for name in ("id", "term", "entries", "size_bytes")
     }
     data["copy_of"] = NullableIntegers(copy_of, copy_of > 0)
     data["sent_at_ms"] = at_ms[sent]
-    data["ended_at_ms"] = np.where(happened, at_ms[ends], np.nan)
+    data["ended_at_ms"] = np.where(has_ended, at_ms[ends], np.nan)
     data |= interval_columns(data["sent_at_ms"], data["ended_at_ms"], rows.now_ms)
-    data["flight_ms"] = np.where(happened & ~dropped, data["duration_ms"], np.nan)
+    data["flight_ms"] = np.where(has_ended & ~dropped, data["duration_ms"], np.nan)
     return to_frame(MESSAGES, data | _opaque_columns(rows, sent))
 
 

@@ -36,6 +36,7 @@ def sample(table: pd.DataFrame, start: str, times_ms: Array, order: list[str]) -
     """Repeat each row for every one of these times in its interval [start, to_ms)."""
     first = times_ms.searchsorted(table[start])
     counts = times_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first
+    # With counts [2, 0, 3], `rows` is [0, 0, 2, 2, 2] and `repetition` is [0, 1, 0, 1, 2].
     rows = np.repeat(np.arange(len(table)), counts)
     repetition = np.arange(len(rows)) - (counts.cumsum() - counts)[rows]
     found = table.drop(columns=[start, "to_ms", "duration_ms", "open"]).take(rows)

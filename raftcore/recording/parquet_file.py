@@ -1,5 +1,4 @@
-"""The file format of recordings: Parquet, with the scenario and the violations of the run in its
-metadata.
+"""The file format of recordings: Parquet, with the scenario and the violations as metadata.
 
 A checksum detects damage before the data is read. A file that was forged to exhaust memory may do
 so. Only the encodings of Parquet 1 are used (plain, dictionary, run-length), since not every reader
@@ -63,8 +62,6 @@ _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms"
 Only high ones find the three bytes that similar times in `until_ms` share.
 """
 
-# read once, since an interrupt while it is read would leave a file open
-
 _WHAT_PYARROW_RAISES = (
     pa.ArrowException,
     OSError,
@@ -99,7 +96,7 @@ class Header(Struct, frozen=True, kw_only=True):
     violations: tuple[Violation, ...] | None = None
 
 
-class _Kind(Struct):
+class _FormatAndVersion(Struct):
     format: str
     version: int
 
@@ -164,13 +161,17 @@ def sealed(file: BytesIO) -> bytes:
 def _place_of_checksum(data: bytes) -> int:
     """The offset of the checksum in the metadata, or -1 if there is none."""
     name = data.rfind(_CHECKSUM)
+    # Thrift puts two bytes between a key and its value: the field's header, and the length.
     return name + len(_CHECKSUM) + 2 if name >= 0 else -1
 
 
 def _checksum(data: bytes, place: int) -> bytes:
     """The checksum of the whole file with _UNSEALED in place of the checksum."""
     view = memoryview(data)
-    return b"%08x" % crc32(view[place + len(_UNSEALED) :], crc32(_UNSEALED, crc32(view[:place])))
+    checksum = crc32(view[:place])
+    checksum = crc32(_UNSEALED, checksum)
+    checksum = crc32(view[place + len(_UNSEALED) :], checksum)
+    return b"%08x" % checksum
 
 
 def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
@@ -195,14 +196,14 @@ def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
         header = _read_header(file.metadata.metadata or {}, name, intact)
         _check_schema(file.schema_arrow, name)
-        # the largest one while there is room
+        # The last column is the largest, so reading it first lowers the peak of memory.
         columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}
         return pa.table(columns, schema=SCHEMA), header
     except FileError:
         raise
     except _WHAT_PYARROW_RAISES as error:
         raise FileError(
-            f"{name} is damaged: {shortened(error) if intact else _NOT_AS_WRITTEN}"
+            f"{name} is damaged: {shortened(error) if intact else _WRONG_CHECKSUM}"
         ) from None
 
 
@@ -222,7 +223,7 @@ def _read_column(file: pq.ParquetFile, name: str) -> pa.ChunkedArray:
     return table.combine_chunks(pool).column(0)
 
 
-_NOT_AS_WRITTEN = "its checksum is wrong"
+_WRONG_CHECKSUM = "its checksum is wrong"
 
 
 def _check_schema(schema: pa.Schema, name: str) -> None:
@@ -238,21 +239,21 @@ def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Heade
         )
     encoded = metadata[_HEADER]
     try:
-        kind = msgspec.json.decode(encoded, type=_Kind)
+        kind = msgspec.json.decode(encoded, type=_FormatAndVersion)
         if intact or kind.version == 1:
             _check_kind(kind, name)
         if not intact:
-            raise FileError(f"{name} is damaged: {_NOT_AS_WRITTEN}")
+            raise FileError(f"{name} is damaged: {_WRONG_CHECKSUM}")
         header = msgspec.json.decode(encoded, type=Header)
         check_scenario(header.scenario)
     except (*UNREADABLE, ConfigError, CommandError) as error:
         raise FileError(
-            f"{name} is a damaged recording: {shortened(error) if intact else _NOT_AS_WRITTEN}"
+            f"{name} is a damaged recording: {shortened(error) if intact else _WRONG_CHECKSUM}"
         ) from None
     return header
 
 
-def _check_kind(kind: _Kind, name: str) -> None:
+def _check_kind(kind: _FormatAndVersion, name: str) -> None:
     if kind.format != FORMAT:
         raise FileError(
             f"{name} has the format {short_repr(kind.format)}; a recording has {FORMAT!r}"

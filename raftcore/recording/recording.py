@@ -184,6 +184,7 @@ class Recording:
     @_document_columns
     def servers(self) -> pd.DataFrame:
         """One row for each period in which a server's state stayed the same, in order of `at_ms`.
+
         Periods differ in length: sum `duration_ms`, or use `servers_at` for means over time.
         """
         return self._frame("servers", servers_frame)
@@ -191,17 +192,19 @@ class Recording:
     @property
     @_document_columns
     def stores(self) -> pd.DataFrame:
-        """One row for each period in which a key had one value on one server, in order of
-        `from_ms`. A server that is down has no store. A value that was replaced at the same moment
-        has no row, so count writes in `entries`.
+        """One row for each period in which a key had one value on one server.
+
+        Rows are in order of `from_ms`. A server that is down has no store. A value that was
+        replaced at the same moment has no row, so count writes in `entries`.
         """
         return self._frame("stores", stores_frame)
 
     @property
     @_document_columns
     def entries(self) -> pd.DataFrame:
-        """One row for each log entry, in order of creation. A command that was retried can have
-        several. An entry is open while it is pending.
+        """One row for each log entry, in order of creation.
+
+        A command that was retried can have several. An entry is open while it is pending.
         """
         return self._frame("entries", lambda rows: entries_frame(rows, self.log))
 
@@ -209,6 +212,7 @@ class Recording:
     @_document_columns
     def log(self) -> pd.DataFrame:
         """One row for each server's copy of an entry, in order of `appended_at_ms`.
+
         Entries in a received snapshot have none. To count each entry once, use `entries`.
         """
         return self._frame("log", log_frames)
@@ -234,24 +238,28 @@ class Recording:
     @property
     @_document_columns
     def leaderships(self) -> pd.DataFrame:
-        """One row for each leader of a term, in order of `from_ms`. Leaderships overlap by
-        `stale_ms`, since an old leader may not know that it was replaced.
+        """One row for each leader of a term, in order of `from_ms`.
+
+        Leaderships overlap by `stale_ms`, since an old leader may not know that it was replaced.
         """
         return self._frame("leaderships", leaderships_frame)
 
     @property
     @_document_columns
     def faults(self) -> pd.DataFrame:
-        """One row for each fault of a server or of links, in order of `from_ms`. Faults can
-        overlap. Changes of the Config and actions on single messages or timers have no row.
+        """One row for each fault of a server or of links, in order of `from_ms`.
+
+        Faults can overlap. Changes of the Config and actions on single messages or timers have no
+        row.
         """
         return self._frame("faults", lambda rows: fault_frames(rows, self.scenario))
 
     @property
     @_document_columns
     def outages(self) -> pd.DataFrame:
-        """One row for each period in which no leader could commit in time (§5.6), in order of
-        `from_ms`. The first begins with the run.
+        """One row for each period in which no leader could commit in time (§5.6).
+
+        Rows are in order of `from_ms`. The first begins with the run.
         """
         return self._frame("outages", lambda rows: fault_frames(rows, self.scenario))
 
@@ -259,6 +267,7 @@ class Recording:
     @_document_columns
     def removals(self) -> pd.DataFrame:
         """One row for each removal of entries from a server's log, in order of `at_ms`.
+
         Compactions count too; `entries` says which entries the cluster has lost.
         """
         return self._frame("removals", log_frames)
@@ -266,8 +275,9 @@ class Recording:
     @property
     @_document_columns
     def violations(self) -> pd.DataFrame:
-        """One row for each violation of an invariant, up to five for each invariant, in order of
-        `at_ms`.
+        """One row for each violation of an invariant, up to five for each invariant.
+
+        Rows are in order of `at_ms`.
         """
         return self._frame("violations", lambda rows: violations_frame(self._violations(len(rows))))
 
@@ -327,14 +337,15 @@ class Recording:
             # Some columns are Arrow's read-only memory. pandas copies them on write only while the
             # stored table exists, so that must live as long as the caller's.
             table = self._frames[name].copy(deep=False)
-            weakref.finalize(table, id, self._frames[name])
+            weakref.finalize(table, id, self._frames[name])  # only holds the reference
             return table
 
     def _all_rows(self) -> EventRows:
         with self._lock:
             if self._is_fixed:
                 return self._rows
-            now_ms, table = self.now_ms, self._columns.table()
+            now_ms = self.now_ms
+            table = self._columns.table()
             if len(table) != len(self._rows) or now_ms > self._rows.now_ms:
                 self._rows = EventRows(table, now_ms)
                 self._frames = {}

@@ -1,4 +1,9 @@
-"""The table of servers' states over time."""
+"""The table of servers' states over time.
+
+A run has millions of events, so this works on whole columns. Each event in STATE_EVENTS gets a row
+with the fields that it sets. The other fields are then copied from the server's previous row, and
+rows that change nothing are dropped.
+"""
 
 from collections.abc import Iterator
 from typing import Any
@@ -85,7 +90,12 @@ def _membership_changes(rows: EventRows) -> Iterator[tuple[int, int, bool]]:
 class _Changes:
     """The changes of the servers' states, as one array for each field.
 
-    Other fields keep their previous values.
+    Attributes:
+        positions: The position in the trace of each row's event, in ascending order.
+        servers: The code of each row's server.
+        state: The values of each field in STATE.
+        known: For each field, the rows whose event sets it.
+        changed: After `fill`, the rows that differ from their server's previous row.
     """
 
     def __init__(self, rows: EventRows) -> None:
@@ -114,14 +124,15 @@ class _Changes:
         count = len(self.positions)
         order = np.argsort(self.servers, kind="stable")
         servers = self.servers[order]
-        first = np.ones(count, dtype=bool)
+        first = np.ones(count, dtype=bool)  # whether a row is the first of its server
         first[1:] = servers[1:] != servers[:-1]
         changed = first.copy()
         for name in STATE:
             values = self.state[name][order]
             known = self.known[name][order]
             values[first & ~known] = INITIAL_STATE.get(name, 0)
-            values = values[np.maximum.accumulate(np.where(known | first, np.arange(count), 0))]
+            last_known_row = np.maximum.accumulate(np.where(known | first, np.arange(count), 0))
+            values = values[last_known_row]
             changed[1:] |= values[1:] != values[:-1]
             self.state[name][order] = values
         self.changed = np.zeros(count, dtype=bool)
@@ -175,8 +186,9 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
             commit_index=included,
             last_applied=included,
             snapshot_index=included,
-            **({} if event.kept else {"last_index": included}),
         )
+        if not event.kept:
+            changes.set([position], last_index=included)
     changes.fill()
     return _frame(rows, changes)
 
@@ -186,9 +198,9 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     at = changes.positions[changed]
     from_ms = pd.Series(rows.numbers("at_ms")[at])
     to_ms = from_ms.groupby(changes.servers[changed]).shift(-1).to_numpy()
-    lasts = from_ms.to_numpy() != to_ms
-    at = at[lasts]
-    shown = changed[lasts]
+    has_duration = from_ms.to_numpy() != to_ms
+    at = at[has_duration]
+    shown = changed[has_duration]
     data: dict[str, Any] = {name: values[shown] for name, values in changes.state.items()}
     data |= {name: data[name].astype(bool) for name in ("alive", "paused", "member")}
     data["role"] = CategoryValues(np.where(data["alive"], data["role"], ROLES.index("down")), ROLES)
@@ -196,7 +208,7 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
         data[name] = NullableIntegers(data[name], data["alive"])
     data["server"] = CategoryValues(changes.servers[shown], rows.words("server"))
     data["at_ms"] = rows.numbers("at_ms")[at]
-    data["to_ms"] = to_ms[lasts]
+    data["to_ms"] = to_ms[has_duration]
     return to_frame(SERVERS, data | interval_columns(data["at_ms"], data["to_ms"], rows.now_ms))
 
 

@@ -54,6 +54,7 @@ class _Store:
         self.data = data
         self.values: dict[str, str] = {}
         self.open_rows: dict[str, int] = {}
+        """The row of each key's current value, which has no `to_ms` yet."""
         self.snapshots: dict[Index, Mapping[str, str]] = {}
 
     def absorb(self, event: Any) -> None:
@@ -65,7 +66,7 @@ class _Store:
             case ev.Restarted():
                 data = event.snapshot.data if event.snapshot else None
                 self._restore(event.at_ms, event.snapshot_index, data)
-            case _:
+            case _:  # a server that is down or new has an empty store
                 self._restore(event.at_ms, 0, None)
 
     def _restore(self, at_ms: float, snapshot_index: Index, data: bytes | None) -> None:
@@ -82,7 +83,8 @@ class _Store:
         if self.values.pop(key, None) is not None:
             data["to_ms"][self.open_rows.pop(key)] = at_ms
         if value is not None:
-            self.values[key], self.open_rows[key] = value, len(data["key"])
+            self.values[key] = value
+            self.open_rows[key] = len(data["key"])
             data["server"].append(self.server)
             data["key"].append(key)
             data["value"].append(value)

@@ -1,6 +1,7 @@
 """Compares two runs and finds the first event at which they differ."""
 
 from collections.abc import Sequence
+from itertools import zip_longest
 
 from msgspec import Struct
 
@@ -10,7 +11,8 @@ from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 
-PORTION = 4_096
+BATCH_EVENTS = 4_096
+"""Events are compared in batches, so that a long recording is never decoded all at once."""
 
 
 class Difference(Struct, frozen=True):
@@ -46,30 +48,20 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
         raise ConfigError(
             f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more"
         )
-    a = run_a.trace
-    b = run_b.trace
-    for start in range(first, max(len(a), len(b)), PORTION):
-        ours = a[start : start + PORTION]
-        theirs = b[start : start + PORTION]
-        if ours != theirs:
-            return _difference(start, ours, theirs)
+    longest = max(len(run_a.trace), len(run_b.trace))
+    for start in range(first, longest, BATCH_EVENTS):
+        batch_a = run_a.trace[start : start + BATCH_EVENTS]
+        batch_b = run_b.trace[start : start + BATCH_EVENTS]
+        if batch_a != batch_b:
+            return _first_difference(start, batch_a, batch_b)
     return None
 
 
-def _difference(start: int, ours: Sequence[Event], theirs: Sequence[Event]) -> Difference:
-    same = next(
-        (
-            count
-            for count, (one, other) in enumerate(zip(ours, theirs, strict=False))
-            if one != other
-        ),
-        min(len(ours), len(theirs)),
-    )
-    event_a = ours[same] if same < len(ours) else None
-    event_b = theirs[same] if same < len(theirs) else None
-    return Difference(
-        start + same,
-        min(event.at_ms for event in (event_a, event_b) if event is not None),
-        event_a,
-        event_b,
-    )
+def _first_difference(
+    start: int, batch_a: Sequence[Event], batch_b: Sequence[Event]
+) -> Difference | None:
+    for position, (event_a, event_b) in enumerate(zip_longest(batch_a, batch_b), start):
+        if event_a != event_b:
+            at_ms = min(event.at_ms for event in (event_a, event_b) if event is not None)
+            return Difference(position, at_ms, event_a, event_b)
+    return None

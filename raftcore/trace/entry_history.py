@@ -15,7 +15,8 @@ from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
 class EntryHistory(Struct, frozen=True, kw_only=True):
     """The facts from which the fate of every entry follows.
 
-    The safe entries form one log, which every later leader has (thesis, appendix B).
+    An entry is safe if every later leader will have it, even if no server has committed it yet.
+    The safe entries form one log (thesis, appendix B).
 
     Attributes:
         given_term: Entries up to this term were in the logs when the run started.

@@ -40,7 +40,11 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import STALE_TERM
 
+ClusterFold = Callable[[ClusterView, Any], ClusterView]
+
 COMPLETED_KEPT = 8
+"""The number of results in `ClusterView.completed`."""
+
 DEFAULTS = Config()
 
 
@@ -63,7 +67,9 @@ def apply_event(view: ClusterView, event: Event) -> ClusterView:
 
 def _of_server(
     fold: Callable[[ServerView, Any], ServerView],
-) -> Callable[[ClusterView, Any], ClusterView]:
+) -> ClusterFold:
+    """Make a fold of the cluster from a fold of the event's server."""
+
     def fold_cluster(view: ClusterView, event: ev.ServerEvent) -> ClusterView:
         servers = {**view.servers, event.server: fold(view.servers[event.server], event)}
         return replace(view, at_ms=event.at_ms, servers=servers)
@@ -105,12 +111,9 @@ def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
     candidate = view.servers.get(event.candidate)
     if candidate is None:  # a custom rule invented it
         return replace(view, at_ms=event.at_ms)
-    asked = (
-        (candidate.current_term + 1, True)
-        if candidate.pre_votes
-        else (candidate.current_term, False)
-    )
-    if (event.term, event.pre_vote) != asked:
+    wants_pre_votes = candidate.pre_votes != ()
+    wanted_term = candidate.current_term + 1 if wants_pre_votes else candidate.current_term
+    if event.term != wanted_term or event.pre_vote != wants_pre_votes:
         return replace(view, at_ms=event.at_ms)
     candidate = replace(candidate, denied=candidate.denied.set(event.server, event.reason))
     return replace(view, at_ms=event.at_ms, servers={**view.servers, event.candidate: candidate})
@@ -121,7 +124,7 @@ def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
 
 
 def _message_rescheduled(view: ClusterView, event: ev.MessageRescheduled) -> ClusterView:
-    if event.deliver_at_ms == inf:
+    if event.deliver_at_ms == inf:  # the message is put on hold
         return replace(view, at_ms=event.at_ms, held_ms=view.held_ms.set(event.id, event.at_ms))
     sent = replace(view.messages[event.id], deliver_at_ms=event.deliver_at_ms)
     return replace(
@@ -134,7 +137,8 @@ def _without_hold(view: ClusterView, message: int) -> ClusterView:
 
 
 def _message_gone(view: ClusterView, event: ev.MessageDelivered | ev.MessageDropped) -> ClusterView:
-    view, messages = _without_hold(view, event.id), view.messages.delete(event.id)
+    view = _without_hold(view, event.id)
+    messages = view.messages.delete(event.id)
     if type(event.message) is ClientRequest or type(event.message) is ClientReply:
         return replace(
             view,
@@ -154,10 +158,10 @@ def _pending_after(
     operation = view.pending.get(message.client_id)
     if operation is None or not operation.needs(message.sequence_num):
         return view.pending
-    read = (
-        message.command if type(message) is ClientRequest and type(message.command) is Get else None
-    )
-    operation = replace(operation, latest=event, mode=read.mode if read else operation.mode)
+    mode = operation.mode
+    if type(message) is ClientRequest and type(message.command) is Get:
+        mode = message.command.mode
+    operation = replace(operation, latest=event, mode=mode)
     return view.pending.set(message.client_id, operation)
 
 
@@ -173,12 +177,9 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
     if type(message) is not AppendEntriesReply and type(message) is not InstallSnapshotReply:
         return view
     leader = view.servers.get(event.target)
-    if (
-        leader is None
-        or not leader.reads
-        or message.term != leader.current_term
-        or message.reason is STALE_TERM
-    ):
+    if leader is None or not leader.reads:
+        return view
+    if message.term != leader.current_term or message.reason is STALE_TERM:
         return view
     latest = max(message.round, leader.answered.get(message.follower_id, 0))
     leader = replace(leader, answered=leader.answered.set(message.follower_id, latest))
@@ -188,6 +189,7 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
 def _with_offer(
     view: ClusterView, target: Address, message: AppendEntries | InstallSnapshot
 ) -> ClusterView:
+    """Update `ServerView.offered`. It is needed only to tell who can win an election."""
     server = view.servers.get(target)
     if server is None or view.entry_history is None:
         return view
@@ -279,18 +281,21 @@ def _completed(view: ClusterView, event: ev.Completed) -> ClusterView:
 
 
 def _latest_results(view: ClusterView, event: ev.Completed) -> tuple[ev.Completed, ...]:
-    if len(view.completed) < COMPLETED_KEPT:
-        return (*view.completed, event)
-    oldest, *later = (*view.completed, event)
-    is_personal = not view.is_in_workload(oldest.client)
-    if is_personal and all(view.is_in_workload(done.client) for done in later):
+    """Add a result and drop the oldest, unless that is the last one of the user's own clients."""
+    results = (*view.completed, event)
+    if len(results) <= COMPLETED_KEPT:
+        return results
+    oldest = results[0]
+    later = results[1:]
+    is_from_user = not view.is_in_workload(oldest.client)
+    if is_from_user and all(view.is_in_workload(done.client) for done in later):
         return (oldest, *later[1:])
-    return tuple(later)
+    return later
 
 
-def _with_history(
-    fold: Callable[[ClusterView, Any], ClusterView], fold_history: HistoryFold
-) -> Callable[[ClusterView, Any], ClusterView]:
+def _with_history(fold: ClusterFold, fold_history: HistoryFold) -> ClusterFold:
+    """Extend a fold so that it also updates `entry_history`, if the view has one."""
+
     def fold_both(view: ClusterView, event: Event) -> ClusterView:
         before = view.entry_history
         after = None if before is None else fold_history(before, view, event)
@@ -299,7 +304,7 @@ def _with_history(
     return fold_both
 
 
-_STATE_FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
+_STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     **{kind: _of_server(fold) for kind, fold in SERVER_FOLDS.items()},
     ev.SnapshotTaken: _snapshot_taken,
     ev.VoteGranted: _vote_granted,
@@ -317,7 +322,7 @@ _STATE_FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = 
     ev.Completed: _completed,
 }
 
-FOLDS: Mapping[type[Event], Callable[[ClusterView, Any], ClusterView]] = {
+FOLDS: Mapping[type[Event], ClusterFold] = {
     **_STATE_FOLDS,
     **{kind: _with_history(_STATE_FOLDS[kind], fold) for kind, fold in HISTORY_FOLDS.items()},
 }

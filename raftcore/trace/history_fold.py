@@ -67,9 +67,11 @@ def _safe_up_to(history: EntryHistory, log: LogView, index: Index) -> EntryHisto
         return None
     last_term = log.term_at(index)
     ends = history.safe_ends
-    while (term := log.term_at(end + 1)) < last_term:
+    term = log.term_at(end + 1)
+    while term < last_term:
         end = bisect_right(range(index), term, lo=end + 1, key=log.term_at) - 1
         ends = ends.set(term, end)
+        term = log.term_at(end + 1)
     return replace(history, safe_term=last_term, safe_ends=ends.set(last_term, index))
 
 
@@ -130,8 +132,9 @@ def _disk_changed(
     return None if event.disk.loses_writes else history
 
 
-def _ended(_history: EntryHistory, _view: ClusterView, _event: ev.Event) -> None:
-    return None
+def _guarantees_lost(_history: EntryHistory, _view: ClusterView, _event: ev.Event) -> None:
+    """Drop the history: a damaged disk or another Raft may lose entries that were safe."""
+    return
 
 
 HISTORY_FOLDS: Mapping[type[ev.Event], HistoryFold] = {
@@ -143,6 +146,6 @@ HISTORY_FOLDS: Mapping[type[ev.Event], HistoryFold] = {
     ev.Completed: _completed,
     ev.Acted: _acted,
     ev.DiskChanged: _disk_changed,
-    ev.DiskDamaged: _ended,
-    ev.NodeStarted: _ended,
+    ev.DiskDamaged: _guarantees_lost,
+    ev.NodeStarted: _guarantees_lost,
 }

@@ -15,6 +15,10 @@ from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.reprs import summary
 
 CHUNK = 256
+"""The number of entries in a full chunk. Chunk n starts at index `n * CHUNK + 1`."""
+
+_COMPACTED = Entry(0)
+"""Fills the places in a chunk whose entries a snapshot covers. It is never read."""
 
 
 class LogView(Struct, frozen=True):
@@ -40,20 +44,17 @@ class LogView(Struct, frozen=True):
         """Whether both hold the same entries. The chunks may differ beyond their ends."""
         if not isinstance(other, LogView):
             return NotImplemented
-        if (self.base_index, self.base_term, self.last_index) != (
-            other.base_index,
-            other.base_term,
-            other.last_index,
-        ):
+        has_same_base = self.base_index == other.base_index and self.base_term == other.base_term
+        if not has_same_base or self.last_index != other.last_index:
             return False
-        differing = (
+        unshared_starts = (
             number * CHUNK
             for number, chunk in self.chunks.items()
             if chunk is not other.chunks.get(number)
         )
         return all(
             self.window(start + 1, start + CHUNK) == other.window(start + 1, start + CHUNK)
-            for start in differing
+            for start in unshared_starts
         )
 
     def __ne__(self, other: object) -> bool:
@@ -114,9 +115,10 @@ class LogView(Struct, frozen=True):
 
     def truncate(self, last_index: Index) -> "LogView":
         """This log without the entries after `last_index`."""
-        kept = -(-last_index // CHUNK)
+        chunks_kept = (last_index + CHUNK - 1) // CHUNK
+        chunks_before = (self.last_index + CHUNK - 1) // CHUNK
         chunks = self.chunks
-        for chunk in range(kept, -(-self.last_index // CHUNK)):
+        for chunk in range(chunks_kept, chunks_before):
             if chunk in chunks:
                 chunks = chunks.delete(chunk)
         return LogView(last_index, chunks, self.base_index, self.base_term)
@@ -138,13 +140,11 @@ class LogView(Struct, frozen=True):
             chunk, filled = divmod(last_index, CHUNK)
             storage = chunks.get(chunk)
             if storage is None or len(storage) != filled:
+                # the chunk is new, or another view has entries after ours and must keep them
                 storage = storage[:filled] if storage else []
-                storage += [_ABSENT] * (filled - len(storage))  # covered by a snapshot
+                storage += [_COMPACTED] * (filled - len(storage))
                 chunks = chunks.set(chunk, storage)
             storage.extend(entries[done : done + CHUNK - filled])
             done += len(storage) - filled
             last_index = self.last_index + done
         return LogView(last_index, chunks, self.base_index, self.base_term)
-
-
-_ABSENT = Entry(0)

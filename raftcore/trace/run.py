@@ -16,8 +16,13 @@ from raftcore.vocabulary.scenario import Scenario
 class Run(Protocol):
     """A cluster or a recording.
 
-    config: the latest one; `scenario` has the initial one. now_ms: simulated milliseconds since the
-    start. server_ids: all servers that ever existed.
+    Attributes:
+        trace: All events so far.
+        scenario: The initial settings and the actions, which repeat the run.
+        config: The current settings.
+        server_ids: All servers that ever existed.
+        now_ms: The simulated milliseconds since the start.
+        view: The cluster at `now_ms`.
     """
 
     @property
@@ -41,11 +46,11 @@ def known_in(run: Run) -> Facts:
     return run.trace.view().known & Facts.FIGURE_2
 
 
-_ASKED = [name for name in vars(Run) if not name.startswith("_")]
+_RUN_PROPERTIES = [name for name in vars(Run) if not name.startswith("_")]
 
 
 def require_run(value: object) -> None:
     """Raise ConfigError unless the value is a cluster or a recording."""
     # on the type, so that no view is computed
-    if not all(hasattr(type(value), name) for name in _ASKED):
+    if not all(hasattr(type(value), name) for name in _RUN_PROPERTIES):
         raise ConfigError(f"{short_repr(value)} is not a run; give a cluster or a recording")

@@ -24,7 +24,7 @@ def _started(server: ServerView, event: ev.Started) -> ServerView:
 
 def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
     voted_for = server.voted_for if event.term == server.current_term else None
-    begun = replace(
+    in_new_role = replace(
         server,
         role=event.role,
         current_term=event.term,
@@ -36,16 +36,17 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
         denied=Map(),
     )
     if server.role is not Role.LEADER:
-        return begun
-    begun = replace(
-        begun,
+        return in_new_role
+    return replace(
+        in_new_role,
         progress=Map(),
         quorum_heard_ms=None,
         lease_until_ms=None,
         reads=Map(),
         answered=Map(),
+        transfer=None,
+        changes_membership=False,
     )
-    return replace(begun, transfer=None, changes_membership=False)
 
 
 def _leader_recognized(server: ServerView, event: ev.LeaderRecognized) -> ServerView:
@@ -88,8 +89,8 @@ def _progress_changed(server: ServerView, event: ev.ProgressChanged) -> ServerVi
     # a removed server that receives its last message
     if event.follower not in server.configuration.members:
         return server
-    known = ProgressView(event.next_index, event.match_index, event.state)
-    return replace(server, progress=server.progress.set(event.follower, known))
+    progress = ProgressView(event.next_index, event.match_index, event.state)
+    return replace(server, progress=server.progress.set(event.follower, progress))
 
 
 def _committed(server: ServerView, event: ev.Committed) -> ServerView:
@@ -104,8 +105,8 @@ def _timer_set(server: ServerView, event: ev.TimerSet) -> ServerView:
 def _synced(server: ServerView, event: ev.Synced) -> ServerView:
     snapshots = server.snapshots
     if snapshots and not snapshots[-1].synced:
-        synced_before = [snapshot for snapshot in snapshots if snapshot.synced][-1:]
-        snapshots = (*synced_before, replace(snapshots[-1], synced=True))
+        last_synced = [snapshot for snapshot in snapshots if snapshot.synced][-1:]
+        snapshots = (*last_synced, replace(snapshots[-1], synced=True))
     return replace(server, synced_index=event.last_index, snapshots=snapshots)
 
 
@@ -176,11 +177,10 @@ def _snapshot_installed(server: ServerView, event: ev.SnapshotInstalled) -> Serv
     index = event.last_included_index
     term = event.last_included_term
     snapshot = _snapshot_view(event)
-    log = (
-        server.log.compact(index, term)
-        if event.kept
-        else LogView(index, base_index=index, base_term=term)
-    )
+    if event.kept:
+        log = server.log.compact(index, term)
+    else:
+        log = LogView(index, base_index=index, base_term=term)
     return replace(
         server,
         log=log,
@@ -253,10 +253,12 @@ def _recognition_ended(server: ServerView, event: ev.RecognitionEnded) -> Server
 
 
 def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
-    return replace(
-        ServerView(
-            id=server.id, alive=False, current_term=server.current_term, voted_for=server.voted_for
-        ),
+    """Keep what survives a crash. All other fields get their initial values."""
+    return ServerView(
+        id=server.id,
+        alive=False,
+        current_term=server.current_term,
+        voted_for=server.voted_for,
         log=server.log,
         saved_log=server.saved_log,
         synced_index=server.synced_index,
@@ -277,26 +279,25 @@ def _halted(server: ServerView, event: ev.Halted) -> ServerView:
 
 
 def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
+    """The server with what it has read from its disk, and with fresh volatile state."""
     base = event.snapshot_index
-    # all of them, since the latest may not be synced
+    # earlier snapshots stay too, since the restored one may not be synced yet
     kept = tuple(stored for stored in server.snapshots if stored.last_included_index <= base)
     if event.snapshot and not (kept and kept[-1].last_included_index == base):
         kept = (*kept, _snapshot_view(event.snapshot))
-    snapshot = next(
-        (kept_snapshot for kept_snapshot in kept if kept_snapshot.last_included_index == base), None
-    )
+    snapshot = next((stored for stored in kept if stored.last_included_index == base), None)
     base_term = snapshot.last_included_term if snapshot else 0
     if event.kept_index > base:
         log = server.log.truncate(event.kept_index).append(event.entries)
     else:
         log = LogView(base, base_index=base, base_term=base_term).append(event.entries)
     started = ServerView(
-        id=server.id, current_term=event.current_term, voted_for=event.voted_for, log=log
-    )
-    # the rest must be synced again
-    started = replace(started, synced_index=min(server.synced_index, log.last_index))
-    started = replace(
-        started,
+        id=server.id,
+        current_term=event.current_term,
+        voted_for=event.voted_for,
+        log=log,
+        # unsynced entries that survived the crash are still unsynced
+        synced_index=min(server.synced_index, log.last_index),
         commit_index=base,
         last_applied=base,
         clock_rate=server.clock_rate,

@@ -1,4 +1,8 @@
-"""The trace: all events of a run, in order. Views, tables and checks are computed from it alone."""
+"""The trace: all events of a run, in order.
+
+Views, tables and most checks are computed from it. The checks in `checks/state_invariants` are not:
+they read the servers' internal state, which no event shows.
+"""
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
@@ -21,9 +25,9 @@ from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_float
 
 KEYFRAME_EVERY = 256
-"""Events between two stored views.
+"""The number of events between two keyframes, which are the views that a trace stores.
 
-Computing the view at any moment replays at most this many events, however long the run is.
+Going back to an earlier moment replays fewer events than this, however long the run is.
 """
 
 _ENCODER = msgspec.msgpack.Encoder()
@@ -32,7 +36,7 @@ _ENCODER = msgspec.msgpack.Encoder()
 class Trace:
     """An append-only sequence of events, from which the view at any moment can be computed.
 
-    Views are computed on request, starting from the nearest stored one.
+    Views are computed on request, starting from the last keyframe before them.
 
     Args:
         server_ids: The initial servers.
@@ -51,15 +55,18 @@ class Trace:
         self.server_ids = tuple(server_ids)
         self._config = config
         self._has_fates = has_fates
-        own = list(events)
-        self._events: Sequence[Event] = own
+        appendable = list(events)
+        self._events: Sequence[Event] = appendable
         self._keyframe_every = KEYFRAME_EVERY
-        # after 0, 1, 2 … times that many events
         self._keyframes = [empty_view(self.server_ids, config, has_fates)]
-        # number of events, and the view after them; always assigned together
+        """Keyframe n is the view after `n * _keyframe_every` events."""
         self._latest = 0, self._keyframes[0]
+        """The number of events folded so far, and the view after them.
+
+        They are one tuple, so that an interrupt can't leave one updated without the other.
+        """
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
-        self.emit = own.append
+        self.emit = appendable.append
         """Append an event. Events must arrive in chronological order."""
 
     def __repr__(self) -> str:
@@ -116,9 +123,9 @@ class Trace:
             folded, latest = self._latest
             if position == folded:
                 return latest
-            kept = position // self._keyframe_every
-            view = self._keyframes[kept]
-            for event in self._events[kept * self._keyframe_every : position]:
+            keyframe = position // self._keyframe_every
+            view = self._keyframes[keyframe]
+            for event in self._events[keyframe * self._keyframe_every : position]:
                 view = apply_event(view, event)
             return view
 
@@ -137,6 +144,7 @@ class Trace:
             view = FOLDS[type(event)](view, event)  # apply_event, without a call for each event
             folded += 1
             if folded % every == 0:
+                # not append: an interrupted call may have stored this keyframe already
                 self._keyframes[folded // every :] = [view]
                 self._latest = folded, view
         self._latest = folded, view
@@ -151,7 +159,7 @@ class Trace:
 
 def _check_time(at_ms: float) -> float:
     moment_ms = as_float(at_ms)
-    if moment_ms is None or not moment_ms >= 0:
+    if moment_ms is None or not moment_ms >= 0:  # also refuses NaN
         raise ConfigError(
             f"at_ms={short_repr(at_ms)} is not a time in a run; "
             "give simulated milliseconds since its start, 0 or more"

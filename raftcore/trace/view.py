@@ -72,9 +72,7 @@ their configuration.
 
 
 class ProgressView(Struct, frozen=True):
-    """What a leader knows of a follower (Figure 2: nextIndex and matchIndex), and how it sends to
-    it.
-    """
+    """A leader's nextIndex and matchIndex for a follower (Figure 2), and how it sends to it."""
 
     next_index: Index
     match_index: Index
@@ -205,14 +203,12 @@ class ServerView(Struct, frozen=True, kw_only=True):
 
     @property
     def known_committed(self) -> Index:
-        """The index up to which it knows that its entries are committed, or knew when it
-        crashed.
-        """
+        """Its commit index, or the one that it had when it crashed."""
         return self.commit_index if self.alive else self.lost_commit_index
 
 
 class _Servers(tuple[ServerView, ...]):
-    """Without this, `view.leader in view.leaders` would be silently false."""
+    """A tuple in which `in` also finds names, so that `view.leader in view.leaders` works."""
 
     __slots__ = ()
 
@@ -225,8 +221,10 @@ class _Servers(tuple[ServerView, ...]):
 class OperationView(Struct, frozen=True):
     """A client's command in progress.
 
-    latest: the last request or reply of this command, or of the session that it needs, that arrived
-    or was dropped. mode: how a read is answered, as given in its requests.
+    Attributes:
+        latest: The last request or reply that arrived or was dropped, for this command or for
+            opening its session.
+        mode: How a read is answered, as given in its requests.
     """
 
     client: ClientId
@@ -237,7 +235,7 @@ class OperationView(Struct, frozen=True):
     mode: ReadMode | None = None
 
     def needs(self, sequence_num: int) -> bool:
-        """Whether this request is the command itself or, if negative, opens its session."""
+        """Whether this is the number of the command, or a negative one, which opens a session."""
         return sequence_num < 0 or sequence_num == self.sequence_num
 
 
@@ -308,9 +306,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
             for server in self.servers.values()
             if server.alive and server.configuration.members
         ]
-        return max(
-            servers or self.servers.values(), key=lambda server: server.log.end
-        ).configuration
+        most_up_to_date = max(servers or self.servers.values(), key=lambda server: server.log.end)
+        return most_up_to_date.configuration
 
     def followers_of(self, leader: ServerView) -> set[ServerId]:
         """The running servers that recognise this leader in its term, including itself."""

@@ -54,7 +54,7 @@ def commit_bars(series: TimelineSeries, from_ms: float, to_ms: float) -> list[li
 
 
 def _faults(series: TimelineSeries) -> Iterator[CommitBar]:
-    """Servers that stopped and continued together share a bar."""
+    """The bars of all faults. Servers that stopped and continued together share one."""
     for fault in series.faults.bands:
         words = (f" {part}" for part in fault.label.split(" ", 1))
         yield CommitBar(fault.begin_ms, fault.end_ms, (WARNING, *words))
@@ -79,11 +79,8 @@ def leadership_periods(series: TimelineSeries) -> list[LeadershipPeriod]:
     for server, lane in series.servers.items():
         for band in lane.bands:
             if band.role is Role.LEADER and band.condition is not Condition.CRASHED:
-                begin_ms = (
-                    periods[server, band.term].begin_ms
-                    if (server, band.term) in periods
-                    else band.begin_ms
-                )
+                earlier = periods.get((server, band.term))
+                begin_ms = earlier.begin_ms if earlier else band.begin_ms
                 periods[server, band.term] = LeadershipPeriod(
                     begin_ms, band.end_ms, server, band.term
                 )
@@ -91,7 +88,7 @@ def leadership_periods(series: TimelineSeries) -> list[LeadershipPeriod]:
 
 
 def in_lanes(periods: list[Period]) -> tuple[tuple[Period, ...], ...]:
-    """Each period in the first lane that is free."""
+    """Distribute sorted periods over lanes, each to the first in which it overlaps no other."""
     lanes: list[list[Period]] = []
     for period in periods:
         free = next((lane for lane in lanes if lane[-1].end_ms <= period.begin_ms), None)

@@ -1,5 +1,6 @@
 """The cells of the logs in a figure or a static picture, which can't measure text.
 
+A fold is one column that stands for several entries, which are not shown.
 Positions and widths are in characters. In the lab, log_columns.js measures them.
 """
 
@@ -12,19 +13,25 @@ from msgspec.structs import replace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Term
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.messages import Entry
 from widgets.models.logs import extent, holds, ranked_indexes, term_spans
 from widgets.text.commands import command_lines
 from widgets.text.format import fit, text_width
 
+# The widths of a fold, and of the narrowest and widest column of an entry.
 FOLD = 10
 NARROWEST = 6
 WIDEST = 25
+
+TERM_WIDTH = 3
+MARGIN = 0.2
+"""The space on each side of a cell."""
 
 
 class LogColumn(Struct, frozen=True):
     """One index, or a fold from `first` to `last`.
 
-    rivals: the keys and values of all columns, from which its own must look different.
+    all_texts: the keys and values of all columns. A shortened text must still differ from them.
     """
 
     first: Index
@@ -32,7 +39,7 @@ class LogColumn(Struct, frozen=True):
     left: int
     width: int
     is_fold: bool
-    rivals: frozenset[str] = frozenset()
+    all_texts: frozenset[str] = frozenset()
 
     @property
     def heading(self) -> str:
@@ -62,11 +69,11 @@ def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> lis
     while True:
         columns = list(_with_folds(_with_lone_entries(view, widths), extent(view).stop))
         if len(widths) <= 1 or sum(column.width for column in columns) <= room:
-            rivals = frozenset(
+            all_texts = frozenset(
                 text for index in widths for lines in _lines(view, index) for text in lines
             )
-            return [replace(column, rivals=rivals) for column in columns]
-        widths.popitem()
+            return [replace(column, all_texts=all_texts) for column in columns]
+        widths.popitem()  # the least important index
 
 
 def _lines(view: ClusterView, index: Index) -> list[tuple[str, str]]:
@@ -74,10 +81,16 @@ def _lines(view: ClusterView, index: Index) -> list[tuple[str, str]]:
     return [command_lines(log[index].command) for log in logs]
 
 
+def _room_for_term(value: str) -> int:
+    """The width that the term takes from a key. It is beside the key only if there is a value."""
+    return TERM_WIDTH if value else 0
+
+
 def _width(view: ClusterView, index: Index) -> int:
     lines = _lines(view, index)
-    # the term is beside a key that has a value below it
-    needed = (max(text_width(key) + 3 * bool(value), text_width(value)) for key, value in lines)
+    needed = (
+        max(text_width(key) + _room_for_term(value), text_width(value)) for key, value in lines
+    )
     return max(NARROWEST, max(needed) + 1)
 
 
@@ -100,7 +113,7 @@ def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[LogColumn]:
         if index < stop:
             yield LogColumn(index, index, left, widths[index], is_fold=False)
             first = index + 1
-            left = left + widths[index]
+            left += widths[index]
 
 
 def row_cells(server: ServerView, columns: list[LogColumn]) -> Iterator[Cell]:
@@ -110,32 +123,51 @@ def row_cells(server: ServerView, columns: list[LogColumn]) -> Iterator[Cell]:
     for column in columns:
         first = max(column.first, log.base_index + 1)
         last = min(column.last, log.last_index)
-        left = column.left + 0.2
-        width = column.width - 0.4
         if last < column.first:
             return
         if last < first:
             yield Cell(column, last, ("snapshot" if column.width >= FOLD else "…", ""), [])
         elif column.is_fold:
-            step = width / (last - first + 1)
-            more = f"{last - first + 1} more"
-            stripes = [
-                (
-                    left + step * max(low - first, 0),
-                    left + step * (min(high, last) - first + 1),
-                    term,
-                )
-                for low, high, term in spans
-                if low <= last and high >= first
-            ]
-            lines = ("snapshot", more) if first > column.first else (more, "")
-            if first <= server.known_committed < last:
-                lines = more, f"commit {server.known_committed}"
-            yield Cell(column, last, lines, stripes)
+            stripes = _stripes(column, first, last, spans)
+            yield Cell(column, last, _fold_lines(server, column, first, last), stripes)
         else:
-            key, value = command_lines(log[last].command)
-            lines = (
-                fit(key, column.width - 1 - 3 * bool(value), column.rivals),
-                fit(value, column.width - 1, column.rivals),
-            )
-            yield Cell(column, last, lines, [(left, left + width, log[last].term)])
+            yield _entry_cell(column, log[last])
+
+
+def _stripes(
+    column: LogColumn, first: Index, last: Index, spans: list[tuple[Index, Index, Term]]
+) -> list[tuple[float, float, Term]]:
+    """Divide a cell among the terms of the entries from `first` to `last`."""
+    left = column.left + MARGIN
+    entry_width = (column.width - 2 * MARGIN) / (last - first + 1)
+    stripes = []
+    for span_first, span_last, term in spans:
+        begin = max(span_first, first) - first
+        end = min(span_last, last) - first + 1
+        if begin < end:
+            stripes.append((left + entry_width * begin, left + entry_width * end, term))
+    return stripes
+
+
+def _fold_lines(
+    server: ServerView, column: LogColumn, first: Index, last: Index
+) -> tuple[str, str]:
+    """The text of a fold in which the server holds the entries from `first` to `last`."""
+    more = f"{last - first + 1} more"
+    if first <= server.known_committed < last:
+        return more, f"commit {server.known_committed}"
+    if first > column.first:
+        return "snapshot", more
+    return more, ""
+
+
+def _entry_cell(column: LogColumn, entry: Entry) -> Cell:
+    key, value = command_lines(entry.command)
+    room = column.width - 1
+    lines = (
+        fit(key, room - _room_for_term(value), column.all_texts),
+        fit(value, room, column.all_texts),
+    )
+    left = column.left + MARGIN
+    width = column.width - 2 * MARGIN
+    return Cell(column, column.last, lines, [(left, left + width, entry.term)])

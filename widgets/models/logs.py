@@ -21,8 +21,11 @@ from raftcore.vocabulary.facts import Facts
 from widgets.text.cluster_status import can_commit
 
 MAX_ENTRIES = 16
+"""The maximum number of ranked indexes; twice as many after the user has opened a fold."""
 MAX_TERMS = 8
+"""The number of latest terms that have their own colour in a fold."""
 RECENT_ENTRIES = 3
+"""A skipped entry gets a sentence only if it is among this many top-ranked indexes."""
 
 
 class LogSource(Enum):
@@ -44,33 +47,32 @@ def log_source(view: ClusterView) -> LogSource:
 
 
 def holds(log: LogView, index: Index) -> bool:
+    """Whether the log has an entry at this index, and has not compacted it."""
     return log.base_index < index <= log.last_index
 
 
 def with_saved_logs(view: ClusterView) -> ClusterView:
-    """The view with opaque nodes' saved logs in place of what they have applied, if known."""
+    """The view to draw: with saved logs in place of applied entries, if it `has_saved_logs`."""
     if not view.has_saved_logs:
         return view
-    servers = {
-        name: replace(
-            server,
-            log=log,
-            synced_index=log.last_index if server.alive else 0,
-            snapshots=tuple(
-                it for it in server.snapshots if it.last_included_index == log.base_index
-            ),
-        )
-        for name, server in view.servers.items()
-        if (log := server.saved_log) is not None
-    }
+    servers = {name: _with_saved_log(server) for name, server in view.servers.items()}
     return replace(view, servers=servers)
+
+
+def _with_saved_log(server: ServerView) -> ServerView:
+    log = server.saved_log
+    assert log is not None
+    snapshots = tuple(it for it in server.snapshots if it.last_included_index == log.base_index)
+    synced_index = log.last_index if server.alive else 0
+    return replace(server, log=log, synced_index=synced_index, snapshots=snapshots)
 
 
 def extent(view: ClusterView) -> range:
     """From the first entry that any log holds to the end of the longest log."""
     logs = [server.log for server in view.servers.values()]
     end = max(log.last_index for log in logs)
-    return range(min((log.base_index for log in logs if len(log)), default=end) + 1, end + 1)
+    base = min((log.base_index for log in logs if len(log)), default=end)
+    return range(base + 1, end + 1)
 
 
 def ranked_indexes(
@@ -90,16 +92,16 @@ def ranked_indexes(
         context = [newest - 1, newest - 2, *(index - 1 for index in landmarks)]
         earlier = range(newest, newest - MAX_ENTRIES, -1)
         wanted = chain([newest], landmarks, context, earlier)
-        most = MAX_ENTRIES
+        limit = MAX_ENTRIES
     else:
         reaching = [log for log in logs if len(log) and log.last_index >= start]
         start = min((max(start, log.base_index + 1) for log in reaching), default=newest)
         later = range(start, start + MAX_ENTRIES)
         earlier = range(start, start - MAX_ENTRIES, -1)
         wanted = chain(later, earlier)
-        most = 2 * MAX_ENTRIES
+        limit = 2 * MAX_ENTRIES
     held = (index for index in dict.fromkeys(wanted) if any(holds(log, index) for log in logs))
-    return list(islice(held, most))
+    return list(islice(held, limit))
 
 
 def _landmarks(view: ClusterView) -> Iterator[Index]:
@@ -112,6 +114,7 @@ def _landmarks(view: ClusterView) -> Iterator[Index]:
     overdue_ms = max(view.at_ms - view.config.election_timeout_ms[1], 0.0)
 
     def is_stuck_at(index: Index) -> bool:
+        """Whether the next entry is older than an election timeout, or already compacted."""
         if holds(longest, index + 1):
             return longest[index + 1].at_ms <= overdue_ms
         return index < longest.last_index
@@ -136,10 +139,12 @@ def first_conflict(log: LogView, other: LogView) -> Index | None:
     def differs(index: Index) -> bool:
         return (log[index].term, log[index].command) != (other[index].term, other[index].command)
 
-    both = range(
-        max(log.base_index, other.base_index) + 1, min(log.last_index, other.last_index) + 1
-    )
-    return both[bisect_left(both, True, key=differs)] if both and differs(both[-1]) else None
+    base = max(log.base_index, other.base_index)
+    last = min(log.last_index, other.last_index)
+    shared = range(base + 1, last + 1)
+    if not shared or not differs(last):
+        return None
+    return shared[bisect_left(shared, True, key=differs)]
 
 
 def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | None:
@@ -176,7 +181,7 @@ def marked_fates(view: ClusterView, indexes: Iterable[Index]) -> dict[tuple[Serv
 
 
 def overwritten_from(view: ClusterView) -> dict[ServerId, Index]:
-    """For each server that has such entries, the index from which they will be overwritten."""
+    """The first index that will be overwritten, for each server that has such an entry."""
     firsts: dict[ServerId, Index] = {}
     for server in view.servers.values():
         held = range(server.log.base_index + 1, server.log.last_index + 1)
@@ -199,14 +204,16 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, st
     for fate in (Fate.WILL_BE_OVERWRITTEN, Fate.OPEN, Fate.SAFE, Fate.SKIPPED):
         entries = [entry for entry, marked in marks.items() if marked is fate]
         if fate is Fate.SKIPPED:
-            entries = [entry for entry in entries if entry[1] in indexes[:RECENT_ENTRIES]]
+            entries = [
+                (name, index) for name, index in entries if index in indexes[:RECENT_ENTRIES]
+            ]
         if entries:
-            server, index = min(entries, key=partial(_interest, view, fate))
+            server, index = min(entries, key=partial(_priority, view, fate))
             return fate, fate_text(view, server, index)
     return None
 
 
-def _interest(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> tuple[bool, int]:
+def _priority(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> tuple[bool, int]:
     """Sorts a client's write first, then the last entry that is safe or the first that is not."""
     server, index = entry
     command = view.servers[server].log[index].command
@@ -215,7 +222,10 @@ def _interest(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> t
 
 
 def term_spans(log: LogView, *, has_terms: bool) -> list[tuple[Index, Index, Term]]:
-    """The first and last index of the latest terms, which colour folds. The rest has term 0."""
+    """The log as runs of (first index, last index, term), which colour the folds.
+
+    Entries before the latest MAX_TERMS terms form one run with term 0. Without `has_terms`, all do.
+    """
     spans: list[tuple[Index, Index, Term]] = []
     rest = range(log.base_index + 1, log.last_index + 1)
     while rest:

@@ -1,6 +1,4 @@
-"""The part of a timeline's series that concerns membership: configurations, snapshots and
-leadership transfers.
-"""
+"""The data of a timeline about configurations, snapshots and leadership transfers."""
 
 from collections import deque
 from collections.abc import Iterator
@@ -22,9 +20,7 @@ MAX_KEPT = 400
 
 
 class Membership(Struct, frozen=True, gc=False):
-    """The cluster's configuration from `begin_ms` to `end_ms`; the end is infinite while it is in
-    use.
-    """
+    """A configuration from `begin_ms` to `end_ms`; the end is infinite while it is in use."""
 
     begin_ms: float
     end_ms: float
@@ -32,19 +28,23 @@ class Membership(Struct, frozen=True, gc=False):
 
 
 class Memberships:
-    """The cluster's configurations, one after the other: the leader's, or the latest that a server
-    knows.
+    """The cluster's configurations over time: the leader's, or the latest that a server knows.
+
+    Attributes:
+        ended: The earlier configurations, oldest first.
+        open: The current one. It has no voters until a server has reported one.
     """
 
     def __init__(self) -> None:
         self.ended: deque[Membership] = deque(maxlen=MAX_KEPT)
         self.open = Membership(0.0, inf, Configuration())
         self._index: Index = -1
-        self._known: dict[ServerId, ConfigurationChanged] = {}
+        """The log index of the current configuration: 0 for the initial one, -1 before that."""
+        self._latest_by_server: dict[ServerId, ConfigurationChanged] = {}
 
     def absorb(self, event: ConfigurationChanged, leads: bool) -> None:
         """Record a server's new configuration. `leads` says whether the server is the leader."""
-        self._known[event.server] = event
+        self._latest_by_server[event.server] = event
         if event.configuration.voters and (leads or event.index > self._index):
             self._use(event, event.at_ms)
 
@@ -53,8 +53,8 @@ class Memberships:
 
         It may be older than the latest one if that was never committed (§6).
         """
-        if leader in self._known:
-            self._use(self._known[leader], at_ms)
+        if leader in self._latest_by_server:
+            self._use(self._latest_by_server[leader], at_ms)
 
     def _use(self, event: ConfigurationChanged, at_ms: float) -> None:
         self._index = event.index
@@ -66,9 +66,7 @@ class Memberships:
 
     @property
     def has_changed(self) -> bool:
-        """Whether the cluster uses or has used a configuration other than its first one, which no
-        log entry contains.
-        """
+        """Whether the cluster has ever used a configuration other than its initial one."""
         return self._index > 0 or bool(self.ended)
 
     def bands(self) -> Iterator[Membership]:
@@ -81,7 +79,7 @@ class Memberships:
 class TimelineMarker(Struct, frozen=True, gc=False):
     """A server took or installed a snapshot, or began a leadership transfer.
 
-    glyph: its name in drawing.GLYPHS.
+    glyph: its name in timeline.GLYPHS.
     """
 
     at_ms: float
@@ -91,6 +89,7 @@ class TimelineMarker(Struct, frozen=True, gc=False):
 
 
 def marker_of(event: SnapshotTaken | SnapshotInstalled | TransferStarted) -> TimelineMarker:
+    """The marker that shows this event in its server's lane."""
     match event:
         case SnapshotTaken():
             return TimelineMarker(

@@ -19,15 +19,21 @@ from raftcore.vocabulary.keywords import short_repr
 from widgets.text.format import clip
 
 Measure: TypeAlias = Callable[[ClusterView], Mapping[str, SupportsFloat | None]]
+"""A function to plot, usually the user's. It returns a number for each line, by name."""
+
 Span: TypeAlias = tuple[float, float]
+"""A start and an end, in simulated milliseconds."""
 
 MAX_MOMENTS = 500
 MIN_STEP_MS = 1 / 16
 
 
 class Sample(Struct, frozen=True):
-    """What the function returned at a moment, with NaN for no value; or its error,
-    and no numbers.
+    """The result of a measure at one moment.
+
+    Attributes:
+        numbers: What it returned, with NaN for a missing value. Empty if it failed.
+        error: Why it failed, or "".
     """
 
     at_ms: float
@@ -36,44 +42,46 @@ class Sample(Struct, frozen=True):
 
 
 class Sampler:
-    """Calls the function, and keeps the samples that it may need again."""
+    """Calls a measure at many moments of a run, and caches the results."""
 
     def __init__(self, measure: Measure) -> None:
         self._measure = measure
-        self._limited = limited(self._call, RULE_TIMEOUT_S, "the function")
-        self._endless = ""  # the error, once the function has not returned; it is not called again
+        self._call_with_timeout = limited(self._call, RULE_TIMEOUT_S, "the function")
+        self._timeout_error = ""
+        """Set once the measure has timed out. It is not called again after that."""
         self._trace: Trace | None = None
-        self._known: dict[float, Sample] = {}
+        self._cached: dict[float, Sample] = {}
 
     def up_to(
         self, view: ClusterView, trace: Trace, end_ms: float, zoom: Span | None
     ) -> list[Sample]:
         """Sample the run up to `view`. The span `zoom` gets its own full set of samples."""
         moments = {*spaced(0.0, end_ms), *(spaced(*zoom) if zoom else ())}
-        known = self._known if trace is self._trace else {}
-        known = {at_ms: sample for at_ms, sample in known.items() if at_ms in moments}
-        # at the view's own time more may still happen
+        cached = self._cached if trace is self._trace else {}
+        cached = {at_ms: sample for at_ms, sample in cached.items() if at_ms in moments}
+        # the view's own time is not cached, since more events may still happen at that time
         earlier = sorted(at_ms for at_ms in moments if 0 <= at_ms < view.at_ms)
         for at_ms in earlier:
-            if at_ms not in known:
-                known[at_ms] = self._sample(trace.view_at(at_ms))
+            if at_ms not in cached:
+                cached[at_ms] = self._sample(trace.view_at(at_ms))
         self._trace = trace
-        self._known = known
-        return [*(known[at_ms] for at_ms in earlier), self._sample(view)]
+        self._cached = cached
+        return [*(cached[at_ms] for at_ms in earlier), self._sample(view)]
 
     def forget(self) -> None:
+        """Drop the cached samples and the reference to their trace."""
         self._trace = None
-        self._known = {}
+        self._cached = {}
 
     def _sample(self, view: ClusterView) -> Sample:
-        if not self._endless:
-            try:
-                sample: Sample = self._limited(view)
-            except RuleError as error:
-                self._endless = str(error)
-            else:
-                return sample
-        return Sample(view.at_ms, {}, self._endless)
+        if self._timeout_error:
+            return Sample(view.at_ms, {}, self._timeout_error)
+        try:
+            sample: Sample = self._call_with_timeout(view)
+        except RuleError as error:
+            self._timeout_error = str(error)
+            return Sample(view.at_ms, {}, self._timeout_error)
+        return sample
 
     def _call(self, view: ClusterView) -> Sample:
         try:
@@ -138,10 +146,10 @@ def _numbers(result: object) -> dict[str, float]:
 
 def _describe(error: Exception) -> str:
     """The error, and the line of the user's function that caused it."""
-    called = traceback.extract_tb(error.__traceback__)[1:]
-    if not called or called[0].filename == __file__:
+    frames = traceback.extract_tb(error.__traceback__)[1:]  # the first is Sampler._call
+    if not frames or frames[0].filename == __file__:
         return clip(str(error))
-    place = [sample for sample in called if sample.filename == called[0].filename][-1]
-    return clip(f"{type(error).__name__}: {error}") + (
-        f", in line {place.lineno}: {clip(place.line)}" if place.line else ""
-    )
+    in_users_file = [frame for frame in frames if frame.filename == frames[0].filename]
+    innermost = in_users_file[-1]
+    where = f", in line {innermost.lineno}: {clip(innermost.line)}" if innermost.line else ""
+    return clip(f"{type(error).__name__}: {error}") + where

@@ -1,5 +1,4 @@
-"""The data of a timeline: bands of role and term, steps of commit indexes, faults, client
-operations.
+"""The data of a timeline: roles and terms, commit indexes, faults and client operations.
 
 An incremental fold over trace events. Each event costs O(1), and memory is bounded however long the
 run is: what ended before the retained period is dropped, and no list exceeds its limit.
@@ -53,12 +52,17 @@ Direction: TypeAlias = tuple[Address, Address]
 Step: TypeAlias = tuple[float, Index | None]
 """A simulated time and the index from then on; None while the server is down."""
 
+# The limits of a timeline that follows a run (see Retention).
 WINDOW_MS = 60_000.0
 BANDS = 200
 STEP_MS = 10.0
+
+# The limits of a timeline of a whole run, as in a figure.
 FULL_BANDS = 1_000
 FULL_STEPS = 2_000
+
 LABEL_PARTS = 3
+"""The maximum number of simultaneous faults that a label names."""
 
 
 class Retention(Struct, frozen=True):
@@ -115,11 +119,9 @@ class OperationSpan(Struct, frozen=True, gc=False):
     @property
     def text(self) -> str:
         """The command and its outcome, computed lazily since few operations are drawn."""
-        return (
-            outcome_text(self.completed)
-            if self.completed is not None
-            else f"{self.client} {command_text(self.command)} → waiting"
-        )
+        if self.completed is not None:
+            return outcome_text(self.completed)
+        return f"{self.client} {command_text(self.command)} → waiting"
 
 
 class Steps:
@@ -136,11 +138,13 @@ class Steps:
     def add(self, at_ms: float, index: Index | None) -> None:
         steps = self.steps
         step_ms = self._retention.step_ms
-        if index == steps[-1][1]:
+        last_ms, last_index = steps[-1]
+        if index == last_index:
             return
-        if len(steps) > 1 and steps[-1][0] // step_ms == at_ms // step_ms:
+        if len(steps) > 1 and last_ms // step_ms == at_ms // step_ms:
             steps.pop()
         steps.append((at_ms, index))
+        # one step before the window stays, since it gives the index at the window's start
         while len(steps) > 1 and steps[1][0] < at_ms - self._retention.window_ms:
             steps.popleft()
 
@@ -156,9 +160,13 @@ class Steps:
 
 
 class ServerSeries:
-    """One server: the bands that ended, the one that is `open`, and the steps of its commit index.
+    """The timeline of one server.
 
-    restarts: when it started again, and with which commit index.
+    Attributes:
+        ended: Its earlier states, oldest first.
+        open: Its current state.
+        commits: Its commit index over time.
+        restarts: When it started again, and with which commit index.
     """
 
     def __init__(self, begin_ms: float, retention: Retention, commit: Index | None = 0) -> None:
@@ -174,6 +182,7 @@ class ServerSeries:
         yield self.open
 
     def set_state(self, at_ms: float, role: Role, term: Term, condition: Condition) -> None:
+        """End the open band and begin another, unless the state is the same."""
         was = self.open
         if (role, term, condition) == (was.role, was.term, was.condition):
             return
@@ -189,8 +198,14 @@ class ServerSeries:
 
 
 class FaultSeries:
-    """What is wrong with the network, clocks and disks, as one label: faults that overlap share a
-    band, so that bands never overlap.
+    """The faults of the network, clocks and disks over time.
+
+    Simultaneous faults share a band and its label, so bands never overlap.
+
+    Attributes:
+        ended: The earlier bands, oldest first.
+        open: The current band, or None while there is no fault.
+        healthy: The settings of a link without faults.
     """
 
     def __init__(
@@ -244,14 +259,11 @@ class FaultSeries:
     def _link_texts(self, groups: list[list[ServerId]]) -> Iterator[str]:
         """Describe each faulty link once, leaving out the cuts between these groups."""
         group_of = {server: number for number, group in enumerate(groups) for server in group}
-        texts = {
-            (source, target): ", ".join(
-                fault
-                for fault in faults
-                if fault != CUT or group_of.get(source) == group_of.get(target)
-            )
-            for (source, target), faults in self._link_faults.items()
-        }
+        texts: dict[Direction, str] = {}
+        for (source, target), faults in self._link_faults.items():
+            is_within_group = group_of.get(source) == group_of.get(target)
+            shown = [fault for fault in faults if fault != CUT or is_within_group]
+            texts[source, target] = ", ".join(shown)
         for (source, target), text in texts.items():
             mirrored = texts.get((target, source)) == text
             if text and not (mirrored and source > target):
@@ -259,7 +271,7 @@ class FaultSeries:
 
 
 def partition_texts(groups: list[list[ServerId]]) -> list[str]:
-    """What these groups are called, where there are several.
+    """The labels of a partition into these groups; none for a single group.
 
     >>> partition_texts([["S1", "S2"], ["S3", "S4"]]), partition_texts([["S1"], ["S2", "S3"]])
     (['partition S1 S2 | S3 S4'], ['S1 isolated'])
@@ -273,8 +285,17 @@ def partition_texts(groups: list[list[ServerId]]) -> list[str]:
 class TimelineSeries:
     """The data of a run's timeline.
 
-    It must absorb every event, in order. changes: how many of them changed the timeline.
-    known: what the lab knows about every server.
+    It must absorb every event, in order.
+
+    Attributes:
+        servers: The timeline of each server that has existed.
+        completed: The finished operations. When there are too many, every other one is dropped.
+        pending: The operations in progress, by client and sequence number.
+        markers: The latest snapshots and leadership transfers.
+        begin_ms: The time at which the series starts.
+        latest_ms: The time of the last event that it has absorbed.
+        changes: A count that grows whenever the timeline may have changed.
+        known: What the lab knows about every server.
     """
 
     def __init__(
@@ -292,7 +313,8 @@ class TimelineSeries:
         self.pending: dict[tuple[ClientId, int], OperationSpan] = {}
         self.memberships = Memberships()
         self.markers: deque[TimelineMarker] = deque(maxlen=MAX_KEPT)
-        self.begin_ms = self.latest_ms = begin_ms
+        self.begin_ms = begin_ms
+        self.latest_ms = begin_ms
         self.changes = 0
         self.known = Facts.ALL
         self._fold: dict[type[Event], Callable[[Any], None]] = {
@@ -328,10 +350,7 @@ class TimelineSeries:
 
     @property
     def since_ms(self) -> float:
-        """The time from which all bands are kept, in simulated milliseconds.
-
-        Of too many operations, every other one is dropped.
-        """
+        """The time from which all bands are kept, in simulated milliseconds."""
         lanes: list[deque[Any]] = [
             *(server.ended for server in self.servers.values()),
             self.faults.ended,
@@ -387,7 +406,8 @@ class TimelineSeries:
 
     def _disk_changed(self, event: DiskChanged) -> None:
         faults = ", ".join(disk_fault_texts(event.disk, self._healthy_sync_ms))
-        self.faults.set_server_fault(event.at_ms, event.server, "disk", faults and f"disk {faults}")
+        label = f"disk {faults}" if faults else ""
+        self.faults.set_server_fault(event.at_ms, event.server, "disk", label)
 
     def _crashed(self, event: Crashed | Halted) -> None:
         server = self.servers[event.server]
@@ -418,7 +438,8 @@ class TimelineSeries:
 
     def _invoked(self, event: Invoked) -> None:
         if len(self.pending) >= self.retention.bands:
-            self.pending.pop(next(iter(self.pending)))
+            oldest = next(iter(self.pending))
+            del self.pending[oldest]
         self.pending[event.client, event.sequence_num] = OperationSpan(
             event.at_ms, inf, event.client, event.command
         )

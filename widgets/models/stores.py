@@ -1,8 +1,8 @@
 """Which stores are behind or have diverged, and which keys are shown, in the lab and in pictures.
 
-Keys that show a store's trouble come first, then others that differ, then those written last. Only
-the keys that changed since the view before are read, except after a crash, a restart or a new
-filter.
+Keys in which a diverged or stale store differs come first, then others that differ, then those
+written last. Only the keys that changed since the previous view are read, except after a crash, a
+restart or a new filter.
 """
 
 from bisect import bisect_left
@@ -25,6 +25,9 @@ from widgets.text.format import fit, text_width
 
 MAX_KEYS = 12
 RECENT_ENTRIES = 100
+"""How far back a log is searched for writes, so that the cost of a frame is bounded."""
+
+# The limits of a column's width, in characters.
 NARROWEST = 8
 WIDEST = 25
 
@@ -56,6 +59,9 @@ def most_advanced(view: ClusterView) -> ServerView:
 class _Differences:
     """The keys that differ between stores, grouped by which of the stores agree on them.
 
+    A group is a tuple that gives, for each store, the number of the first store with the same
+    value. So (0, 0, 2) has the keys in which only the third store differs.
+
     There are few groups, so the first keys in which two stores differ are found without a search.
     """
 
@@ -65,14 +71,16 @@ class _Differences:
         self._group_of: dict[str, tuple[int, ...]] = {}
 
     def update(self, key: str, values: Sequence[str | None]) -> None:
-        if before := self._group_of.pop(key, None):
-            _place(self._groups[before], key, belongs=False)
+        """Move the key to the group for these values, one for each store."""
+        before = self._group_of.pop(key, None)
+        if before:
+            _update_sorted(self._groups[before], key, belongs=False)
             if not self._groups[before]:
                 del self._groups[before]
         group = tuple(map(values.index, values))
-        if any(group):
+        if any(group):  # all zeros means that the stores agree
             self._group_of[key] = group
-            _place(self._groups.setdefault(group, []), key, belongs=True)
+            _update_sorted(self._groups.setdefault(group, []), key, belongs=True)
 
     def between(self, name: ServerId, others: Iterable[ServerId]) -> Iterator[str]:
         """The keys in which this store differs from each of the others, sorted."""
@@ -104,28 +112,32 @@ class StoreKeys:
         self.standings: dict[ServerId, Standing] = {}
         self.reference = ServerView(id="")
         self._recent: list[str] = []
-        self._telling: list[str] = []
+        """The keys that were written last, the latest first."""
+        self._evidence: list[str] = []
+        """The keys that show that a store has diverged or is stale."""
         self._stores: dict[ServerId, Map[str, str]] = {}
         self._differences = _Differences(())
 
     def follow(self, view: ClusterView) -> None:
         """Update everything for this view, which may be of any moment."""
         self._follow_keys(view)
-        # a snapshot removes entries, but should not change the columns
         ahead = most_advanced(view)
         latest = _written(ahead, ahead.last_applied - RECENT_ENTRIES)
+        # the previous keys stay, so that the columns don't change when a snapshot removes entries
         written = _unique(chain(latest, self._recent))
-        self._recent = list(islice((key for key in written if _has(self.all, key)), MAX_KEYS))
+        self._recent = list(islice((key for key in written if _in_sorted(self.all, key)), MAX_KEYS))
         diverged = self._choose_reference(view)
         self.standings = _standings(view, diverged)
-        telling = chain(diverged.values(), self._keys_of_trouble())
-        self._telling = list(filter(self.differs, telling))
+        evidence = chain(diverged.values(), self._keys_of_unhealthy_stores())
+        self._evidence = list(filter(self.differs, evidence))
 
     def _follow_keys(self, view: ClusterView) -> None:
+        """Update `all`, `differing` and the groups of differences."""
         before = self._stores
         self._stores = {it.id: it.kv_store for it in view.servers.values() if it.alive}
         stores = list(self._stores.values())
-        if list(before) == list(self._stores):
+        same_servers_run = list(before) == list(self._stores)
+        if same_servers_run:
             changed = set[str]().union(*map(Map.differing_keys, stores, before.values()))
         else:
             changed = set[str]().union(*(it.differing_keys(stores[0]) for it in stores))
@@ -136,8 +148,8 @@ class StoreKeys:
             values = [store.get(key) for store in stores]
             self._differences.update(key, values)
             if self.text.casefold() in key.casefold():
-                _place(self.all, key, belongs=set(values) != {None})
-                _place(self.differing, key, belongs=len(set(values)) > 1)
+                _update_sorted(self.all, key, belongs=set(values) != {None})
+                _update_sorted(self.differing, key, belongs=len(set(values)) > 1)
 
     def _choose_reference(self, view: ClusterView) -> dict[ServerId, str]:
         """Set `reference`, and return a key for each store that has diverged from it."""
@@ -154,22 +166,22 @@ class StoreKeys:
         found = {}
         for server in running:
             keys = self._differences.between(server.id, [self.reference.id])
-            key = _unexplained(keys, server, self.reference)
+            key = _key_not_explained_by_lag(keys, server, self.reference)
             if key is not None:
                 found[server.id] = key
         return found
 
-    def _keys_of_trouble(self) -> Iterator[str]:
+    def _keys_of_unhealthy_stores(self) -> Iterator[str]:
         """Some keys in which a diverged or stale store differs from all healthy ones."""
-        healthy = self._named("current", "behind") or [self.reference.id]
-        for name in (*self._named("diverged"), *self._named("stale")):
+        healthy = self._servers_in("current", "behind") or [self.reference.id]
+        for name in (*self._servers_in("diverged"), *self._servers_in("stale")):
             own = self._stores[name]
             for key in self._recent:
                 if all(own.get(key) != self._stores[other].get(key) for other in healthy):
                     yield key
             yield from islice(self._differences.between(name, healthy), MAX_KEYS)
 
-    def _named(self, *conditions: Condition) -> list[ServerId]:
+    def _servers_in(self, *conditions: Condition) -> list[ServerId]:
         return [name for name, it in self.standings.items() if it.condition in conditions]
 
     def condition_of(self, server: ServerView, key: str) -> Condition:
@@ -179,9 +191,9 @@ class StoreKeys:
 
     def trouble_text(self) -> str:
         """A remark on diverged stores, or else on stale ones; "" if there are neither."""
-        if diverged := self._named("diverged"):
+        if diverged := self._servers_in("diverged"):
             return f"{join_with_and(diverged)} diverged from {self.reference.id}"
-        stale = self._named("stale")
+        stale = self._servers_in("stale")
         return f"{counted(len(stale), 'store is', 'stores are')} stale" if stale else ""
 
     def labels(self, key: str) -> dict[str | None, str]:
@@ -194,13 +206,13 @@ class StoreKeys:
         return sorted(key for key in set[str]().union(*groups) if text in key.casefold())
 
     def differs(self, key: str) -> bool:
-        return _has(self.differing, key)
+        return _in_sorted(self.differing, key)
 
     def ranked(self) -> Iterator[str]:
         """All keys, the most important one first."""
-        exact = [self.text] if _has(self.all, self.text) else []
+        exact = [self.text] if _in_sorted(self.all, self.text) else []
         newly_differing = filter(self.differs, self._recent)
-        differing = chain(self._telling, newly_differing, self.differing)
+        differing = chain(self._evidence, newly_differing, self.differing)
         return _unique(chain(exact, differing, self._recent, self.all))
 
     def fit(self, room: int) -> dict[str, int]:
@@ -264,7 +276,9 @@ def _is_stale(view: ClusterView, server: ServerView, ahead: ServerView) -> bool:
     return view.at_ms - log[index].at_ms > view.config.election_timeout_ms[1]
 
 
-def _unexplained(keys: Iterator[str], one: ServerView, other: ServerView) -> str | None:
+def _key_not_explained_by_lag(
+    keys: Iterator[str], one: ServerView, other: ServerView
+) -> str | None:
     """One of the keys in which two stores differ, if lag can't be the only reason; else None.
 
     Across a snapshot or more than RECENT_ENTRIES, only conflicting logs reveal that.
@@ -303,11 +317,16 @@ def _unique(keys: Iterator[str]) -> Iterator[str]:
             yield key
 
 
-def _has(keys: list[str], key: str) -> bool:
+def _in_sorted(keys: list[str], key: str) -> bool:
     place = bisect_left(keys, key)
     return place < len(keys) and keys[place] == key
 
 
-def _place(keys: list[str], key: str, *, belongs: bool) -> None:
+def _update_sorted(keys: list[str], key: str, *, belongs: bool) -> None:
+    """Insert the key into the sorted list if it belongs there, and remove it otherwise."""
     place = bisect_left(keys, key)
-    keys[place : place + _has(keys, key)] = [key] if belongs else []
+    is_present = place < len(keys) and keys[place] == key
+    if belongs and not is_present:
+        keys.insert(place, key)
+    elif is_present and not belongs:
+        del keys[place]

@@ -1,5 +1,4 @@
-"""Turns a timeline's series into shapes: where each one is, in simulated milliseconds and pixels,
-how it looks and what it says.
+"""Turns a timeline's series into shapes, with x in simulated milliseconds and y in pixels.
 
 All timelines are painted from these shapes: in the browser by timeline.js, as a static SVG by
 static_timeline.py, as a plotly figure by figures/timeline.py.
@@ -15,7 +14,7 @@ from raftcore.checks.format import describe_configuration
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.facts import Facts
-from widgets.models.memberships import Membership
+from widgets.models.memberships import Membership, TimelineMarker
 from widgets.models.series import Band, Condition, OperationSpan, ServerSeries, TimelineSeries
 from widgets.text.commands import configuration_label
 from widgets.text.labels import role_name
@@ -26,8 +25,10 @@ FAULTS = 12
 LANE = 13
 VOTERS = 12
 CLIENTS = 12
-LOWEST_LANE = 11
-ROOMY_SERVERS = 5
+MIN_LANE = 11
+
+FULL_LANES = 5
+"""With more servers than this, the lanes shrink, down to MIN_LANE."""
 CLIENT_ROWS = 3
 
 Attributes: TypeAlias = dict[str, str]
@@ -84,7 +85,8 @@ OUTCOMES = {True: ("mark", "disc"), False: ("cross", "cross"), None: ("cross", "
 class Bar(Struct, frozen=True, gc=False, array_like=True):
     """A rectangle from `begin_ms` to `end_ms`, None for one that has not ended.
 
-    The first of `labels` that fits is written into it.
+    The first of `labels` that fits is written into it. `look` is a key of LOOKS, and `title` is the
+    tooltip.
     """
 
     look: str
@@ -123,82 +125,50 @@ NOTHING = Drawing(0.0, [], [], [])
 
 
 def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawing:
+    """The shapes of a timeline, in the order in which they are painted."""
     lane = lane_height(len(series.servers))
-    voters = FAULTS + len(series.servers) * lane
+    middles = {name: FAULTS + (row + 0.5) * lane for row, name in enumerate(series.servers)}
     configurations = list(series.memberships.bands()) if series.memberships.has_changed else []
-    clients = voters + VOTERS * bool(configurations)
-    operations = [(clients + client_row(operation), operation) for operation in series.operations()]
+    operations = list(series.operations())
+    servers_height = len(series.servers) * lane
+    voters_top = FAULTS + servers_height
+    clients_top = voters_top + VOTERS if configurations else voters_top
     # even without operations, so that the first one moves nothing below the timeline
-    height = clients + CLIENTS
-    rows = {name: FAULTS + (row + 0.5) * lane for row, name in enumerate(series.servers)}
-    shared = [("voters", voters + VOTERS / 2)] if configurations else []
-    asked = [("clients", clients + CLIENTS / 2)] if operations else []
-    names = [*rows.items(), *shared, *asked]
-    return Drawing(
-        height,
-        names,
-        bars=[
-            *fault_bars(series, len(rows) * lane, height),
-            *(
-                role_bar(name, band, rows[name], lane, series.known)
-                for name, server in series.servers.items()
-                for band in server.bands
-            ),
-            *(voter_bar(band, voters + 1) for band in configurations),
-            *(
-                Bar(
-                    "operation",
-                    operation.begin_ms,
-                    ended(operation.end_ms),
-                    y - 0.75,
-                    1.5,
-                    operation_title(operation),
-                )
-                for y, operation in operations
-            ),
-            *(
-                Bar(
-                    "violation",
-                    violation.at_ms,
-                    violation.at_ms,
-                    0,
-                    height,
-                    f"{violation.property} is violated\n{violation.at_ms:,.0f} ms",
-                )
-                for violation in violations
-            ),
-        ],
-        points=[
-            *(
-                crash_point(name, band, rows[name])
-                for name, server in series.servers.items()
-                for band in crashes(server)
-            ),
-            *(
-                Point(
-                    "mark",
-                    marker.glyph,
-                    marker.at_ms,
-                    rows[marker.server] + 3,
-                    f"{marker.server} {marker.text}\n{marker.at_ms:,.0f} ms",
-                )
-                for marker in series.markers
-            ),
-            *(operation_point(y, operation) for y, operation in operations),
-        ],
-    )
+    height = clients_top + CLIENTS
+
+    lanes = list(middles.items())
+    if configurations:
+        lanes.append(("voters", voters_top + VOTERS / 2))
+    if operations:
+        lanes.append(("clients", clients_top + CLIENTS / 2))
+
+    bars = list(fault_bars(series, servers_height, height))
+    points: list[Point] = []
+    for name, server in series.servers.items():
+        bars += [role_bar(name, band, middles[name], lane, series.known) for band in server.bands]
+        points += [crash_point(name, band, middles[name]) for band in crashes(server)]
+    bars += [voter_bar(band, voters_top + 1) for band in configurations]
+    points += [marker_point(marker, middles[marker.server]) for marker in series.markers]
+    for operation in operations:
+        y = clients_top + client_row(operation)
+        bars.append(operation_bar(y, operation))
+        points.append(operation_point(y, operation))
+    bars += [violation_bar(violation, height) for violation in violations]
+    return Drawing(height, lanes, bars, points)
 
 
 def lane_height(servers: int) -> float:
     """The height of a server's lane in pixels: less if there are many."""
-    return LANE if servers <= ROOMY_SERVERS else max(LOWEST_LANE, LANE * ROOMY_SERVERS / servers)
+    return LANE if servers <= FULL_LANES else max(MIN_LANE, LANE * FULL_LANES / servers)
 
 
 def ended(end_ms: float) -> float | None:
+    """The end, or None if it is infinite, which JSON can't express."""
     return end_ms if end_ms < inf else None
 
 
 def period(begin_ms: float, end_ms: float) -> str:
+    """A span of time in words."""
     return f"{begin_ms:,.0f} to {end_ms:,.0f} ms" if end_ms < inf else f"since {begin_ms:,.0f} ms"
 
 
@@ -227,22 +197,27 @@ def browser_colour(name: str) -> str:
 # ---- faults and servers
 
 
-def fault_bars(series: TimelineSeries, lanes: float, height: float) -> Iterator[Bar]:
+def fault_bars(series: TimelineSeries, servers_height: float, height: float) -> Iterator[Bar]:
     """A bar over the whole height while something is wrong with the network, a clock or a disk.
 
     Its label may be longer than the bar.
-
-    lanes: the height of all servers' lanes.
     """
     if series.since_ms > series.begin_ms:
         words = "earlier changes are not shown"
-        yield Bar("forgotten", series.begin_ms, series.since_ms, FAULTS, lanes, words, (words,))
+        yield Bar(
+            "forgotten", series.begin_ms, series.since_ms, FAULTS, servers_height, words, (words,)
+        )
     faults = list(series.faults.bands)
     label_ends = [*(fault.begin_ms for fault in faults[1:]), None]
     for fault, label_end_ms in zip(faults, label_ends, strict=False):
         title = f"{fault.label}\n{period(fault.begin_ms, fault.end_ms)}"
         yield Bar("fault", fault.begin_ms, ended(fault.end_ms), 0, height, title)
         yield Bar("fault label", fault.begin_ms, label_end_ms, 0, FAULTS, title, (fault.label,))
+
+
+def violation_bar(violation: Violation, height: float) -> Bar:
+    title = f"{violation.property} is violated\n{violation.at_ms:,.0f} ms"
+    return Bar("violation", violation.at_ms, violation.at_ms, 0, height, title)
 
 
 def role_bar(server: ServerId, band: Band, middle: float, lane: float, known: Facts) -> Bar:
@@ -255,7 +230,8 @@ def role_bar(server: ServerId, band: Band, middle: float, lane: float, known: Fa
     if band.condition is not Condition.RUNNING:
         look = band.condition.value
         labels = (band.condition.value,)
-        state += " · paused" * (band.condition is Condition.PAUSED)
+        if band.condition is Condition.PAUSED:
+            state += " · paused"
     elif band.role is Role.FOLLOWER:
         height = 4.0
         labels = ()
@@ -286,6 +262,11 @@ def crash_point(server: ServerId, band: Band, middle: float) -> Point:
     )
 
 
+def marker_point(marker: TimelineMarker, middle: float) -> Point:
+    title = f"{marker.server} {marker.text}\n{marker.at_ms:,.0f} ms"
+    return Point("mark", marker.glyph, marker.at_ms, middle + 3, title)
+
+
 # ---- voters and clients
 
 
@@ -309,11 +290,18 @@ def client_row(operation: OperationSpan) -> float:
 
     Clients share a few rows; neighbours by name (C1, C2 …) get different ones.
     """
-    return CLIENTS / 2 + (sum(operation.client.encode()) % CLIENT_ROWS - 1) * 3
+    row = sum(operation.client.encode()) % CLIENT_ROWS
+    return CLIENTS / 2 + (row - 1) * 3
 
 
 def operation_title(operation: OperationSpan) -> str:
     return f"{operation.text}\n{period(operation.begin_ms, operation.end_ms)}"
+
+
+def operation_bar(y: float, operation: OperationSpan) -> Bar:
+    """A thin line for the time that the client waited."""
+    title = operation_title(operation)
+    return Bar("operation", operation.begin_ms, ended(operation.end_ms), y - 0.75, 1.5, title)
 
 
 def operation_point(y: float, operation: OperationSpan) -> Point:

@@ -1,6 +1,4 @@
-"""The part of a run that a timeline shows: its latest minute, or the minute around a moment in the
-past.
-"""
+"""The part of a run that a timeline shows: the latest minute, or one around a past moment."""
 
 from math import inf
 
@@ -32,19 +30,20 @@ class Window:
     """
 
     def __init__(self, trace: Trace, at_ms: float, end_ms: float) -> None:
-        latest_ms = max(0.0, end_ms - WINDOW_MS)
-        follows = max(0.0, at_ms - MARGIN_MS) >= latest_ms
-        self.begin_ms = latest_ms if follows else max(0.0, at_ms - WINDOW_MS / 2)
-        self._until_ms = inf if follows else self.begin_ms + WINDOW_MS
+        latest_begin_ms = max(0.0, end_ms - WINDOW_MS)
+        is_near_end = max(0.0, at_ms - MARGIN_MS) >= latest_begin_ms
+        self.begin_ms = latest_begin_ms if is_near_end else max(0.0, at_ms - WINDOW_MS / 2)
+        self._until_ms = inf if is_near_end else self.begin_ms + WINDOW_MS
+        """The window's end, which is infinite if the window follows the run."""
         self._trace = trace
         self._position = trace.position_before(self.begin_ms)
         self.series = series_from(trace, self.begin_ms, self._position)
 
     def covers(self, trace: Trace, at_ms: float, end_ms: float) -> bool:
         """Whether the window contains this moment of this trace, including the margins."""
-        begin_ms = (
-            max(self.begin_ms, end_ms - WINDOW_MS) if self._until_ms == inf else self.begin_ms
-        )
+        begin_ms = self.begin_ms
+        if self._until_ms == inf:  # the window has moved on with the run
+            begin_ms = max(begin_ms, end_ms - WINDOW_MS)
         return (
             trace is self._trace
             and begin_ms <= max(0.0, at_ms - MARGIN_MS)
@@ -74,8 +73,8 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
     for direction, link in sorted(view.links.items()):
         series.faults.set_link(at_ms, direction, link)
     for operation in view.waiting:
-        waits = OperationSpan(operation.invoked_at_ms, inf, operation.client, operation.command)
-        series.pending[operation.client, operation.sequence_num] = waits
+        span = OperationSpan(operation.invoked_at_ms, inf, operation.client, operation.command)
+        series.pending[operation.client, operation.sequence_num] = span
     begin_memberships(series, view, at_ms)
     return series
 
@@ -83,19 +82,18 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
 def server_series(server: ServerView, at_ms: float) -> ServerSeries:
     """One server's series, which begins with its state at this moment."""
     series = ServerSeries(at_ms, LIVE_RETENTION, server.commit_index if server.alive else None)
-    condition = (
-        Condition.CRASHED
-        if not server.alive
-        else Condition.PAUSED
-        if server.paused
-        else Condition.RUNNING
-    )
+    if not server.alive:
+        condition = Condition.CRASHED
+    elif server.paused:
+        condition = Condition.PAUSED
+    else:
+        condition = Condition.RUNNING
     series.open = Band(at_ms, inf, server.role, server.current_term, condition)
     return series
 
 
 def begin_memberships(series: TimelineSeries, view: ClusterView, at_ms: float) -> None:
-    """Each server's configuration at this moment.
+    """Add each server's configuration at this moment to the series.
 
     The leader's comes last, since the cluster uses that one.
     """

@@ -85,9 +85,8 @@ def on_elected(me: NodeState) -> None:
 def is_cut_off(node: HookedNode) -> bool:
     """Whether this leader must step down because no majority answers it (thesis 6.2)."""
     me = node.state
-    leader_state = node.state.leader_state
+    leader_state = me.leader_state
     assert leader_state
-    confirm_rounds(me, leader_state)
     return me.now_ms >= leader_state.check_quorum_from_ms and node.rules.has_lost_majority(me)
 
 

@@ -167,6 +167,8 @@ class RaftNode:
     def _heartbeat_timeout(self) -> None:
         """Send heartbeats, so that no follower starts an election."""
         me = self.state
+        assert me.leader_state
+        confirm_rounds(me, me.leader_state)  # count the replies to earlier heartbeats
         if hooks.is_cut_off(self):  # no majority answers (thesis 6.2)
             me.step_down()
             return

@@ -12,6 +12,7 @@ from raftcore.consensus.extensions.snapshots import (
     answer_install_snapshot,
     needed_by_followers,
     take_snapshot,
+    update_catching_up,
 )
 from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.consensus.progress import Progress
@@ -53,6 +54,7 @@ def test_follower_that_catches_up_by_snapshot_needs_the_entries_after_it(
     me = state_with_entries_70_to_100()
     me.progress = {"S2": progress}
     assert needed_by_followers(me, 100) == needed
+    update_catching_up(me, 100)
     assert progress.catching_up is catching_up
 
 

@@ -67,6 +67,8 @@ def advance_change(me: NodeState) -> None:
         step = next_step(me, now, leader_state.change)
         if step:
             append_configuration(me, step)
+        else:
+            continue_catch_up(me, leader_state.change)
 
 
 def next_step(me: NodeState, now: Configuration, change: ConfChange) -> Configuration | None:
@@ -103,25 +105,38 @@ def joint(now: Configuration, wanted: Configuration) -> Configuration:
 def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId, ...]) -> bool:
     """Whether the new servers received a round's entries within an election timeout.
 
-    If so, they will not delay commits (thesis 4.2.1). If they took longer, this starts the next
-    round. It abandons the change after too many rounds or too much time.
+    If so, they will not delay commits (thesis 4.2.1).
     """
+    in_time = me.now_ms - change.began_ms <= me.max_timeout_ms
+    return in_time and not servers_behind(me, change, new_voters)
+
+
+def continue_catch_up(me: NodeState, change: ConfChange) -> None:
+    """Start the next catch-up round if this one is complete, but took too long (thesis 4.2.1).
+
+    Abandon the change after too many rounds or too much time.
+    """
+    new_voters = without(change.wanted.voters, me.configuration.voters)
     took_ms = me.now_ms - change.began_ms
-    behind = [
-        name
-        for name in new_voters
-        if name not in me.progress or me.progress[name].match_index < change.target_index
-    ]
+    behind = servers_behind(me, change, new_voters)
     if not behind:
-        if took_ms <= me.max_timeout_ms:
-            return True
         change.target_index = me.log.last_index
         change.began_ms = me.now_ms
         change.rounds += 1
     if change.rounds > MAX_CATCH_UP_ROUNDS or took_ms > MAX_TIMEOUTS_PER_ROUND * me.max_timeout_ms:
         slow = ", ".join(behind or new_voters)
         end_change(me, f"{slow} did not catch up in time, so no new server gets a vote")
-    return False
+
+
+def servers_behind(
+    me: NodeState, change: ConfChange, new_voters: tuple[ServerId, ...]
+) -> list[ServerId]:
+    """The new servers that still lack entries of the current catch-up round."""
+    return [
+        name
+        for name in new_voters
+        if name not in me.progress or me.progress[name].match_index < change.target_index
+    ]
 
 
 def append_configuration(me: NodeState, configuration: Configuration) -> None:

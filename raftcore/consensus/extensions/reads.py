@@ -5,6 +5,9 @@ The leader must know that it is still the leader when it answers.
 Each heartbeat round has a number, which replies repeat. Once a majority has answered a round, no
 later leader existed when that round was sent. This confirms reads (ReadIndex, 6.4), extends the
 lease (6.4.1) and tells a leader whether it is cut off (6.2).
+
+Replies are only noted when they arrive. Whoever needs the lease, or the time when a majority was
+last heard, first calls `confirm_rounds`.
 """
 
 from raftcore.consensus.base_state import refuse
@@ -27,9 +30,14 @@ def answer_read(me: NodeState, request: ClientRequest) -> ClientReply | None:
     leader_state = me.leader_state
     if mode is ReadMode.STALE:
         me.reads.append(request)
-    elif leader_state is None:
+        return None
+    if leader_state is None:
         return refuse(me, request, Reason.NOT_LEADER, me.leader_id)
-    elif mode is ReadMode.LEASE and has_committed_in_its_term(me) and holds_lease(me, leader_state):
+
+    may_use_lease = mode is ReadMode.LEASE and has_committed_in_its_term(me)
+    if may_use_lease:
+        confirm_rounds(me, leader_state)
+    if may_use_lease and holds_lease(me, leader_state):
         me.reads.append(request)
     elif len(leader_state.early_reads) + len(leader_state.reads) >= MAX_PENDING_READS:
         return refuse(me, request, Reason.TOO_MANY_REQUESTS)
@@ -54,7 +62,6 @@ def holds_lease(me: NodeState, leader_state: LeaderState) -> bool:
     A majority refuses to vote until the lease ends. A leadership transfer starts an election
     anyway, so a leader that has started one no longer has a lease.
     """
-    confirm_rounds(me, leader_state)
     unexpired = me.now_ms < leader_state.lease_until_ms
     return me.config.leader_guard and unexpired and not leader_state.transferred
 

@@ -45,8 +45,10 @@ def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
     me.snapshot = Snapshot(index, term, me.log.configuration_at(index), data)
     kept = min(max_entries_in_flight(me), (index - me.log.base_index) // 2)
     base = min(index - kept, *needed_by_followers(me, index), index)
+    update_catching_up(me, index)
     newest_first = me.log.after(base, index - base)[::-1]
-    me.log.compact(index - len(up_to(newest_first, max_log_bytes(len(data)))))
+    within_limit = up_to(newest_first, max_log_bytes(len(data)))
+    me.log.compact(index - len(within_limit))
     me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(data)))
 
 
@@ -58,23 +60,32 @@ def max_entries_in_flight(me: NodeState) -> int:
 def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
     """The indexes after which followers need every entry, to avoid yet another snapshot.
 
-    A follower that has fallen behind by more entries than could have been sent during the transfer
-    is too slow or down, and is left out. This bounds the log.
+    Followers that are too far behind `index` are left out. This bounds the log.
     """
-    assert me.snapshot
-    chunks = len(me.snapshot.data) // me.config.snapshot_chunk_bytes + 1
-    in_flight = max_entries_in_flight(me)
-    needed = []
+    earliest = max(me.log.base_index, index - max_lag(me))
+    needed = map(needed_after, me.progress.values())
+    return [after for after in needed if after is not None and after >= earliest]
+
+
+def update_catching_up(me: NodeState, index: Index) -> None:
+    """Stop keeping entries for followers that have nearly reached `index`, or are far behind."""
     for progress in me.progress.values():
         after = needed_after(progress)
         if after is None or after < me.log.base_index:
             continue
         lag = index - after
-        keeps_up = lag <= in_flight * chunks
-        if keeps_up:
-            needed.append(after)
-        progress.catching_up = progress.catching_up and keeps_up and lag > in_flight
-    return needed
+        if lag <= max_entries_in_flight(me) or lag > max_lag(me):
+            progress.catching_up = False
+
+
+def max_lag(me: NodeState) -> int:
+    """How many entries could be sent in the time that the transfer of the snapshot takes.
+
+    A follower that has fallen further behind is too slow or down.
+    """
+    assert me.snapshot
+    chunks = len(me.snapshot.data) // me.config.snapshot_chunk_bytes + 1
+    return max_entries_in_flight(me) * chunks
 
 
 def needed_after(progress: Progress) -> Index | None:

@@ -11,10 +11,16 @@ def hears_leader(me: NodeState, request: RequestVote | PreVote) -> bool:
 
     If so, it refuses to vote (thesis 4.2.3), even in a term that it has already entered, since the
     leader's lease depends on that (thesis 6.4.1). An election that the leader asked for is exempt.
+
+    A leader hears itself for as long as a majority answers it. To know that, it first counts the
+    replies that have arrived, which may extend its lease. On other servers this changes nothing.
     """
-    if not me.config.leader_guard or (isinstance(request, RequestVote) and request.transferred):
+    is_exempt = isinstance(request, RequestVote) and request.transferred
+    if not me.config.leader_guard or is_exempt:
         return False
     if me.leader_state:
         confirm_rounds(me, me.leader_state)
-    heard_ms = me.leader_state.quorum_heard_ms if me.leader_state else me.leader_heard_ms
+        heard_ms = me.leader_state.quorum_heard_ms
+    else:
+        heard_ms = me.leader_heard_ms
     return me.now_ms - heard_ms < me.scaled_ms(me.config.election_timeout_ms[0])

@@ -1,6 +1,6 @@
 """What a server keeps beyond Figure 2: its clock, the output of a step, and the extensions' state.
 
-The last section has the lab's dials, which change a running server's clock and timeouts.
+The methods in the last section let the lab change a running server's clock and timeouts.
 """
 
 from abc import abstractmethod
@@ -134,8 +134,12 @@ class BaseState:
         A voter may, and so may one whose removal is not committed yet: it may hold entries that
         the remaining voters lack. It then leads without counting itself (thesis 4.2.2).
         """
-        pending = self.log.configuration_index > self.commit_index
-        return self.is_voter or (pending and self.id in self.log.configurations[-2][1].all_voters)
+        if self.is_voter:
+            return True
+        if self.log.configuration_index <= self.commit_index:
+            return False
+        _, previous = self.log.configurations[-2]
+        return self.id in previous.all_voters
 
     def adopt_configuration(self) -> None:
         """Use the log's latest configuration.
@@ -206,7 +210,7 @@ class BaseState:
             self.emit(TransferEnded(self.now_ms, self.id, self.transfer_target, done=done))
             self.transfer_target = None
 
-    # ---- the lab's dials
+    # ---- changes of the clock and the timeouts
 
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
         """Make the election timeout end in `remaining_ms`, as if the clock had jumped.

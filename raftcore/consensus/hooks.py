@@ -93,7 +93,7 @@ def is_cut_off(node: HookedNode) -> bool:
 def before_heartbeats(node: HookedNode) -> None:
     """Start the next heartbeat round, and continue a transfer or a membership change."""
     me = node.state
-    leader_state = node.state.leader_state
+    leader_state = me.leader_state
     assert leader_state
     start_round(me)
     if leader_state.transfer:
@@ -124,7 +124,7 @@ def advance_transfer_and_change(node: HookedNode) -> None:
 def after_commit(node: HookedNode, before: Index) -> None:
     """Continue the reads and changes that were waiting for the commit index to pass `before`."""
     me = node.state
-    log_end = node.state.log.last_index
+    log_end = me.log.last_index
     assert me.leader_state
     if me.leader_state.early_reads:
         start_early_reads(me)
@@ -156,7 +156,7 @@ def _advance_change(node: HookedNode) -> None:
     Then retry commits and reads, because a new configuration may need fewer servers for them.
     """
     me = node.state
-    log_end = node.state.log.last_index
+    log_end = me.log.last_index
     node.rules.advance_change(me)
     if me.leader_state and me.log.last_index > log_end:
         if me.leader_state.reads:
@@ -206,10 +206,11 @@ def _start_transfer(node: HookedNode, target: ServerId) -> None:
     """Start a leadership transfer, if it is still possible: the proposal may have waited."""
     me = node.state
     current = me.leader_state and me.leader_state.transfer
+    is_in_progress = current and current.target == target
     if not why_no_transfer(me, target):
         start_transfer(me, target)
         node.rules.advance_transfer(me)
-    elif target != me.id and not (current and current.target == target):
+    elif target != me.id and not is_in_progress:
         me.emit(TransferEnded(me.now_ms, me.id, target, done=False))
     node.replicate()
 

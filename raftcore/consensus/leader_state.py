@@ -40,7 +40,8 @@ class SnapshotProgress(Struct, kw_only=True):
         other smaller offset comes from a late reply, and resending from there would send the same
         data many times.
         """
-        if offset == self.offset or (offset < self.offset and answered_round <= self.offset_round):
+        is_late = offset < self.offset and answered_round <= self.offset_round
+        if offset == self.offset or is_late:
             return False
         self.offset = offset
         self.offset_round = known_round
@@ -149,7 +150,8 @@ class LeaderState(Struct):
             first, first_ms = sent[0]
             last, last_ms = sent[-1]
             close_in_number = self.round - last <= (last - first) / EXACT_ROUNDS
-            if close_in_number and now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS:
+            close_in_time = now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS
+            if close_in_number and close_in_time:
                 return
         sent.append((self.round, now_ms))
 

@@ -30,7 +30,7 @@ class LogStore:
     version: int  # changes with every modification
     changed_from: Index  # the first index written since forget_changes, or 0
     truncated: bool  # whether entries were removed since then
-    _batch: tuple[Index, tuple[Entry, ...]]
+    _batch: tuple[Index, tuple[Entry, ...]]  # the latest index passed to `batch`, and its result
 
     def __init__(
         self,
@@ -88,13 +88,13 @@ class LogStore:
         with the same limits.
         """
         if self._batch[0] != index:
-            self._batch = index, up_to(self.after(index, limit), limit_bytes)
+            self._batch = index, first_entries_within(self.after(index, limit), limit_bytes)
         return self._batch[1]
 
     def append(self, entry: Entry) -> Index:
         """Append one entry and return its index."""
         index = self.last_index + 1
-        self._mark(index)
+        self._note_change(index)
         self.entries.append(entry)
         self.last_index = index
         self.last_term = entry.term
@@ -134,12 +134,14 @@ class LogStore:
         (None, 2, 2)
         """
         if index <= self.base_index:
-            index, entries = self.base_index + 1, entries[self.base_index + 1 - index :]
+            compacted = self.base_index + 1 - index
+            entries = entries[compacted:]
+            index += compacted
         if index > self.last_index + 1:
             raise ValueError(
                 f"the log ends at index {self.last_index}, so it can't continue at index {index}"
             )
-        self._mark(index)
+        self._note_change(index)
         if index <= self.last_index:
             del self.entries[index - self.base_index - 1 :]
             self.last_index = index - 1
@@ -164,14 +166,14 @@ class LogStore:
         self.configuration = configuration
         self.configurations.append((index, configuration))
 
-    def _mark(self, index: Index) -> None:
+    def _note_change(self, index: Index) -> None:
         self.version += 1
         self._batch = NO_BATCH
         if not self.changed_from or index < self.changed_from:
             self.changed_from = index
 
 
-def up_to(entries: tuple[Entry, ...], limit_bytes: int) -> tuple[Entry, ...]:
+def first_entries_within(entries: tuple[Entry, ...], limit_bytes: int) -> tuple[Entry, ...]:
     """The first entries whose values total at most `limit_bytes`, but at least one."""
     total = 0
     for count, entry in enumerate(entries):

@@ -53,7 +53,7 @@ class ReadyBuilder:
 
     def _newly_committed(self) -> tuple[Entry, ...]:
         me = self.state
-        applied = self.state.last_applied
+        applied = me.last_applied
         if me.commit_index != self._emitted_commit:  # a leader has already emitted it
             self.emit_commit()
         if me.commit_index < applied:  # a custom rule lowered it; applied entries stay applied
@@ -87,7 +87,7 @@ class ReadyBuilder:
 
     def _log_change(self) -> LogSuffix:
         me = self.state
-        log = self.state.log
+        log = me.log
         first_index = log.changed_from
         entries = log.after(log.changed_from - 1, log.last_index)
         if log.truncated:

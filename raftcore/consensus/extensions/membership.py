@@ -54,52 +54,56 @@ def advance_change(me: NodeState) -> None:
     A new leader completes a joint configuration that it finds in its log.
     """
     leader_state = me.leader_state
-    now = me.configuration
+    current = me.configuration
     if leader_state is None or me.log.configuration_index > me.commit_index:
         return
-    if now.is_joint:
+    if current.is_joint:
         if has_committed_in_its_term(me):
-            learners = sorted_unique(now.learners + now.learners_next)
-            append_configuration(me, Configuration(now.next_voters, learners=learners))
-    elif leader_state.change is None or now == leader_state.change.wanted:
+            learners = sorted_unique(current.learners + current.learners_next)
+            append_configuration(me, Configuration(current.next_voters, learners=learners))
+    elif leader_state.change is None or current == leader_state.change.wanted:
         end_change(me)
     else:
-        step = next_step(me, now, leader_state.change)
+        step = next_step(me, current, leader_state.change)
         if step:
             append_configuration(me, step)
         else:
             continue_catch_up(me, leader_state.change)
 
 
-def next_step(me: NodeState, now: Configuration, change: ConfChange) -> Configuration | None:
+def next_step(me: NodeState, current: Configuration, change: ConfChange) -> Configuration | None:
     """The next configuration on the way to the wanted one; None while new servers catch up."""
     wanted = change.wanted
-    new_voters = without(wanted.voters, now.voters)
-    missing_learners = without(new_voters, now.learners)
+    new_voters = without(wanted.voters, current.voters)
+    missing_learners = without(new_voters, current.learners)
     if missing_learners:
-        return Configuration(now.voters, learners=sorted_unique(now.learners + missing_learners))
+        return Configuration(
+            current.voters, learners=sorted_unique(current.learners + missing_learners)
+        )
     if not have_caught_up(me, change, new_voters):
         return None
-    if len(new_voters) + len(without(now.voters, wanted.voters)) <= 1:
+    if len(new_voters) + len(without(current.voters, wanted.voters)) <= 1:
         return wanted
-    return joint(now, wanted)
+    return joint(current, wanted)
 
 
-def joint(now: Configuration, wanted: Configuration) -> Configuration:
+def joint(current: Configuration, wanted: Configuration) -> Configuration:
     """The joint configuration C_old,new of §6.
 
     A voter that is to become a learner stays a voter until the joint phase ends.
 
     Examples:
-        >>> now = Configuration(("S1", "S2", "S3"))
-        >>> both = joint(now, Configuration(("S1", "S4"), learners=("S3", "S5")))
+        >>> current = Configuration(("S1", "S2", "S3"))
+        >>> both = joint(current, Configuration(("S1", "S4"), learners=("S3", "S5")))
         >>> both.voters, both.next_voters
         (('S1', 'S2', 'S3'), ('S1', 'S4'))
         >>> both.learners, both.learners_next
         (('S5',), ('S3',))
     """
-    learners = without(wanted.learners, now.voters)
-    return Configuration(now.voters, wanted.voters, learners, without(wanted.learners, learners))
+    learners = without(wanted.learners, current.voters)
+    return Configuration(
+        current.voters, wanted.voters, learners, without(wanted.learners, learners)
+    )
 
 
 def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId, ...]) -> bool:

@@ -6,7 +6,7 @@ received, so lost, repeated and reordered messages do no harm.
 """
 
 from raftcore.consensus.base_state import SnapshotTransfer
-from raftcore.consensus.log_store import up_to
+from raftcore.consensus.log_store import first_entries_within
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import SNAPSHOT, Index, ServerId
@@ -47,7 +47,7 @@ def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
     base = min(index - kept, *needed_by_followers(me, index), index)
     update_catching_up(me, index)
     newest_first = me.log.after(base, index - base)[::-1]
-    within_limit = up_to(newest_first, max_log_bytes(len(data)))
+    within_limit = first_entries_within(newest_first, max_log_bytes(len(data)))
     me.log.compact(index - len(within_limit))
     me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(data)))
 

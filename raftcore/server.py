@@ -1,5 +1,6 @@
-"""One server: a Raft node, its write-ahead log and its key-value store, on a simulated or a real
-clock and disk.
+"""One server: a Raft node, its write-ahead log and its key-value store.
+
+The clock and the disk may be simulated or real.
 
 - Each step of the node returns a Ready, which is carried out in order: save, then send, then apply.
 - Nothing is sent or applied before the disk has synced what the step saved (Figure 2: "before
@@ -13,7 +14,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from itertools import groupby
 from math import inf
-from typing import Protocol, final
+from typing import Literal, Protocol, final
 
 from raftcore.consensus.extensions.snapshots import max_log_bytes
 from raftcore.consensus.node import RaftNode
@@ -51,6 +52,9 @@ from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Enve
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, Snapshot, is_snapshot_data
 from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.source_lines import definition_place
+
+MAX_INBOX = 10_000
+"""How many messages may wait at a server. Further ones are dropped, as by a full socket buffer."""
 
 _SAVED = Saved()
 _DEADLINE_REACHED = DeadlineReached()
@@ -129,7 +133,8 @@ class Server:
         self._on_halt = on_halt
         self._wal = self.wal_type(disk)
         recovered = self._wal.recover()
-        self.node = (make_node or self.node_type)(
+        make_node = make_node or self.node_type
+        self.node = make_node(
             server_id,
             bootstrap,
             config,
@@ -141,34 +146,51 @@ class Server:
         )
         self._machine = self.machine_type(config.session_timeout_ms)
         self.use_rules(rules)
+
+        # ---- the process
+        self._is_started = False
+        """Whether `start` was called. Until then, changing the clock sets no timer."""
+        self.alive = True
+        """False after a crash or a halt, and then forever: a restart creates a new Server."""
+        self.paused = False
+        """While true, the node takes no steps. A sync that has begun still completes."""
+        self._inbox: deque[Stimulus] = deque(maxlen=MAX_INBOX)
+        """The stimuli that arrived during a sync or a pause, in the order of processing."""
+
+        # ---- the disk
+        self._unsaved = bool(disk.names())
+        """Whether data was written since the last sync began. Recovery rewrites a used disk."""
+        self._sync_phase: Literal["idle", "syncing", "synced"] = "idle"
+        """The node steps only while "idle". "synced" lasts until `_held` is carried out."""
+        self._held: list[Ready] = []
+        """Outputs that wait for the next sync, oldest first. Nothing in them has been sent yet."""
+        self.unreported_indexes: list[Index] = []
+        """The first index of each append in the step that filled the disk; otherwise empty.
+
+        That step's events were never emitted, but some of its entries may be on the disk.
+        """
+
+        # ---- the timer
+        self._deadline_ms = inf
+        """When the node must get DeadlineReached, according to its latest Ready."""
+        self._wake_ms = inf
+        """When the clock will call `_wake`. Calls that were set for other times are ignored."""
+
+        # ---- the state machine and its snapshots
         self.applied_index: Index = 0
-        # of values since the last snapshot: now, and when they were last compared with the store
-        self._applied_bytes = self._compared_bytes = 0
-        self._offered_index: Index = 0  # of the latest snapshot, which another Raft may ignore
+        """The last entry in the store. It is behind the node's `last_applied` during a sync."""
+        self.reports_applied = True
+        """Whether each applied entry gets an event, which takes as long as applying it."""
+        self._snapshot_due = False
+        """Whether to take a snapshot as soon as the server is neither syncing nor paused."""
+        self._offered_index: Index = 0
+        """The index of the latest snapshot passed to the node. Another Raft may have ignored it."""
+        self._applied_bytes = 0
+        """The size of the values that were applied since the last snapshot."""
+        self._compared_bytes = 0
+        """What `_applied_bytes` was when it was last compared with the size of the store."""
         if recovered.snapshot:
             self._install(recovered.snapshot)
-        self.unreported_indexes: list[Index] = []
-        """Where the step that filled the disk wrote entries. It had no events, but the disk may
-        have a part of it.
-        """
-        self.alive = True
-        self._is_started = False
-        self.paused = False
-        self.reports_applied = True
-        """Whether there is an event for each applied entry.
-
-        These take as long as applying the entries.
-        """
-
-        self._inbox: deque[Stimulus] = deque(maxlen=MAX_INBOX)
-        # written data is not synced; recovery writes, unless the disk is new
-        self._unsaved = bool(disk.names())
-        self._syncing = False
-        self._held: list[Ready] = []  # wait for the next sync
-        self._just_saved = False  # the disk has synced, and _held was not carried out yet
-        self._snapshot_due = False
-        self._deadline_ms = inf
-        self._wake_ms = inf  # when the clock will call _wake
 
     def __repr__(self) -> str:
         return summary(self, "id", "applied_index")
@@ -192,10 +214,9 @@ class Server:
         self.alive = False
         self.node.stop()
         leader_state = self.node.state.leader_state
-        was_asked = (leader_state and leader_state.change) or any(
-            isinstance(stimulus, ProposeConfChange) for stimulus in self._inbox
-        )
-        if was_asked and self._emit:
+        is_changing = leader_state is not None and leader_state.change is not None
+        change_is_queued = any(isinstance(stimulus, ProposeConfChange) for stimulus in self._inbox)
+        if (is_changing or change_is_queued) and self._emit:
             self._emit(
                 MembershipChangeEnded(
                     self._clock.now_ms, self.id, f"{self.id} has stopped; ask the next leader"
@@ -226,7 +247,7 @@ class Server:
 
     def receive(self, stimulus: Stimulus) -> None:
         """Process a stimulus, or queue it while the disk syncs or the server is paused."""
-        if self._syncing or self.paused:
+        if self._sync_phase == "syncing" or self.paused:
             if not self.is_full():
                 self._inbox.append(stimulus)
             return
@@ -236,15 +257,13 @@ class Server:
 
     def time_out(self) -> None:
         """Expire the election timer now, ahead of any messages that are waiting for the disk."""
-        if self._syncing:
+        if self._sync_phase == "syncing":
             self._inbox.appendleft(_TIMED_OUT)
         else:
             self.receive(_TIMED_OUT)
 
     def compact(self) -> None:
-        """Take a snapshot of what is applied and compact the log, as soon as the disk
-        is idle (§7).
-        """
+        """Take a snapshot and compact the log, as soon as the disk is idle (§7)."""
         self._snapshot_due = True
         self._schedule()
 
@@ -264,23 +283,35 @@ class Server:
         self._use_new_deadline()
 
     def set_config(self, config: Config) -> None:
-        """Use a different configuration from now on. All timers restart."""
+        """Use different settings from now on. All timers restart."""
         self._config = config
         self.node.state.set_config(config, self._clock.now_ms)
         self._use_new_deadline()
 
     def _use_new_deadline(self) -> None:
+        """Pass on the deadline and the events that the node's state got outside a step."""
         state = self.node.state
         state.now_ms = self._clock.now_ms
         events = state.events
         state.events = []
         if self.alive and self._is_started:
-            self._process_ready(Ready((), (), None, (), 0, (), events, state.deadline_ms))
+            ready = Ready(
+                save=(),
+                send=(),
+                install=None,
+                apply=(),
+                apply_from=0,
+                reads=(),
+                events=events,
+                deadline_ms=state.deadline_ms,
+            )
+            self._process_ready(ready)
             self._schedule()
 
     # ---- Ready: save, then send, then apply
 
     def _process_ready(self, ready: Ready) -> None:
+        """Write a step's records and emit its events. Do the rest now, or after the next sync."""
         if ready.save:
             self._save(ready)
             if not self.alive:  # the disk is full: this step has no effect
@@ -323,9 +354,7 @@ class Server:
             self._halt(str(error))
 
     def _halt(self, reason: str) -> None:
-        """Stop, because the disk can't be trusted: data that was not kept must not be
-        acknowledged.
-        """
+        """Stop, because the disk may have lost data, which must not be acknowledged."""
         self.stop()
         self._on_halt(self.id, reason)
 
@@ -375,10 +404,8 @@ class Server:
         state = self.node.state
         for entry in entries:
             self._applied_bytes += value_bytes(entry.command)
-        every = self._config.snapshot_every
-        since = max(state.snapshot_index, self._offered_index)
-        if every and (self.applied_index - since >= every or self._is_log_large()):
-            self._snapshot_due = True
+        if self._config.snapshot_every:
+            self._plan_snapshot(self._config.snapshot_every)
         if state.role is not LEADER:
             return
         replies = []
@@ -398,13 +425,19 @@ class Server:
                 replies.append((entry.client_id, reply))
         self._send(self.id, replies)
 
-    def _is_log_large(self) -> bool:
-        """Whether a snapshot would save many bytes. The store is seldom measured: that is slow."""
-        if self._applied_bytes < self._compared_bytes + max_log_bytes(0):
-            return False
+    def _plan_snapshot(self, max_entries: int) -> None:
+        """Make a snapshot due if the log has too many applied entries, or too many bytes."""
+        snapshot_index = max(self.node.state.snapshot_index, self._offered_index)
+        if self.applied_index - snapshot_index >= max_entries:
+            self._snapshot_due = True
+            return
+        # measuring the store is slow, so the log must have grown a lot since the last time
+        if self._applied_bytes - self._compared_bytes < max_log_bytes(store_bytes=0):
+            return
         self._compared_bytes = self._applied_bytes
         store_bytes = sum(map(size_bytes, self._machine.kv_store.values()))
-        return self._applied_bytes >= max_log_bytes(store_bytes)
+        if self._applied_bytes >= max_log_bytes(store_bytes):
+            self._snapshot_due = True
 
     def _report_applied(self, first_index: Index, results: Iterable[Result]) -> None:
         assert self._emit
@@ -425,28 +458,30 @@ class Server:
 
         Deadlines mostly move to a later time. Then the wake-up that is already set checks again.
         """
-        if self._snapshot_due and self.alive and not self._syncing and not self.paused:
-            self._snapshot_due, self._offered_index = False, self.applied_index
-            self._applied_bytes = self._compared_bytes = 0
-            self._process_ready(
-                self.node.step(
-                    SnapshotReady(self.applied_index, self._snapshot_data()), self._clock.now_ms
-                )
-            )
+        if self._snapshot_due and self.alive and self._sync_phase != "syncing" and not self.paused:
+            self._take_snapshot()
         if not self.alive:
             return
         if self._unsaved:
             self._unsaved = False
-            self._syncing = True
+            self._sync_phase = "syncing"
             self._wal.sync(self._disk_synced)
         wake_ms = self._deadline_ms
         now_ms = self._clock.now_ms
-        # after a long sync or a pause; after an error in a rule
-        if wake_ms < now_ms or (self._inbox and not self._syncing):
+        is_overdue = wake_ms < now_ms  # after a long sync or a pause
+        has_work_left = self._inbox and self._sync_phase != "syncing"  # after an error in a rule
+        if is_overdue or has_work_left:
             wake_ms = now_ms
         if wake_ms < self._wake_ms:
             self._wake_ms = wake_ms
             self._clock.call_at(wake_ms, self._wake, wake_ms)
+
+    def _take_snapshot(self) -> None:
+        self._snapshot_due = False
+        self._offered_index = self.applied_index
+        self._applied_bytes = self._compared_bytes = 0
+        snapshot = SnapshotReady(self.applied_index, self._snapshot_data())
+        self._process_ready(self.node.step(snapshot, self._clock.now_ms))
 
     def _snapshot_data(self) -> bytes:
         """The state machine's snapshot.
@@ -476,8 +511,7 @@ class Server:
                 "it writes everything again"
             )
             return
-        self._syncing = False
-        self._just_saved = True
+        self._sync_phase = "synced"
         if self._emit:
             saved = self.node.hard_state
             self._emit(
@@ -495,15 +529,15 @@ class Server:
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
             return
         if at_ms < self._deadline_ms < inf and not self._inbox:  # the deadline has moved
-            self._wake_ms = wake_ms = self._deadline_ms
-            self._clock.call_at(wake_ms, self._wake, wake_ms)
+            self._wake_ms = self._deadline_ms
+            self._clock.call_at(self._wake_ms, self._wake, self._wake_ms)
         else:
             self._wake_ms = inf
             self._process_waiting()
 
     def _process_waiting(self) -> None:
         """Process the inbox, then set the next wake-up, even if a rule raised an error."""
-        if self._syncing or self.paused or not self.alive:
+        if self._sync_phase == "syncing" or self.paused or not self.alive:
             return
         try:
             self._catch_up(self._clock.now_ms)
@@ -512,8 +546,8 @@ class Server:
 
     def _catch_up(self, now_ms: float) -> None:
         """Carry out the held Readys, process the inbox, and only then check the deadline."""
-        if self._just_saved:
-            self._just_saved = False
+        if self._sync_phase == "synced":
+            self._sync_phase = "idle"
             held = self._held
             self._held = []
             for ready in held:
@@ -527,12 +561,6 @@ class Server:
             self._process_ready(self.node.step(self._inbox.popleft(), now_ms))
         if self._deadline_ms <= now_ms and self.alive:
             self._process_ready(self.node.step(_DEADLINE_REACHED, now_ms))
-
-
-MAX_INBOX = 10_000
-"""The maximum number of messages waiting at a server; further ones are dropped, as with a full
-socket buffer.
-"""
 
 
 def batch_requests(stimuli: Iterable[Stimulus]) -> list[Stimulus]:

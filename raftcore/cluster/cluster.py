@@ -139,7 +139,8 @@ class Cluster(ActionMethods):
         self.simulation = Simulation(scenario, self._rules, self._trace, checks)
         """The engine that executes this run. It is not part of the stable interface."""
         self._world = self.simulation.world
-        self.origin: ForkPoint | None = None  # of a run that is not a fork
+        self.origin: ForkPoint | None = None
+        """Where this run was forked from another one; None if it is not a fork."""
         # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
         self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
@@ -180,12 +181,13 @@ class Cluster(ActionMethods):
         """
         check_repeatable(scenario)
         names = [name for name in scenario.rules if node is None or name.rule != NODE]
-        used = rules if rules is not None or not names else Rulebook.named(names)
+        if rules is None and names:
+            rules = Rulebook.named(names)
         cluster = cls(
             scenario.size,
             scenario.seed,
             scenario.config,
-            used,
+            rules,
             trace=trace,
             checks=checks,
             logs=scenario.logs,
@@ -321,12 +323,10 @@ class Cluster(ActionMethods):
     @property
     def forks(self) -> "tuple[Cluster, ...]":
         """The forks of this run that are still referenced, by fork time and then by creation."""
-        return tuple(
-            sorted(
-                filter(None, (known() for known in self._forks)),
-                key=lambda fork: fork.origin.at_ms if fork.origin else 0.0,
-            )
-        )
+        forks = [reference() for reference in self._forks]
+        alive = [fork for fork in forks if fork is not None]
+        alive.sort(key=lambda fork: fork.origin.at_ms if fork.origin else 0.0)
+        return tuple(alive)
 
     def __reduce__(self) -> str:
         raise NotSendableError(
@@ -428,7 +428,8 @@ class Cluster(ActionMethods):
         """The Config, seed and actions so far, from which `from_scenario` repeats a run."""
         with self._lock:
             return replace(
-                self._world.scenario, actions=self._world.rules.as_taken(self.simulation.actions)
+                self._world.scenario,
+                actions=self._world.rules.as_taken(self.simulation.taken_actions),
             )
 
     def files(self, server: ServerId) -> dict[str, bytes]:
@@ -467,9 +468,9 @@ class Cluster(ActionMethods):
             return as_code(
                 self.scenario,
                 self.now_ms,
-                True,
-                self.checks == "full",
-                self._rules.reference_names(),
+                trusted=True,
+                state_invariants=self.checks == "full",
+                reference=self._rules.reference_names(),
             )
 
     def as_test(self) -> str:
@@ -480,9 +481,9 @@ class Cluster(ActionMethods):
                 self.scenario,
                 self.now_ms,
                 self.view,
-                True,
-                self.checks == "full",
-                self._rules.reference_names(),
+                trusted=True,
+                state_invariants=self.checks == "full",
+                reference=self._rules.reference_names(),
             )
 
     # ---- time
@@ -681,14 +682,11 @@ class Cluster(ActionMethods):
             ControlError: The name is taken, there are already 9 servers, or one runs your own Raft.
         """
         with self._lock:
-            names = self._world.servers
-            name = (
-                server
-                if server is not None
-                else next(f"S{number}" for number in count(1) if f"S{number}" not in names)
-            )
-            self._act_now(actions.CreateServer(0.0, name))
-            return name
+            if server is None:
+                names = (f"S{number}" for number in count(1))
+                server = next(name for name in names if name not in self._world.servers)
+            self._act_now(actions.CreateServer(0.0, server))
+            return server
 
     def change_membership(
         self, voters: Iterable[ServerId], learners: Iterable[ServerId] = ()
@@ -720,19 +718,18 @@ class Cluster(ActionMethods):
                 change now.
         """
         with self._lock:
-            now = self._world.configuration
-            if isinstance(server, str) and server in now.voters:
+            current = self._world.configuration
+            if isinstance(server, str) and server in current.voters:
                 raise ControlError(
-                    f"{server} is already a voter; the voters are {', '.join(now.voters)}"
+                    f"{server} is already a voter; the voters are {', '.join(current.voters)}"
                 )
             # otherwise a refusal would leave a new server behind
-            self._world.leader_for_change(Configuration((*now.voters, "a new server")))
-            name = (
-                server
-                if isinstance(server, str) and server in self._world.servers
-                else self.create_server(server)
-            )
-            self.change_membership({*now.voters, name}, set(now.learners) - {name})
+            self._world.leader_for_change(Configuration((*current.voters, "a new server")))
+            if isinstance(server, str) and server in self._world.servers:
+                name = server
+            else:
+                name = self.create_server(server)
+            self.change_membership({*current.voters, name}, set(current.learners) - {name})
             return name
 
     def remove_server(self, server: ServerId) -> None:
@@ -742,13 +739,13 @@ class Cluster(ActionMethods):
             ControlError: It is not a member, or no leader can start the change now.
         """
         with self._lock:
-            now = self._world.configuration
+            current = self._world.configuration
             self._world.server(server)
-            if server not in now.members:
+            if server not in current.members:
                 raise ControlError(
-                    f"{server} is not a member; the members are {', '.join(now.members)}"
+                    f"{server} is not a member; the members are {', '.join(current.members)}"
                 )
-            self.change_membership(set(now.voters) - {server}, set(now.learners) - {server})
+            self.change_membership(set(current.voters) - {server}, set(current.learners) - {server})
 
     # ---- clients
 
@@ -781,7 +778,8 @@ class Cluster(ActionMethods):
             True
         """
         if command is None:
-            client, command = "C1", client
+            command = client  # the only argument
+            client = "C1"
         if not isinstance(client, str):
             raise client_not_found(client)
         if isinstance(command, str):

@@ -1,8 +1,13 @@
 """Executes a run: simulated time passes, scheduled actions are taken, and checks see what happened.
 
-Several threads may use one run, such as a lab's player and a notebook cell. `lock` is held for
-SLICE steps at a time, so whatever another thread does falls between two events, and the trace has
-the order.
+A step is one call from the clock's queue: a message arrives, a timer expires or a sync ends. Every
+way to let time pass ends in `_advance_time`, and every requested action in `_apply`.
+
+Steps run in batches of at most STEPS_PER_BATCH, inside three context managers:
+
+- `lock`, so that whatever another thread does, such as a lab's player, falls between two steps.
+- `Uninterrupted`, which delays a keyboard interrupt until the current step is complete.
+- `step_guard`, which ends the run if an error leaves a step half done.
 """
 
 import math
@@ -13,7 +18,7 @@ from collections.abc import Set as AbstractSet
 from contextlib import closing, suppress
 from functools import partial
 from heapq import heappop, heappush
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -49,14 +54,15 @@ from raftcore.vocabulary.validation import check_action, check_time
 
 FindServer = Callable[[], ServerId | None]
 
-SLICE = 256
+STEPS_PER_BATCH = 256
 """How many steps run before another thread may act."""
 
 
 RunClock: TypeAlias = Callable[[VirtualClock, float, int], bool]
+"""A function like `VirtualClock.run`."""
 
 
-def one_by_one(run_one: RunClock) -> RunClock:
+def _one_step_per_call(run_one: RunClock) -> RunClock:
     """Call `run_one` once per clock step, so that its timeout applies to each step."""
 
     def run(clock: VirtualClock, until_ms: float, limit: int) -> bool:
@@ -70,15 +76,14 @@ def one_by_one(run_one: RunClock) -> RunClock:
 
 
 def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
-    """The messages for all servers to receive the largest snapshot, and an entry for each action.
+    """Estimate how many messages correct rules may need to bring all servers up to date.
 
-    A faulty rule may fill the logs.
+    Each server may need the largest snapshot, and an entry for each action. The actual logs are not
+    counted, because a faulty rule may have filled them.
     """
     snapshots = [server.node.state.snapshot for server in world.servers.values()]
-    chunks = (
-        max((len(snapshot.data) for snapshot in snapshots if snapshot), default=0)
-        // world.config.snapshot_chunk_bytes
-    )
+    largest_bytes = max((len(snapshot.data) for snapshot in snapshots if snapshot), default=0)
+    chunks = largest_bytes // world.config.snapshot_chunk_bytes
     return len(world.servers) * (chunks + len(actions) + world.workload_commands)
 
 
@@ -107,8 +112,19 @@ class RequestedAction(Struct, gc=False):
         )
 
 
+class _Scheduled(NamedTuple):
+    """A request that needs attention at `due_ms`. Among equal times, the lowest `order` is first.
+
+    In a replay, it is first due at its `requested_ms`. Once requested, it is due at its `at_ms`.
+    """
+
+    due_ms: float
+    order: int
+    request: RequestedAction
+
+
 class Simulation:
-    """One run."""
+    """The engine of a Cluster: its simulated world, its checks, and the actions taken in it."""
 
     def __init__(
         self, scenario: Scenario, rules: Rulebook, trace: Trace | None, checks: CheckLevel
@@ -122,25 +138,29 @@ class Simulation:
         create_world = rules.with_server_limits(
             lambda: SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace)
         )
-        # a server class runs while it starts
+        # custom code already runs while the servers start, and its errors need explaining too
         with StepGuard(VirtualClock(), RuleSupervisor(rules.custom_code()).explain):
             self.world: SimWorld = create_world()
         self.checks.observe(self.world.servers, self.world.disks)
-        self.actions: list[Action] = []
+
+        self.taken_actions: list[Action] = []
+        """The actions that were applied so far, in that order. They form the run's scenario."""
+        self.requested_actions: list[RequestedAction] = []
+        """All actions in the order of request, including scheduled, refused and undone ones."""
+        self._scheduled: list[_Scheduled] = []
+        """A heap of the requests that are still to come."""
+        self._last_order = 0
+
         self._supervisor = RuleSupervisor(
-            self.world.custom_rules, partial(_catch_up_messages, self.world, self.actions)
+            self.world.custom_rules, partial(_catch_up_messages, self.world, self.taken_actions)
         )
         self.step_guard = StepGuard(self.world.clock, self._supervisor.explain)
-        self._run_clock: RunClock = (
-            self.checks.run
-            if rules.server is Server
-            else one_by_one(rules.with_server_limits(self.checks.run))
-        )
+        self._run_clock: RunClock = self.checks.run
+        if rules.server is not Server:
+            self._run_clock = _one_step_per_call(rules.with_server_limits(self.checks.run))
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.lock = RLock()
-        self.requested_actions: list[RequestedAction] = []
-        self.scheduled: list[tuple[float, int, RequestedAction]] = []
-        self._scheduled_count = 0
+
         self.before_change: Callable[[], None] = lambda: None
         """Called whenever the run is asked to act or to advance. `lock` may be held then."""
         self.replayed_failure: Diagnosis | None = None
@@ -168,13 +188,14 @@ class Simulation:
 
     def _run_to(self, until_ms: float) -> None:
         with closing(RunProgress(until_ms)) as progress:
-            while not self._run_slice(until_ms):
+            while not self._run_batch(until_ms):
                 progress.show(self.world.now_ms)
 
-    def _run_slice(self, until_ms: float) -> bool:
+    def _run_batch(self, until_ms: float) -> bool:
+        """Run one batch of steps, and return whether `until_ms` was reached."""
         with self.lock, Uninterrupted(self.world.clock.stop):
             with self.step_guard:
-                done = self._advance_time(until_ms, SLICE)
+                done = self._advance_time(until_ms, STEPS_PER_BATCH)
             if done or self.checks.is_due:
                 self.checks.check()
             return done
@@ -185,22 +206,22 @@ class Simulation:
             self._run_to(self.world.now_ms)
 
     def step(self) -> bool:
-        """Run to the next event, for at most SLICE steps. Return False if nothing is left."""
+        """Run to the next event, for at most one batch. Return False if nothing is left."""
         self.before_change()
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-            return self._step(LONGEST_MS)
+            return self._step_to_event(LONGEST_MS)
 
-    def step_to(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
-        """Step once, or up to SLICE times until an event of these kinds, within `until_ms`."""
-        with Uninterrupted(self.world.clock.stop), self.step_guard:
-            return self._step_until(kinds, until_ms)
+    def _step_to_event_of(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
+        """Run to the next event of these kinds, or of any kind if `kinds` is empty.
 
-    def _step_until(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
+        This may stop earlier, to let other threads act. Returns False if nothing is left to happen
+        by `until_ms`.
+        """
         trace = self._trace
         assert trace is not None  # the view has been read
-        for _ in range(SLICE if kinds else 1):
+        for _ in range(STEPS_PER_BATCH if kinds else 1):
             before = len(trace)
-            if not self._step(min(until_ms, LONGEST_MS)):
+            if not self._step_to_event(min(until_ms, LONGEST_MS)):
                 return False
             if not kinds.isdisjoint(map(type, trace[before:])):
                 break
@@ -221,7 +242,9 @@ class Simulation:
         until_ms = self.world.now_ms + limit_ms
         while not condition(view()):
             with self.lock:
-                if not self.step_to(kinds, until_ms):
+                with Uninterrupted(self.world.clock.stop), self.step_guard:
+                    has_advanced = self._step_to_event_of(kinds, until_ms)
+                if not has_advanced:
                     name = getattr(condition, "__name__", "it")
                     raise self._not_reached(f"the condition ({name}) did not hold", limit_ms)
 
@@ -231,21 +254,22 @@ class Simulation:
         world = self.world
         with self.lock:
             former = world.leader
-            latest = world.servers[former].node.state.current_term if former else 0
+            former_term = world.servers[former].node.state.current_term if former else 0
 
         def new_leader() -> ServerId | None:
-            if self._winner_after(latest) is None:  # much faster than looking for a majority
+            if self._winner_after(former_term) is None:  # much faster than looking for a majority
                 return None
             leader = world.leader
-            is_new = leader and world.servers[leader].node.state.current_term > latest
+            is_new = leader and world.servers[leader].node.state.current_term > former_term
             return leader if is_new else None
 
-        failure = (
-            f"{former} was the leader already (read cluster.leader to get it), and no election "
-            "replaced it"
-            if former
-            else "no election gave a leader that a majority follows"
-        )
+        if former:
+            failure = (
+                f"{former} was the leader already (read cluster.leader to get it), and no election "
+                "replaced it"
+            )
+        else:
+            failure = "no election gave a leader that a majority follows"
         return self._run_until_found(new_leader, failure, limit_ms)
 
     def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
@@ -256,17 +280,21 @@ class Simulation:
         self.before_change()
         limit_ms = check_time("wait for", limit_ms)
         states = [server.node.state for server in self.world.servers.values()]
-        latest = max((state.current_term for state in states if state.role is LEADER), default=0)
-        winner = partial(self._winner_after, latest)
+        former_term = max(
+            (state.current_term for state in states if state.role is LEADER), default=0
+        )
+        winner = partial(self._winner_after, former_term)
         return self._run_until_found(winner, "nobody won an election", limit_ms)
 
     def _winner_after(self, term: Term) -> ServerId | None:
+        """A server that has become the leader of a later term, even if nobody follows it yet."""
         for name, server in self.world.servers.items():
             if server.node.state.role is LEADER and server.node.state.current_term > term:
                 return name
         return None
 
     def _run_until_found(self, find: FindServer, failure: str, limit_ms: float) -> ServerId:
+        """Run until `find` returns a server. Raises ConditionNotReached with the text `failure`."""
         until_ms = self.world.now_ms + limit_ms
         found = None
         while found is None:
@@ -277,8 +305,8 @@ class Simulation:
         return found
 
     def _step_until_found(self, find: FindServer, until_ms: float) -> ServerId | None:
-        """Run for up to SLICE steps, until `find` returns a server."""
-        for _ in range(SLICE):
+        """Run at most one batch, until `find` returns a server."""
+        for _ in range(STEPS_PER_BATCH):
             next_ms = self._next_ms
             if next_ms > until_ms:
                 break
@@ -294,35 +322,38 @@ class Simulation:
             "or pass a longer limit_ms"
         )
 
-    def finish(self, operation: SubmittedCommand) -> Completed:
+    def finish(self, submitted: SubmittedCommand) -> Completed:
         """Let time pass until the client knows the outcome, or has request up.
 
         Raises ControlError if the run ends first.
         """
-        while operation.answer is None:
+        while submitted.answer is None:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                self._await_answer(operation)
-        return operation.answer
+                self._await_answer(submitted)
+        return submitted.answer
 
-    def _await_answer(self, operation: SubmittedCommand) -> None:
-        """Run for up to SLICE steps.
+    def _await_answer(self, submitted: SubmittedCommand) -> None:
+        """Run at most one batch, until the command has an answer.
 
         Another thread may have let time pass already, and nothing may be left to happen.
         """
-        for _ in range(SLICE):
-            if operation.answer is not None:
+        for _ in range(STEPS_PER_BATCH):
+            if submitted.answer is not None:
                 return
             next_ms = self._next_ms
             if next_ms == math.inf:
                 raise ControlError(
                     f"the run has reached its time limit, {LONGEST_MS:g} ms, and "
-                    f"{operation.command} has no answer yet"
+                    f"{submitted.command} has no answer yet"
                 )
             self._advance_time(next_ms, 1)
 
-    def _step(self, until_ms: float) -> bool:
+    def _step_to_event(self, until_ms: float) -> bool:
+        """Step until the trace grows. Return False if nothing is left to happen by `until_ms`."""
         before = len(self._trace) if self._trace is not None else 0
-        for _ in range(SLICE):  # the timers of a node may run out forever without any event
+        for _ in range(
+            STEPS_PER_BATCH
+        ):  # the timers of a node may run out forever without any event
             next_ms = self._next_ms
             if next_ms > until_ms:
                 return False
@@ -335,8 +366,8 @@ class Simulation:
     def _next_ms(self) -> float:
         """The time of the next call or action, or infinity if none is due before the time limit."""
         next_ms = self.world.clock.next_ms
-        if self.scheduled:
-            next_ms = min(next_ms, self.scheduled[0][0])
+        if self._scheduled:
+            next_ms = min(next_ms, self._scheduled[0].due_ms)
         return next_ms if next_ms <= LONGEST_MS else math.inf
 
     def _advance_time(self, until_ms: float, limit: int) -> bool:
@@ -346,22 +377,27 @@ class Simulation:
         """
         clock = self.world.clock
         while True:
-            action_ms = self.scheduled[0][0] if self.scheduled else math.inf
-            if not self._run_clock(clock, min(until_ms, action_ms), limit):
-                actions = len(self.actions) + self.world.workload_commands
-                causes = actions + len(self.world.servers) ** 2
+            action_ms = self._scheduled[0].due_ms if self._scheduled else math.inf
+            stop_ms = min(until_ms, action_ms)
+            if not self._run_clock(clock, stop_ms, limit):
+                # the steps are used up, perhaps because custom rules send messages without end
+                actions = len(self.taken_actions) + self.world.workload_commands
+                links = len(self.world.servers) ** 2
                 pending = len(clock.queue)
                 heartbeat_ms = self.world.config.heartbeat_ms
-                self._supervisor.check_runaway(clock.now_ms, pending, limit, causes, heartbeat_ms)
+                self._supervisor.check_runaway(
+                    clock.now_ms, pending, limit, actions + links, heartbeat_ms
+                )
                 return False
-            clock.now_ms = max(clock.now_ms, min(until_ms, action_ms))
+            clock.now_ms = max(clock.now_ms, stop_ms)
             if action_ms > until_ms:
                 return True
-            _, order, request = heappop(self.scheduled)
-            if action_ms > request.requested_ms:
-                self._apply(request)
-            else:
-                self._give(request, order)
+            due = heappop(self._scheduled)
+            was_requested_earlier = due.request.requested_ms < action_ms
+            if was_requested_earlier:
+                self._apply(due.request)
+            else:  # a replay has reached the time of the request
+                self._request(due.request, due.order)
 
     # ---- actions
 
@@ -373,14 +409,16 @@ class Simulation:
             if request.requested_ms <= at_ms
         ]
 
-    def repeat(self, request: Iterable[RequestedAction]) -> None:
+    def repeat(self, requests: Iterable[RequestedAction]) -> None:
         """Replay another run's actions, each requested at its original time."""
-        for one in request:
-            self.world.check_names(one.action)
-            # before the first message, so that the ids are the same
-            self.world.network.has_ids |= isinstance(one.action, MessageAction)
-            heappush(self.scheduled, (one.requested_ms, self._next_order(), replace(one)))
-        if self.scheduled and self.scheduled[0][0] <= self.world.now_ms:
+        for request in requests:
+            self.world.check_names(request.action)
+            if isinstance(request.action, MessageAction):
+                # number the messages from the first one on, so that the ids are the same
+                self.world.network.has_ids = True
+            copy = replace(request)  # this run may mark it as refused
+            heappush(self._scheduled, _Scheduled(copy.requested_ms, self._next_order(), copy))
+        if self._scheduled and self._scheduled[0].due_ms <= self.world.now_ms:
             self._run_to(self.world.now_ms)
 
     def act(self, action: Action) -> SubmittedCommand | None:
@@ -401,7 +439,7 @@ class Simulation:
             if action.at_ms > world.now_ms:
                 # otherwise a fork could take an action that this run never scheduled
                 with Uninterrupted():
-                    return self._give(RequestedAction(world.now_ms, action), self._next_order())
+                    return self._request(RequestedAction(world.now_ms, action), self._next_order())
             return self._take(action)
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
@@ -429,39 +467,37 @@ class Simulation:
             )
 
     def _take(self, action: Action) -> SubmittedCommand | None:
-        with Uninterrupted(), self.step_guard:
-            return self._act_after_due_events(action)
-
-    def _act_after_due_events(self, action: Action) -> SubmittedCommand | None:
         """Take an action after every event of this instant, as when the run is repeated."""
         now_ms = action.at_ms
-        while self._next_ms <= now_ms and not self._advance_time(now_ms, SLICE):
-            pass
-        request = RequestedAction(now_ms, action)
-        self.requested_actions.append(request)
-        return self._apply(request)
+        with Uninterrupted(), self.step_guard:
+            while self._next_ms <= now_ms:
+                self._advance_time(now_ms, STEPS_PER_BATCH)
+            request = RequestedAction(now_ms, action)
+            self.requested_actions.append(request)
+            return self._apply(request)
 
     def _next_order(self) -> int:
-        self._scheduled_count += 1
-        return self._scheduled_count
+        self._last_order += 1
+        return self._last_order
 
-    def _give(self, request: RequestedAction, order: int) -> SubmittedCommand | None:
+    def _request(self, request: RequestedAction, order: int) -> SubmittedCommand | None:
+        """Record a request, and then apply its action or schedule it for its time."""
         self.requested_actions.append(request)
         if request.is_void:
             return None
         if request.action.at_ms > self.world.now_ms:
-            heappush(self.scheduled, (request.action.at_ms, order, request))
+            heappush(self._scheduled, _Scheduled(request.action.at_ms, order, request))
             return None
         return self._apply(request)
 
     def _apply(self, request: RequestedAction) -> SubmittedCommand | None:
         """Apply an action. It counts as taken unless it is refused, even if a rule then fails."""
-        self.actions.append(request.action)
+        self.taken_actions.append(request.action)
         try:
             return self._apply_action(self.world, request.action)
         except RaftLabError as error:
             if is_refusal(error):
-                self.actions.pop()
+                self.taken_actions.pop()
                 request.was_refused = True
             raise
         finally:

@@ -1,4 +1,7 @@
-"""The methods of Cluster that each take exactly one action immediately."""
+"""The methods of Cluster that each take exactly one action immediately.
+
+Each action is created with the time 0.0, which `_act_now` replaces with the current time.
+"""
 
 import warnings
 from abc import ABC, abstractmethod
@@ -14,8 +17,9 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.keywords import checks_keywords, without_none
 from raftcore.vocabulary.validation import check_action
 
-WORKLOAD, NEMESIS = actions.StartWorkload(0.0), actions.StartNemesis(0.0)
-"""The default settings."""
+# These hold the default settings.
+WORKLOAD = actions.StartWorkload(0.0)
+NEMESIS = actions.StartNemesis(0.0)
 
 
 class ActionMethods(ABC):

@@ -44,7 +44,7 @@ from raftcore.vocabulary.validation import changed_config, given_fields
 Handler = Callable[[SimWorld, Any], SubmittedCommand | None]
 
 HANDLERS: dict[type, Handler] = {**MESSAGE_HANDLERS}
-"""By type of action."""
+"""The function that applies each type of action."""
 
 
 def applies(kind: type) -> Callable[[Handler], Handler]:
@@ -176,17 +176,18 @@ def apply_partition(world: SimWorld, action: act.Partition) -> None:
         world.check_address(name)
     for name in filter(is_client_name, itertools.chain(*action.groups)):
         world.client(name)
-    group_of = dict.fromkeys(world.server_ids, -1) | {
-        name: number for number, group in enumerate(action.groups) for name in group
-    }
+    group_of = dict.fromkeys(world.server_ids, -1)  # the omitted servers form one more group
+    for number, group in enumerate(action.groups):
+        for name in group:
+            group_of[name] = number
     world.emit_action(action)
+    # a client's links change only if it is named now, or if an earlier action changed them
     named_before = {name for ends in world.network.changed_links() for name in ends}
     clients = sorted(world.clients.keys() & (group_of.keys() | named_before))
     for source, target in _links(world.server_ids, clients):
-        together = (
-            source not in group_of or target not in group_of or group_of[source] == group_of[target]
-        )
-        _connect_or_cut(world, source, target, together)
+        has_omitted_client = source not in group_of or target not in group_of
+        up = has_omitted_client or group_of[source] == group_of[target]
+        _connect_or_cut(world, source, target, up)
 
 
 @applies(act.Isolate)
@@ -208,20 +209,22 @@ def apply_heal(world: SimWorld, action: act.Heal) -> None:
 @applies(act.SetConfig)
 def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
     config = changed_config(world.config, action)
-    if replace(config, delay_ms=world.config.delay_ms, loss=world.config.loss) != world.config:
+    with_old_network = replace(config, delay_ms=world.config.delay_ms, loss=world.config.loss)
+    changes_timeouts = with_old_network != world.config
+    if changes_timeouts:
         world.require_built_in("change its timeouts while it runs")
     world.emit_action(action)
     if world.emit:
         world.emit(ConfigChanged(world.now_ms, config))
     world.set_config(config)
     changes = given_fields(action, ("delay_ms", "loss"))
-    for source, target in (
-        world.network.set_healthy(config.healthy_link, **changes) if changes else ()
-    ):
-        if world.emit:
-            world.emit(
-                LinkChanged(world.now_ms, source, target, world.network.link(source, target))
-            )
+    if not changes:
+        return
+    unhealthy = world.network.set_healthy(config.healthy_link, **changes)
+    if world.emit:
+        for source, target in unhealthy:
+            link = world.network.link(source, target)
+            world.emit(LinkChanged(world.now_ms, source, target, link))
 
 
 # ---- clients and rules
@@ -390,7 +393,8 @@ def _connect_or_cut(world: SimWorld, source: Address, target: Address, up: bool)
 
 
 def _set_link(world: SimWorld, source: Address, target: Address, link: Link) -> None:
-    if world.network.set_link(source, target, link) and world.emit:
+    has_changed = world.network.set_link(source, target, link)
+    if has_changed and world.emit:
         world.emit(LinkChanged(world.now_ms, source, target, link))
 
 
@@ -398,10 +402,7 @@ def _links(
     servers: Sequence[ServerId], clients: Sequence[ClientId] = ()
 ) -> Iterator[tuple[Address, Address]]:
     """Both directions of each link. There are none between clients."""
-    yield from (
-        (source, target)
-        for source in servers
-        for target in (*servers, *clients)
-        if source != target
-    )
-    yield from ((source, target) for source in clients for target in servers)
+    for source, target in itertools.product(servers, (*servers, *clients)):
+        if source != target:
+            yield source, target
+    yield from itertools.product(clients, servers)

@@ -69,11 +69,10 @@ def _what_happened(world: SimWorld, message: int) -> str:
         return f"there is no message {message} yet"
     for event in reversed(world.trace or ()):
         if isinstance(event, MessageDelivered | MessageDropped) and event.id == message:
-            how = (
-                "was delivered"
-                if isinstance(event, MessageDelivered)
-                else f"was dropped ({event.reason.value})"
-            )
+            if isinstance(event, MessageDelivered):
+                how = "was delivered"
+            else:
+                how = f"was dropped ({event.reason.value})"
             return (
                 f"message {message} from {event.source} to {event.target} {how} at "
                 f"{event.at_ms:,.0f} ms"

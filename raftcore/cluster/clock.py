@@ -25,8 +25,10 @@ class VirtualClock:
     def __init__(self) -> None:
         self.now_ms = 0.0
         self.queue: list[Planned] = [NEVER]
+        """A heap of the calls to come. The transport also pushes to it directly, for speed."""
         self._is_stopped = False
-        self.planned = 0  # calls so far; it orders those at the same time
+        self.planned = 0
+        """The number of calls scheduled so far. Calls for the same time are made in this order."""
 
     def call_at(self, at_ms: float, act: Callable[[T], None], subject: T) -> None:
         """Schedule `act(subject)` at `at_ms`, which is not before now."""

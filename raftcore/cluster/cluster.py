@@ -392,7 +392,7 @@ class Cluster(ActionMethods):
             ControlError: The cluster was created with `checks=False` or `trace=False`.
         """
         with self._lock:
-            return tuple(self.simulation.checks.watch().violations)
+            return tuple(self.simulation.checks.update_monitor().violations)
 
     @property
     def rule_difference(self) -> Violation | None:
@@ -410,7 +410,7 @@ class Cluster(ActionMethods):
             ControlError: The cluster was created with `checks=False` or `trace=False`.
         """
         with self._lock:
-            return dict(self.simulation.checks.watch().coverage.first_seen)
+            return dict(self.simulation.checks.update_monitor().coverage.first_seen)
 
     @property
     def leader(self) -> ServerId | None:

@@ -1,6 +1,6 @@
 """Checks a cluster: its events in batches, and its servers' state after each step."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Literal, TypeAlias
 
 from raftcore.checks.monitor import Monitor
@@ -13,6 +13,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_bool
 from raftcore.vocabulary.scenario import Scenario
@@ -28,17 +29,13 @@ Large batches are faster than frequent small ones.
 
 
 def new_trace(is_wanted: bool, scenario: Scenario) -> Trace | None:
+    """An empty trace for this scenario, or None if none is wanted. Raises ConfigError."""
     if as_bool(is_wanted) is None:
         raise ConfigError(f"trace={short_repr(is_wanted)} must be True or False")
-    return (
-        Trace(
-            [f"S{number}" for number in range(1, scenario.size + 1)],
-            config=scenario.config,
-            has_fates=scenario.has_fates,
-        )
-        if is_wanted
-        else None
-    )
+    if not is_wanted:
+        return None
+    server_ids = [f"S{number}" for number in range(1, scenario.size + 1)]
+    return Trace(server_ids, config=scenario.config, has_fates=scenario.has_fates)
 
 
 class ClusterChecks:
@@ -54,25 +51,21 @@ class ClusterChecks:
             )
         self._config = config
         self._trace = trace
-        self._watch = Monitor(trace.server_ids, config) if trace is not None and checks else None
-        # those that the monitor does not find itself, in the order of their evidence
+        self._monitor = Monitor(trace.server_ids, config) if trace is not None and checks else None
         self._reported: list[Violation] = []
-        self._merged = 0  # how many of them the monitor has
-        self.comparison = (
-            RuleComparison(reference, trace, self._reported.append) if reference else None
-        )
-        self.state_invariants = (
-            StateMonitor(trace.server_ids, config, trace)
-            if trace is not None and checks == "full"
-            else None
-        )
-        self.emit = (
-            self.state_invariants.emit
-            if self.state_invariants
-            else trace.emit
-            if trace is not None
-            else None
-        )
+        """What `comparison` and `state_invariants` have found, in the order of the evidence."""
+        self._merged = 0
+        """How many of `_reported` have been passed to the monitor."""
+        self.comparison: RuleComparison | None = None
+        if reference:
+            self.comparison = RuleComparison(reference, trace, self._reported.append)
+        self.state_invariants: StateMonitor | None = None
+        self.emit: Callable[[Event], None] | None = None
+        if trace is not None and checks == "full":
+            self.state_invariants = StateMonitor(trace.server_ids, config, trace)
+            self.emit = self.state_invariants.emit
+        elif trace is not None:
+            self.emit = trace.emit
 
     def observe(
         self, servers: Mapping[ServerId, CheckedServer], disks: Mapping[ServerId, CheckedDisk]
@@ -88,40 +81,41 @@ class ClusterChecks:
 
     @property
     def is_enabled(self) -> bool:
-        return self._watch is not None
+        return self._monitor is not None
 
     @property
     def is_due(self) -> bool:
         """Whether enough events wait for a batch."""
         return (
-            self._watch is not None
+            self._monitor is not None
             and self._trace is not None
-            and len(self._trace) - self._watch.position >= CHECK_BATCH
+            and len(self._trace) - self._monitor.position >= CHECK_BATCH
         )
 
-    def watch(self) -> Monitor:
-        """The monitor after it has seen every event. Raises ControlError if nothing is checked."""
+    def update_monitor(self) -> Monitor:
+        """Check all new events and return the monitor. Raises ControlError if there is none."""
         self.check()
-        if self._watch is None:
+        if self._monitor is None:
             raise ControlError(
                 "this cluster has no checks; create it without checks=False and trace=False to "
                 "see its violations"
             )
-        return self._watch
+        return self._monitor
 
     def check(self) -> None:
         """Pass new events to the monitor, merging in the violations reported from elsewhere."""
-        if self._watch is None or self._trace is None:
+        if self._monitor is None or self._trace is None:
             return
         try:
             for violation in self._reported[self._merged :]:
-                self._watch.absorb(self._trace[self._watch.position : violation.evidence[-1] + 1])
-                self._watch.add_violation(violation)
+                evidence_end = violation.evidence[-1] + 1
+                self._monitor.absorb(self._trace[self._monitor.position : evidence_end])
+                self._monitor.add_violation(violation)
                 self._merged += 1
-            self._watch.absorb(self._trace[self._watch.position :])
+            self._monitor.absorb(self._trace[self._monitor.position :])
         except BaseException:
             # it has processed half an event, so a new one must start from the beginning
-            self._watch = Monitor(self._trace.server_ids, self._config)
+            self._monitor = Monitor(self._trace.server_ids, self._config)
             self._merged = 0
             raise
 

@@ -1,5 +1,6 @@
-"""Writes a run as Python for a notebook cell or a test file: each action as one line, then
-assertions about its outcome.
+"""Writes a run as Python for a notebook cell or a test file.
+
+Each action becomes one line. A test ends with assertions about the run's outcome.
 
 The run may come from a file that somebody else wrote. So its values are written as literals (repr),
 as names that Python's grammar accepts (CustomRule), or in comments of printable characters; rules
@@ -39,18 +40,20 @@ def as_code(
 ) -> str:
     """Lines of Python that repeat the run up to now.
 
-    trusted: import the run's rules even if they come from other packages. state_invariants,
-    reference: as the run had them. refused: the errors that actions may raise, by position.
+    Args:
+        scenario: The run's settings and actions.
+        now_ms: The time at which the code stops.
+        trusted: Whether to import the run's rules even if they come from other packages.
+        state_invariants: Whether the run had `checks="full"`.
+        reference: The rules with which the run compared its custom ones.
+        refused: The errors that actions may raise, by position in the scenario.
     """
     names = RuleNames(trusted, reference)
-    lines = [
-        *(["from contextlib import suppress"] if refused else []),
-        *import_lines(
-            scenario, ["Cluster", *{error.__name__ for error in refused.values()}], names
-        ),
-        "",
-        *_run(scenario, now_ms, names, state_invariants, refused),
-    ]
+    errors = {error.__name__ for error in refused.values()}
+    lines = ["from contextlib import suppress"] if refused else []
+    lines += import_lines(scenario, ["Cluster", *errors], names)
+    lines.append("")
+    lines += _run_lines(scenario, now_ms, names, state_invariants, refused)
     return "\n".join(lines) + "\n"
 
 
@@ -70,7 +73,7 @@ def as_test(
         "",
         f"def test_{_outcome(view)}_at_{now_ms:.0f}_ms() -> None:",
     ]
-    body = [*_run(scenario, now_ms, names, state_invariants), "", *_facts(view)]
+    body = [*_run_lines(scenario, now_ms, names, state_invariants), "", *_assertions(view)]
     return "\n".join([*head, *(INDENT + line if line else "" for line in body)]) + "\n"
 
 
@@ -79,7 +82,7 @@ def as_test(
 
 def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) -> Iterator[str]:
     """The imports for these raftcore names and for the scenario's Config and rules."""
-    changed = _changes(scenario)
+    changed = _changed_settings(scenario)
     swaps = [action for action in scenario.actions if isinstance(action, act.SwapRules)]
     custom = [
         *scenario.rules,
@@ -104,7 +107,7 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     yield from dict.fromkeys(map(rule_names.definition, custom))
 
 
-def _run(
+def _run_lines(
     scenario: Scenario,
     now_ms: float,
     rule_names: RuleNames,
@@ -118,9 +121,12 @@ def _run(
         if action.at_ms > clock_ms:
             clock_ms = action.at_ms
             yield f"cluster.run_to({clock_ms!r})"
+        call = f"cluster.{_call(action, rule_names)}"
         if place in refused:
             yield f"with suppress({refused[place].__name__}):  # not possible with correct rules"
-        yield f"{INDENT * (place in refused)}cluster.{_call(action, rule_names)}"
+            yield INDENT + call
+        else:
+            yield call
     # without delays, much may follow the last action at the same time
     if now_ms > clock_ms or scenario.actions:
         yield f"cluster.run_to({now_ms!r})"
@@ -130,7 +136,7 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
     """The arguments of Cluster: size, seed, and what differs from the defaults."""
     yield f"size={scenario.size}"
     yield f"seed={scenario.seed}"
-    changed = _changes(scenario)
+    changed = _changed_settings(scenario)
     if changed:
         yield f"config=Config({_keywords(changed)})"
     if scenario.logs:
@@ -144,7 +150,7 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
         yield f"node={node}"
 
 
-def _changes(scenario: Scenario) -> dict[str, object]:
+def _changed_settings(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
     usual = asdict(Config())
     settings = asdict(scenario.config)
@@ -167,15 +173,14 @@ def _call(action: Action, rule_names: RuleNames) -> str:
     if isinstance(action, act.Partition):
         return f"{method}({', '.join(map(repr, action.groups))})"
     arguments = []
-    for field in fields(type(action))[1:]:
+    for field in fields(type(action))[1:]:  # the first one is at_ms
         value = getattr(action, field.name)
         # without it, start_workload would choose the number itself
         is_needed = isinstance(action, act.StartWorkload) and field.name == "clients"
-        if is_needed or field.default is NODEFAULT or value != field.default:
-            arguments.append(
-                f"{field.name}=" * (field.default is not NODEFAULT)
-                + _argument(field.name, value, rule_names)
-            )
+        if field.default is NODEFAULT:
+            arguments.append(_argument(field.name, value, rule_names))
+        elif is_needed or value != field.default:
+            arguments.append(f"{field.name}={_argument(field.name, value, rule_names)}")
     return f"{method}({', '.join(arguments)})"
 
 
@@ -196,29 +201,28 @@ LONGEST_STORE = 200
 
 def _outcome(view: ClusterView) -> str:
     """The run's outcome, as a part of a function's name."""
-    return (
-        f"{view.leader.lower()}_leads_term_{view.servers[view.leader].current_term}"
-        if view.leader
-        else "no_server_leads"
-    )
+    if not view.leader:
+        return "no_server_leads"
+    return f"{view.leader.lower()}_leads_term_{view.servers[view.leader].current_term}"
 
 
-def _facts(view: ClusterView) -> Iterator[str]:
+def _assertions(view: ClusterView) -> Iterator[str]:
     yield "view = cluster.view"
-    yield f"assert view.leader {f'== {view.leader!r}' if view.leader else 'is None'}"
+    if view.leader:
+        yield f"assert view.leader == {view.leader!r}"
+        best_informed = view.servers[view.leader]
+    else:
+        yield "assert view.leader is None"
+        best_informed = max(view.servers.values(), key=lambda server: server.commit_index)
     # some servers only believe that they lead
     if [server.id for server in view.leaders] not in ([], [view.leader]):
         believed = {server.id: server.current_term for server in view.leaders}
         yield f"assert {{server.id: server.current_term for server in view.leaders}} == {believed}"
-    yield from _facts_of_log(
-        view.servers[view.leader]
-        if view.leader
-        else max(view.servers.values(), key=lambda server: server.commit_index)
-    )
-    yield from _facts_of_clients(view)
+    yield from _log_assertions(best_informed)
+    yield from _client_assertions(view)
 
 
-def _facts_of_log(server: ServerView) -> Iterator[str]:
+def _log_assertions(server: ServerView) -> Iterator[str]:
     """What is committed.
 
     The last entry's index and term determine all entries before it (Log Matching, §5.3).
@@ -235,15 +239,13 @@ def _facts_of_log(server: ServerView) -> Iterator[str]:
         f"{server.log.term_at(server.commit_index)}"
     )
     store = repr(dict(sorted(server.kv_store.items())))
-    is_short = len(store) <= LONGEST_STORE
-    yield (
-        f"assert dict({name}.kv_store) == {store}"
-        if is_short
-        else f"assert len({name}.kv_store) == {len(server.kv_store)}"
-    )
+    if len(store) <= LONGEST_STORE:
+        yield f"assert dict({name}.kv_store) == {store}"
+    else:
+        yield f"assert len({name}.kv_store) == {len(server.kv_store)}"
 
 
-def _facts_of_clients(view: ClusterView) -> Iterator[str]:
+def _client_assertions(view: ClusterView) -> Iterator[str]:
     """The latest answers, and which clients are still waiting.
 
     `ok` is None where a client has given up.

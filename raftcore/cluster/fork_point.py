@@ -16,9 +16,7 @@ class ForkPoint(NamedTuple):
     given: int
 
     def has_same_past(self, fork: Trace) -> bool:
-        """Whether a fork has the events of its origin before `at_ms`; what nodes print may
-        differ.
-        """
+        """Whether a fork has its origin's events before `at_ms`, apart from what nodes print."""
         origin = self.cluster.trace
         past = origin[: origin.position_before(self.at_ms)]
         if fork[: len(past)] == past:

@@ -1,9 +1,10 @@
-"""A run as the fragment of an address: JSON, compressed by zlib, in base64url.
+"""Encodes a run in the fragment of a URL: as JSON, compressed by zlib, in base64url.
 
 "-" and "_" are percent-encoded, since mail programs and Markdown take them for punctuation.
 zlib's checksum detects damage. A link has no version number: it is from another version if it is
 intact, and this lab does not understand it or computes another trace from it.
-So a link omits the settings that equal those of `PRODUCTION`, as it did in 0.2.0.
+A link omits the settings that equal those of `PRODUCTION`, the default in 0.2.0, so that links of
+that version keep their meaning.
 """
 
 import re
@@ -23,7 +24,7 @@ from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.actions import SwapRules
+from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
@@ -32,10 +33,10 @@ from raftcore.vocabulary.scenario import Scenario, based_on_production, check_sc
 from raftcore.vocabulary.validation import check_time
 
 LARGEST_LINK = 1 << 20
-"""Bytes of JSON, which is about 10,000 actions."""
+"""The maximum size of a link's JSON in bytes, which is about 10,000 actions."""
 
 LONGEST_CAPTION = 500
-"""Characters."""
+"""The maximum length of a caption, in characters."""
 
 DAMAGED = "this link is damaged or incomplete; copy all of it again"
 OTHER_VERSION = "this link is from another version of the lab"
@@ -73,25 +74,17 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
         cls,
         run: Run,
         at_ms: float,
-        given: Iterable[RequestedAction],
+        requests: Iterable[RequestedAction],
         rules: Rules,
         full_checks: bool,
     ) -> "RunLink":
         """Create a link, given the initial `rules`. Raises ControlError if it can't be shared."""
         past = run.scenario.until(at_ms)
-        edited = next(
-            filter(None, (EditedRule.of(getattr(rules, rule)) for rule in rules.custom)), None
-        )
-        named = tuple(
-            rule for rule in past.rules if not edited or rule.server or rule.rule != edited.rule
-        )
-        later = (
-            requested_action.action
-            for requested_action in given
-            if requested_action.requested_ms <= at_ms < requested_action.action.at_ms
-            and not requested_action.is_undone
-        )
-        actions = (*past.actions, *sorted(later, key=lambda action: action.at_ms))
+        edited = _first_edited_rule(rules)
+        named = past.rules
+        if edited:  # the link carries its source instead of its name
+            named = tuple(rule for rule in named if rule.server or rule.rule != edited.rule)
+        actions = (*past.actions, *_scheduled_actions(requests, at_ms))
         swapped = (
             name for action in actions if isinstance(action, SwapRules) for name in action.rules
         )
@@ -134,8 +127,9 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
                 f"{short_repr(url)} is not a link to a run; give the whole address, including the "
                 "part after #"
             )
-        # a mail may have broken it into lines
-        text = _decompress(unquote(re.sub(r"\s|%20", "", url.partition("#")[2])))
+        _, _, fragment = url.partition("#")
+        fragment = re.sub(r"\s|%20", "", fragment)  # a mail may have broken it into lines
+        text = _decompress(unquote(fragment))
         try:
             link = msgspec.json.decode(text, type=cls)
             check_time("open a link at", link.at_ms)
@@ -165,6 +159,23 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
 def trace_digest(trace: Trace, at_ms: float) -> str:
     """A short hash of the events up to this moment."""
     return sha256(trace.to_bytes(trace.position_at(at_ms))).hexdigest()[:12]
+
+
+def _first_edited_rule(rules: Rules) -> EditedRule | None:
+    for name in rules.custom:
+        if edited := EditedRule.of(getattr(rules, name)):
+            return edited
+    return None
+
+
+def _scheduled_actions(requests: Iterable[RequestedAction], at_ms: float) -> list[Action]:
+    """The actions that were requested by `at_ms` for a later time, earliest first."""
+    scheduled = [
+        request.action
+        for request in requests
+        if request.requested_ms <= at_ms < request.action.at_ms and not request.is_undone
+    ]
+    return sorted(scheduled, key=lambda action: action.at_ms)
 
 
 def _decompress(fragment: str) -> bytes:

@@ -3,6 +3,10 @@
 Each direction of each link has its own state and its own random streams. Delays and each kind of
 fault have separate streams, so removing a fault does not change the random numbers of the rest of
 the run.
+
+A message in flight is a call in the clock's queue, whose argument is its MessageSent event (a
+`flight` below). If messages need no ids and the link has no faults, the argument is just the
+message, which is faster.
 """
 
 from collections import deque
@@ -84,6 +88,7 @@ class _DirectedLink:
     def __init__(self, net: "LoopbackTransport", source: Address, target: Address) -> None:
         self.net = net
         self.receive: Receive | None
+        """Passes a message to the target; None while the target is down."""
         if target not in net.receivers:
             raise LookupError(f"a message is addressed to {target}, which does not exist")
         self.receive, self.inbox = net.receivers[target]
@@ -91,6 +96,7 @@ class _DirectedLink:
         self.draw_delay = net.distributed(Random(f"{self.name} delay").random)
         self.streams: dict[str, Random] = {}
         self.last_arrival_ms = 0.0
+        """No new message arrives before this time, so that the link delivers in order."""
         self.sent = 0
         self.link = net.healthy
         self.deliver_untraced: Receive = self._deliver_untraced  # bound once, not for each message
@@ -110,23 +116,22 @@ class _DirectedLink:
         self.shortest_ms = link.delay_ms[0]
         self.spread_ms = link.delay_ms[1] - link.delay_ms[0]
 
-    def extra_delay_ms(self, fault: str) -> float:
-        """The extra delay of a message that this fault affects."""
-        return self.shortest_ms + self.spread_ms * self.net.distributed(self.stream(fault).random)()
+    def draw_extra_delay_ms(self, fault: str) -> float:
+        """Draw the extra delay of a message that this fault affects."""
+        draw = self.net.distributed(self.stream(fault).random)
+        return self.shortest_ms + self.spread_ms * draw()
 
-    def lateness_ms(self, message: Message) -> float:
-        """The extra delay of a reordered message or a late reply."""
-        late_ms = (
-            self.extra_delay_ms("reordering")
-            if self.draws_fault("reordering", self.link.reordering)
-            else 0.0
-        )
+    def draw_lateness_ms(self, message: Message) -> float:
+        """Draw the extra delay of a reordered message or a late reply."""
+        late_ms = 0.0
+        if self.draw_fault("reordering", self.link.reordering):
+            late_ms = self.draw_extra_delay_ms("reordering")
         if self.net.late_replies_ms and _is_reply(message):
             late_ms += quantile_at(self.net.late_replies_ms, self.stream("late replies").random())
         return late_ms
 
-    def draws_fault(self, fault: str, probability: float) -> bool:
-        """Whether this fault affects the next message."""
+    def draw_fault(self, fault: str, probability: float) -> bool:
+        """Decide at random whether this fault affects the next message."""
         return probability > 0.0 and self.stream(fault).random() < probability
 
     def stream(self, fault: str) -> Random:
@@ -136,9 +141,7 @@ class _DirectedLink:
         return self.streams[fault]
 
     def arrive(self, flight: MessageSent) -> None:
-        """Deliver a message, or drop it if the link is cut, the server is down or its inbox is
-        full.
-        """
+        """Deliver a message, or drop it if it can't be received now."""
         net = self.net
         receive = self.receive
         if not self.link.up:
@@ -210,8 +213,9 @@ class LoopbackTransport:
         """Register an address's receiver. Messages are dropped if it is None or `inbox` is full."""
         is_new = address not in self.receivers
         self.receivers[address] = receive, inbox
-        # otherwise each of many clients would look at all others
-        for directions in () if is_new else self._directions.values():
+        if is_new:  # no link leads to it yet, and with many clients the search is slow
+            return
+        for directions in self._directions.values():
             if address in directions:
                 directions[address].receive = receive
                 directions[address].inbox = inbox
@@ -230,13 +234,12 @@ class LoopbackTransport:
 
     def sent_between(self, addresses: Collection[Address]) -> int:
         """Count the messages between these addresses, excluding duplicates."""
-        directions = [self._directions.get(source, {}) for source in addresses]
-        return sum(
-            direction.sent
-            for to in directions
-            for target, direction in to.items()
-            if target in addresses
-        )
+        total = 0
+        for source in addresses:
+            for target, direction in self._directions.get(source, {}).items():
+                if target in addresses:
+                    total += direction.sent
+        return total
 
     def set_link(self, source: Address, target: Address, link: Link) -> bool:
         """Change one direction. Returns whether that made a difference."""
@@ -247,16 +250,15 @@ class LoopbackTransport:
 
     def changed_links(self) -> list[tuple[Address, Address]]:
         """The unhealthy directions, sorted so that the order of first use can't affect a run."""
-        everywhere = self._directions.items()
-        return sorted(
-            (source, target)
-            for source, to in everywhere
-            for target, direction in to.items()
-            if direction.link != self.healthy
-        )
+        changed = []
+        for source, directions in self._directions.items():
+            for target, direction in directions.items():
+                if direction.link != self.healthy:
+                    changed.append((source, target))
+        return sorted(changed)
 
     def set_healthy(self, healthy: Link, **changes: Any) -> list[tuple[Address, Address]]:
-        """Redefine a healthy link, apply `changes` to the unhealthy ones, and return those."""
+        """Redefine a healthy link, apply `changes` to all links, and list the unhealthy ones."""
         others = self.changed_links()
         self.healthy = healthy
         for directions in self._directions.values():
@@ -265,6 +267,7 @@ class LoopbackTransport:
         return others
 
     def send(self, source: Address, envelopes: Iterable[Envelope]) -> None:
+        """Draw each message's delay and schedule its arrival. This is one function for speed."""
         clock = self.clock
         emit = self.emit
         for target, message in envelopes:
@@ -291,22 +294,22 @@ class LoopbackTransport:
             else:  # a link delivers in order
                 arrival_ms = direction.last_arrival_ms
             if direction.is_untraced:
-                clock.planned = planned = clock.planned + 1  # inlined from clock.call_at, for speed
-                heappush(clock.queue, (arrival_ms, planned, direction.deliver_untraced, message))
-                continue
-            self.last_id = number = self.last_id + 1
-            if direction.faulty:
-                arrival_ms += direction.lateness_ms(message)
-                self._send_through_faults(
-                    direction,
-                    MessageSent(clock.now_ms, number, source, target, message, arrival_ms),
+                clock.planned += 1  # inlined from clock.call_at
+                heappush(
+                    clock.queue, (arrival_ms, clock.planned, direction.deliver_untraced, message)
                 )
                 continue
-            flight = MessageSent(clock.now_ms, number, source, target, message, arrival_ms)
+            if direction.faulty:
+                arrival_ms += direction.draw_lateness_ms(message)
+            self.last_id += 1
+            flight = MessageSent(clock.now_ms, self.last_id, source, target, message, arrival_ms)
+            if direction.faulty:
+                self._send_through_faults(direction, flight)
+                continue
             if emit:
                 emit(flight)
-            clock.planned = planned = clock.planned + 1  # as above
-            heappush(clock.queue, (arrival_ms, planned, direction.arrive, flight))
+            clock.planned += 1  # as above
+            heappush(clock.queue, (arrival_ms, clock.planned, direction.arrive, flight))
 
     def _send_through_faults(self, direction: _DirectedLink, flight: MessageSent) -> None:
         """Send a message over a faulty link.
@@ -314,13 +317,13 @@ class LoopbackTransport:
         A duplicate arrives after its original, and later messages may overtake it.
         """
         link = direction.link
-        self._schedule_flight(direction, flight, direction.draws_fault("loss", link.loss))
-        if direction.draws_fault("duplication", link.duplication):
+        self._schedule_flight(direction, flight, direction.draw_fault("loss", link.loss))
+        if direction.draw_fault("duplication", link.duplication):
             self.last_id += 1
-            arrival_ms = flight.deliver_at_ms + direction.extra_delay_ms("duplication")
+            arrival_ms = flight.deliver_at_ms + direction.draw_extra_delay_ms("duplication")
             copy = replace(flight, id=self.last_id, deliver_at_ms=arrival_ms, copy_of=flight.id)
             self._schedule_flight(
-                direction, copy, direction.draws_fault("loss of copies", link.loss)
+                direction, copy, direction.draw_fault("loss of copies", link.loss)
             )
 
     def _schedule_flight(self, direction: _DirectedLink, flight: MessageSent, lost: bool) -> None:
@@ -349,32 +352,33 @@ class LoopbackTransport:
 
     def has_message_from(self, source: Address) -> bool:
         """Whether a message of this sender is held or in flight."""
-        # without a trace, only the planned method of a link tells where a message comes from
+        if any(flight.source == source for flight in self.held.values()):
+            return True
+        # a message without an id names no sender, but its call is a method of the sender's link
         links = self._directions.get(source, {}).values()
-        return any(flight.source == source for flight in self.held.values()) or any(
-            getattr(planned[2], "__self__", None) in links for planned in self.clock.queue
-        )
+        return any(getattr(act, "__self__", None) in links for _, _, act, _ in self.clock.queue)
 
     # ---- actions on one message
 
     def find(self, number: int) -> MessageSent | None:
         """The message with this id, if it is held or in flight."""
         planned = self._planned(number)
-        return planned[3] if planned else self.held.get(number)
+        if planned is None:
+            return self.held.get(number)
+        flight: MessageSent
+        _, _, _, flight = planned
+        return flight
 
     def _planned(self, number: int) -> Planned | None:
         """The planned arrival or loss of a message.
 
         The queue is short, so messages need no index.
         """
-        return next(
-            (
-                call
-                for call in self.clock.queue
-                if type(call[3]) is MessageSent and call[3].id == number
-            ),
-            None,
-        )
+        for planned in self.clock.queue:
+            _, _, _, subject = planned
+            if type(subject) is MessageSent and subject.id == number:
+                return planned
+        return None
 
     def take(self, flight: MessageSent) -> None:
         """Take a message off the network."""
@@ -387,11 +391,11 @@ class LoopbackTransport:
     def hold(self, flight: MessageSent) -> None:
         self.take(flight)
         self.held[flight.id] = flight
-        self._reschedule(flight, inf)
+        self._emit_rescheduled(flight, inf)
 
     def release(self, flight: MessageSent) -> None:
         self.take(flight)
-        self._reschedule(flight, self.clock.now_ms)
+        self._emit_rescheduled(flight, self.clock.now_ms)
         self._direction(flight.source, flight.target).arrive(flight)
 
     def delay(self, flight: MessageSent, by_ms: float) -> None:
@@ -400,8 +404,9 @@ class LoopbackTransport:
         assert planned is not None  # a held message has no time of arrival
         self.clock.cancel(planned)
         later = replace(flight, deliver_at_ms=flight.deliver_at_ms + by_ms)
-        self.clock.call_at(planned[0] + by_ms, planned[2], later)
-        self._reschedule(later, later.deliver_at_ms)
+        due_ms, _, act, _ = planned
+        self.clock.call_at(due_ms + by_ms, act, later)
+        self._emit_rescheduled(later, later.deliver_at_ms)
 
     def duplicate(self, flight: MessageSent) -> None:
         """Send a copy of a message now. It has the same delay as the original."""
@@ -413,7 +418,7 @@ class LoopbackTransport:
         )
         self._schedule_flight(self._direction(flight.source, flight.target), copy, lost=False)
 
-    def _reschedule(self, flight: MessageSent, deliver_at_ms: float) -> None:
+    def _emit_rescheduled(self, flight: MessageSent, deliver_at_ms: float) -> None:
         if self.emit:
             self.emit(
                 MessageRescheduled(

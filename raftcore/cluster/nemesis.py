@@ -16,6 +16,7 @@ from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import Address, ServerId
 
 LOSS = 0.5
+"""The share of messages that a link loses during the fault "loss"."""
 
 Repair: TypeAlias = Callable[[], None]
 Direction: TypeAlias = tuple[Address, Address]
@@ -47,12 +48,16 @@ class Nemesis:
         settings = self._settings
         clock = self._world.clock
         end_ms = settings.at_ms + number * settings.every_ms
-        fault_ms = max(clock.now_ms, end_ms - (settings.duration_ms or settings.every_ms / 2))
+        duration_ms = settings.duration_ms or settings.every_ms / 2
+        fault_ms = max(clock.now_ms, end_ms - duration_ms)
         clock.call_at(fault_ms, self._begin_fault, self._random.choice(settings.kinds))
         clock.call_at(end_ms, self._begin_period, number + 1)
 
     def _begin_fault(self, kind: act.FaultKind) -> None:
-        if not self._is_stopped and (victim := self._choose_victim()):
+        if self._is_stopped:
+            return
+        victim = self._choose_victim()
+        if victim:
             self._repair = self._inject(kind, victim)
 
     def _end_fault(self) -> None:
@@ -71,6 +76,7 @@ class Nemesis:
         return self._random.choice(candidates) if candidates else None
 
     def _inject(self, kind: act.FaultKind, victim: Server) -> Repair | None:
+        """Cause a fault, and return the function that repairs it; None if it was skipped."""
         world = self._world
         others = [name for name in world.server_ids if name != victim.id]
         match kind:
@@ -102,6 +108,7 @@ class Nemesis:
         return partial(self._restore, "up", False, dict.fromkeys(cut, True))
 
     def _degrade(self, victim: ServerId, others: list[ServerId], field: str, value: Any) -> Repair:
+        """Set one field of all links between the victim and the others."""
         link = self._world.network.link
         before = {ends: getattr(link(*ends), field) for ends in _between([victim], others)}
         for ends in before:
@@ -139,4 +146,5 @@ class Nemesis:
 
 
 def _between(some: Iterable[ServerId], others: list[ServerId]) -> list[Direction]:
+    """Both directions of each link between the two groups."""
     return [ends for one in some for other in others for ends in ((one, other), (other, one))]

@@ -33,9 +33,7 @@ from raftcore.vocabulary.reprs import summary
 Send = Callable[[Address, Iterable[Envelope]], None]
 
 BACKOFF_BYTES = 256 << 10
-"""For each part of this size in a large command, the client waits as long again as for a small
-command.
-"""
+"""The wait for a large command grows by one normal wait for every this many bytes."""
 
 MAX_DOUBLINGS = 2
 """How often the waits for a large command double."""
@@ -79,9 +77,9 @@ class SimClient:
 
     Commands wait in a queue until the ones before them are answered or given up.
 
-    servers: those that it may ask; the list may grow. submitted: the number of the last command
-    that a client of this name had before. backs_off: whether it waits longer with a large command;
-    in a simulation, bytes take no time.
+    servers: the servers that it may ask; the list may grow.
+    submitted: the number of the last command that an earlier client of this name sent.
+    backs_off: whether it waits longer with a large command. In a simulation, size costs no time.
     """
 
     def __init__(
@@ -103,33 +101,54 @@ class SimClient:
         self._emit = emit
         self._submitted = submitted
         self._backs_off = backs_off
+
+        # ---- commands
         self._waiting: deque[SubmittedCommand] = deque()
+        """The commands that have not begun, oldest first."""
         self._current: SubmittedCommand | None = None
+        """The command in progress, which began at `_invoked_at_ms`."""
         self._invoked_at_ms = 0.0
-
-        self._session_id: Index = 0
-        self._sessions_asked_for = submitted
-        # the servers last received a request of its session at this time or later
-        self._session_active_ms = 0.0
-
-        # The current request: the operation's command, or before that a session.
-        self._request = ClientRequest(client_id, 0, OpenSession())
-        self._request_began_ms = 0.0
         self._attempts = 0
-        self._waits = 0  # how often it has timed out waiting for this request
-        self._is_out = False  # the latest attempt may have been accepted
-        self._is_in_doubt = False  # an earlier attempt may have been accepted
-        self._tried: set[ServerId] = set()  # the servers that were asked for this
-        self._asks_again = False  # the latest attempt is not the first one at its server
-        self._asked = servers[0]  # the server that was asked last, and will be asked first
-        # The server to ask when no answer arrives. Redirects don't change it: they may lead to a
-        # deposed leader again and again.
+        """How often the current command has been sent."""
+
+        # ---- the session
+        self._session_id: Index = 0
+        """The index of the entry that opened the session; 0 without a session."""
+        self._sessions_asked_for = submitted
+        self._session_active_ms = 0.0
+        """The servers last received a request of this session at this time or later."""
+
+        # ---- the current request
+        self._request = ClientRequest(client_id, 0, OpenSession())
+        """It carries the current command, or first opens a session for that command."""
+        self._request_began_ms = 0.0
+        self._timeouts = 0
+        """How often the wait for this request has timed out."""
+        self._latest_in_doubt = False
+        """Whether a server may have accepted the latest attempt."""
+        self._earlier_in_doubt = False
+        """Whether a server may have accepted an attempt before the latest one."""
+        self._tried: set[ServerId] = set()
+        """The servers to which this request has been sent."""
+        self._asks_again = False
+        """Whether the latest attempt went to a server that had been tried before."""
+
+        # ---- which server to ask
+        self._asked = servers[0]
+        """The server that was asked last. The next request goes there first."""
         self._turn = 0
-        self._redirects = 0  # since the last wait: two servers may redirect to each other
-        # When it stops waiting, and when the clock calls it next. Most answers arrive earlier, so
-        # `_wake` checks the deadline.
+        """A position in `_servers`, which advances whenever no answer arrives.
+
+        Redirects don't change it: they may lead to a deposed leader again and again.
+        """
+        self._redirects = 0
+        """The redirects since the last timeout. Two servers may redirect to each other forever."""
+
+        # ---- the timer
         self._deadline_ms = inf
+        """When the client stops waiting, and asks the next server."""
         self._wake_ms = inf
+        """When the clock will call `_wake`, which checks whether the deadline has moved since."""
 
     def submit(self, command: Command, through: ServerId | None) -> SubmittedCommand:
         """Submit a command, first to `through`, or to the leader that this client knows."""
@@ -180,7 +199,7 @@ class SimClient:
             return
         if self._request.session_id:
             self._session_active_ms = self._request_began_ms
-        elif self._is_in_doubt and not reply.ok:
+        elif self._earlier_in_doubt and not reply.ok:
             # it may fail because an earlier attempt was applied
             self._finish(operation, None)
             return
@@ -203,9 +222,8 @@ class SimClient:
 
     def _needs_session(self, command: Command) -> bool:
         """Whether the command becomes a log entry: only those can be applied twice."""
-        return self.config.client_sessions and not (
-            type(command) is Get and self._mode(command) is not ReadMode.LOG
-        )
+        bypasses_log = type(command) is Get and self._mode(command) is not ReadMode.LOG
+        return self.config.client_sessions and not bypasses_log
 
     def _mode(self, read: Get) -> ReadMode:
         return read.mode or self.config.reads
@@ -243,27 +261,27 @@ class SimClient:
     def _start_asking(self, request: ClientRequest, server: ServerId) -> None:
         self._request = request
         self._request_began_ms = self._clock.now_ms
-        self._redirects = self._waits = 0
-        self._is_out = self._is_in_doubt = False
+        self._redirects = self._timeouts = 0
+        self._latest_in_doubt = self._earlier_in_doubt = False
         self._tried.clear()
         self._ask(server)
 
     def _ask(self, server: ServerId) -> None:
         self._asked = server
-        self._is_in_doubt = self._is_in_doubt or self._is_out
-        self._is_out = True
+        self._earlier_in_doubt = self._earlier_in_doubt or self._latest_in_doubt
+        self._latest_in_doubt = True
         self._asks_again = server in self._tried
         self._tried.add(server)
-        if (
-            self._request.sequence_num > 0
-        ):  # a request for a session is not an attempt at the command
+        opens_session = self._request.sequence_num < 0
+        if not opens_session:
             self._attempts += 1
         self._send(self.id, ((server, self._request),))
         self._wait(self.config.client_retry_ms)
 
     def _follow_redirect(self, leader: ServerId | None) -> None:
-        # the network may have duplicated the refusal of an earlier attempt
-        self._is_out = self._is_out and self._asks_again
+        # if this server was asked before, the refusal may be a duplicate of an earlier one
+        if not self._asks_again:
+            self._latest_in_doubt = False
         self._redirects += 1
         if leader is not None and self._redirects <= len(self._servers):
             self._ask(leader)
@@ -278,8 +296,10 @@ class SimClient:
         Backing off means waiting longer each time: the leader may only be busy, and each copy of a
         large command adds to its work. With a small one it matters more to find a new leader soon.
         """
-        if self._backs_off and (size := value_bytes(self._request.command)) > LARGE_BYTES:
-            factor = (1 + size // BACKOFF_BYTES) << min(self._waits, MAX_DOUBLINGS)
+        size = value_bytes(self._request.command) if self._backs_off else 0
+        if size > LARGE_BYTES:
+            doublings = min(self._timeouts, MAX_DOUBLINGS)
+            factor = (1 + size // BACKOFF_BYTES) * 2**doublings
             left_ms = self._invoked_at_ms + self.config.client_limit_ms - self._clock.now_ms
             duration_ms = max(duration_ms, min(factor * duration_ms, left_ms))
         self._deadline_ms = self._clock.now_ms + duration_ms
@@ -300,7 +320,7 @@ class SimClient:
         if at_ms < self._deadline_ms:  # the deadline was moved
             self._schedule_wake()
         else:
-            self._waits += 1
+            self._timeouts += 1
             self._ask_next(operation)
 
     def _ask_next(self, operation: SubmittedCommand) -> None:
@@ -321,7 +341,9 @@ class SimClient:
 
         Without a reply its outcome is unknown: the command may or may not have been applied.
         """
-        ok, value, index = (reply.ok, reply.value, reply.index) if reply else (None, None, 0)
+        ok = reply.ok if reply else None
+        value = reply.value if reply else None
+        index = reply.index if reply else 0
         latency_ms = self._clock.now_ms - self._invoked_at_ms
         operation.answer = Completed(
             self._clock.now_ms,

@@ -61,7 +61,8 @@ def _commands_in_progress(workload: StartWorkload, config: Config, size: int) ->
     retries = 1 / max((1 - config.loss) ** 2, 1e-9) - 1
     to_leader_ms = round_trip_ms + retries * config.client_retry_ms
     to_majority_ms = round_trip_ms if size > 1 else 0.0
-    write_ms = to_leader_ms + to_majority_ms + min(size, 2) * config.sync_ms
+    syncs = 2 if size > 1 else 1  # the leader's, and then a follower's
+    write_ms = to_leader_ms + to_majority_ms + syncs * config.sync_ms
     read_ms = to_leader_ms + to_majority_ms
     has_lease = config.reads is ReadMode.LEASE and config.leader_guard
     if config.reads is ReadMode.LOG:

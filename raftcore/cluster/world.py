@@ -1,5 +1,4 @@
-"""The simulated parts of a cluster: servers with their disks, clients, and the network between
-them, on one clock.
+"""The simulated parts of a cluster: its clock, servers, disks, clients and network.
 
 All randomness of a run is here and in loopback_transport.py: one stream for each server's timeouts,
 each disk, each direction of a link, the workload and the nemesis, seeded from the run's seed and
@@ -112,14 +111,20 @@ class SimWorld:
         self._healthy_disk = DiskState(config.sync_ms)
         self._seed = scenario.seed
         self._draws: dict[ServerId, Callable[[], float]] = {}
+        """The source of each server's random timeouts, which continues across restarts."""
         self._streams: dict[str, Random] = {}
-        self.stop_workload: Callable[[], None] | None = None  # while one is running
+        self.stop_workload: Callable[[], None] | None = None
+        """Stops the running workload; None if there is none."""
         self.stop_nemesis: Callable[[], None] | None = None
+        """Stops the running nemesis; None if there is none."""
         self.workload_commands = 0
+        """How many commands all workloads have submitted so far."""
         self.disks: dict[ServerId, SimDisk] = {}
         self.clients: dict[ClientId, SimClient] = {}
         self.servers: dict[ServerId, Server] = {}
+        """All servers, including crashed ones. A restart replaces the Server and keeps its disk."""
         self._commit_index_before_restarts = 0
+        """The highest commit index that a server has forgotten by restarting."""
         for name in (*rules.by_server, *filter(None, rules.nodes)):
             if name not in self.server_ids:
                 raise self.server_not_found(name)
@@ -171,7 +176,7 @@ class SimWorld:
         if current_term:
             self._start_with_log(name, log_of(terms), current_term)
         else:
-            self._start(self._recovered(name))
+            self._start(self._recover(name))
 
     def disk_stream(self, name: ServerId) -> Random:
         """The random stream of this server's disk."""
@@ -193,13 +198,13 @@ class SimWorld:
         log.compact(Checkpoint(HardState(current_term), None, entries))
         if self.emit:
             self.emit(Started(self.now_ms, name, current_term, entries))
-        server = self._recovered_or_halted(name)
+        server = self._try_to_recover(name)
         if server:
             self._start(server)  # which syncs the disk
         else:
             log.sync(lambda _kept: None)
-            # a server that is down
-            self.servers[name] = self._recovered(name, SimDisk(self.call_after, INSTANT))
+            # every name needs a Server, so create a stopped one from an empty disk
+            self.servers[name] = self._recover(name, SimDisk(self.call_after, INSTANT))
             self.servers[name].stop()
             self.network.join(name, None)
         disk.set_state(self._healthy_disk)
@@ -207,7 +212,7 @@ class SimWorld:
     def restart_server(self, name: ServerId) -> None:
         """Restart a server from its disk. If recovery fails, it stays down with a Halted event."""
         old = self.servers[name]
-        server = self._recovered_or_halted(name)
+        server = self._try_to_recover(name)
         if server is None:
             return
         server.set_clock_rate(old.node.state.clock_rate)
@@ -215,10 +220,10 @@ class SimWorld:
             self.emit(restarted_event(self.now_ms, old, server))
         self._start(server)
 
-    def _recovered_or_halted(self, name: ServerId) -> Server | None:
+    def _try_to_recover(self, name: ServerId) -> Server | None:
         """Recover a server from its disk, or return None if recovery fails."""
         try:
-            return self._recovered(name)
+            return self._recover(name)
         except (CorruptLogError, CorruptSnapshotError, DiskFullError, DiskReadError) as error:
             if self.emit:
                 self.emit(Halted(self.now_ms, name, str(error)))
@@ -233,7 +238,7 @@ class SimWorld:
         self.network.join(server.id, server.receive, server.inbox)
         server.start()
 
-    def _recovered(self, name: ServerId, disk: SimDisk | None = None) -> Server:
+    def _recover(self, name: ServerId, disk: SimDisk | None = None) -> Server:
         """Recover a server from its own disk, or from `disk`."""
         return self.rules.server(
             name,
@@ -278,10 +283,10 @@ class SimWorld:
         ids = self.server_ids
         known = f"{ids[0]} … {ids[-1]}" if len(ids) > 1 else ids[0]
         no_name = name is None or (isinstance(name, str) and not name)
-        hint = (
-            " (there may be no leader now; run the cluster until there is one)" if no_name else ""
-        )
-        if is_client_name(name):
+        hint = ""
+        if no_name:
+            hint = " (there may be no leader now; run the cluster until there is one)"
+        elif is_client_name(name):
             hint = f" ({name} is a client; partitions and cut links also work on clients)"
         return ServerNotFound(f"no server {short_repr(name)}; this cluster has {known}{hint}")
 
@@ -314,9 +319,9 @@ class SimWorld:
             and type(action.client) is str
             and action.client in self.clients
         ):
-            return  # as for most actions of a busy run
+            return  # a shortcut for the most frequent action
         if isinstance(action, act.SwapRules):
-            self.rules.table(action.rules)
+            self.rules.table(action.rules)  # raises an error for an unknown rule
         for kind, name in names_in_action(action):
             if not is_valid_name(kind, name):
                 is_client = kind == "client" or (
@@ -343,10 +348,9 @@ class SimWorld:
         self._healthy_disk = DiskState(config.sync_ms)
         for client in self.clients.values():
             client.config = config
-        if (config.election_timeout_ms, config.heartbeat_ms) != (
-            before.election_timeout_ms,
-            before.heartbeat_ms,
-        ):
+        has_new_timeout = config.election_timeout_ms != before.election_timeout_ms
+        has_new_heartbeat = config.heartbeat_ms != before.heartbeat_ms
+        if has_new_timeout or has_new_heartbeat:
             for server in self.servers.values():
                 server.set_config(config)
 
@@ -384,10 +388,9 @@ class SimWorld:
     def leader(self) -> ServerId | None:
         """The same as `ClusterView.leader`, but without a trace."""
         running = [server.node.state for server in self.servers.values() if server.alive]
-        for leader in sorted(
-            (state for state in running if state.role is LEADER),
-            key=lambda state: -state.current_term,
-        ):
+        leaders = [state for state in running if state.role is LEADER]
+        leaders.sort(key=lambda state: state.current_term, reverse=True)
+        for leader in leaders:
             followers = {
                 state.id
                 for state in running
@@ -428,14 +431,17 @@ def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
     """The event that says how much of its log, term and vote a server still has."""
     before = old.node.state.log
     state = new.node.state
-    kept_index = base = state.log.base_index
-    # otherwise the crash brought back entries that the trace has dropped already
-    if old.node.state.snapshot_index <= base:
+    base = state.log.base_index
+    kept_index = base  # the trace already has the recovered log up to here
+    # losing a snapshot brings back entries that the trace has dropped
+    has_lost_snapshot = old.node.state.snapshot_index > base
+    if not has_lost_snapshot:
+        kept_index = min(before.last_index, base + len(state.log.entries))
         pairs = zip(before.after(base, before.last_index), state.log.entries, strict=False)
-        kept_index += next(
-            (count for count, (one, other) in enumerate(pairs) if one != other),
-            min(before.last_index - base, len(state.log.entries)),
-        )
+        for index, (old_entry, new_entry) in enumerate(pairs, base + 1):
+            if old_entry != new_entry:
+                kept_index = index - 1
+                break
     if old.unreported_indexes:  # the trace does not have these entries yet
         kept_index = max(base, min(kept_index, min(old.unreported_indexes) - 1))
     rest = state.log.after(kept_index, state.log.last_index)

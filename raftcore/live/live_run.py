@@ -104,7 +104,7 @@ class LiveRun:
         """The first few violations of each invariant so far, oldest first."""
         with self._lock:
             _ = self.trace  # reads on
-            return tuple(self._checks.watch().violations)
+            return tuple(self._checks.update_monitor().violations)
 
     @property
     def recording(self) -> "Recording":

@@ -23,38 +23,38 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     an OSError that names `path`; the old file is then unchanged.
     """
     target = _file_to_replace(Path(path))
-    # `secrets` would load OpenSSL, 3 MB
-    made = target.parent / f"{_beginning(target)}{os.urandom(_RANDOM_BYTES).hex()}{_SUFFIX}"
+    token = os.urandom(_RANDOM_BYTES).hex()  # `secrets` would load OpenSSL, 3 MB
+    temporary = target.parent / f"{_prefix(target)}{token}{_SUFFIX}"
     try:
         try:
-            _save(target, made, write)
+            _save(target, temporary, write)
         except OSError as error:
-            if error.errno is None or error.filename not in (None, str(made)):
+            if error.errno is None or error.filename not in (None, str(temporary)):
                 raise
             # otherwise a full disk would name no file, or the temporary one
             raise OSError(error.errno, error.strerror, str(target)) from None
         finally:
-            _remove(made)
+            _remove(temporary)
     finally:
-        _remove(made)  # an interrupt came just before the line above
+        _remove(temporary)  # again, in case an interrupt prevented the first attempt
 
 
-def _save(target: Path, made: Path, write: Callable[[Path], object]) -> None:
-    made.touch(exist_ok=False)
-    _copy_permissions(target, made)
-    _remove_left(target, made)
-    write(made)
-    with made.open("rb+") as file:
+def _save(target: Path, temporary: Path, write: Callable[[Path], object]) -> None:
+    temporary.touch(exist_ok=False)
+    _copy_permissions(target, temporary)
+    _remove_leftovers(target, temporary)
+    write(temporary)
+    with temporary.open("rb+") as file:
         os.fsync(file.fileno())
-    made.replace(target)
+    temporary.replace(target)
     sync_directory(target.parent)
 
 
-def _copy_permissions(target: Path, made: Path) -> None:
+def _copy_permissions(target: Path, temporary: Path) -> None:
     """Copy the target's permissions to its replacement, before others could read any data."""
     # there is no old file, or the file system has no permissions, as on a memory stick
     with suppress(OSError):
-        made.chmod(stat.S_IMODE(target.stat().st_mode))
+        temporary.chmod(stat.S_IMODE(target.stat().st_mode))
 
 
 def _file_to_replace(path: Path) -> Path:
@@ -76,37 +76,35 @@ def _file_to_replace(path: Path) -> Path:
                 "another path",
                 str(path),
             )
-        if (
-            not mode & _ANY_WRITE
-        ):  # otherwise the rename would replace a file that somebody wants to keep
+        if not mode & _ANY_WRITE:  # a rename would ignore the protection
             raise PermissionError(
                 EACCES, "this file is write-protected; choose another path", str(path)
             )
     return Path(os.path.realpath(path)) if path.is_symlink() else path
 
 
-def _beginning(target: Path) -> str:
+def _prefix(target: Path) -> str:
     """The name prefix for this target's temporary files, within the limit of 255 bytes."""
     return f".{target.name[:50]}."
 
 
-def _remove(made: Path) -> None:
+def _remove(temporary: Path) -> None:
     with suppress(OSError):  # it is not there, or a later save removes it
-        made.unlink()
+        temporary.unlink()
 
 
-def _remove_left(target: Path, made: Path) -> None:
+def _remove_leftovers(target: Path, temporary: Path) -> None:
     """Remove left-over temporary files of this target.
 
-    `made` provides the current time of that file system.
+    `temporary` provides the current time of that file system.
     """
-    now_s = made.stat().st_mtime
-    for left in target.parent.glob(
-        f"{escape(_beginning(target))}{'[0-9a-f]' * (2 * _RANDOM_BYTES)}{_SUFFIX}"
-    ):
+    now_s = temporary.stat().st_mtime
+    any_token = "[0-9a-f]" * (2 * _RANDOM_BYTES)
+    pattern = f"{escape(_prefix(target))}{any_token}{_SUFFIX}"
+    for leftover in target.parent.glob(pattern):
         with suppress(OSError):  # another process has removed it, or owns it
-            if now_s - left.stat().st_mtime > LEFT_AFTER_S:
-                left.unlink()
+            if now_s - leftover.stat().st_mtime > LEFT_AFTER_S:
+                leftover.unlink()
 
 
 def sync_directory(folder: Path) -> None:

@@ -23,9 +23,8 @@ class Uninterrupted:
 
     def __enter__(self) -> None:
         handler = _signal.getsignal(_signal.SIGINT)
-        if (
-            callable(handler) and get_ident() == main_thread().ident
-        ):  # otherwise nothing is raised here
+        can_be_interrupted = callable(handler) and get_ident() == main_thread().ident
+        if can_be_interrupted:
             self._handler = handler
             _signal.signal(_signal.SIGINT, self._delay)
 

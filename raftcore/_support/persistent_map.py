@@ -39,7 +39,7 @@ class Map(Mapping[K, V]):
 
     def set(self, key: K, value: V) -> Self:
         """A copy in which the key has this value."""
-        length = self._length + (key not in self._leaf(key))
+        length = self._length if key in self._leaf(key) else self._length + 1
         return self._copy(_with(self._root, key, value, 0), length)
 
     def delete(self, key: K) -> Self:
@@ -88,7 +88,7 @@ class Map(Mapping[K, V]):
         shift = 0
         while isinstance(node, list):
             node = node[(hash(key) >> shift) % _WIDTH]
-            shift = shift + _BITS
+            shift += _BITS
         return node
 
     def _copy(self, root: _Node, length: int) -> Self:
@@ -140,8 +140,10 @@ def _differing(node: _Node, other: _Node) -> Iterator[Any]:
     if node is other:
         return
     if isinstance(node, list) and isinstance(other, list):
-        for place in compress(range(_WIDTH), map(is_not, node, other)):
+        unshared = compress(range(_WIDTH), map(is_not, node, other))
+        for place in unshared:
             yield from _differing(node[place], other[place])
     else:
-        first, second = (it if isinstance(it, dict) else dict(_items(it)) for it in (node, other))
+        first = node if isinstance(node, dict) else dict(_items(node))
+        second = other if isinstance(other, dict) else dict(_items(other))
         yield from (key for key, _ in first.items() ^ second.items())

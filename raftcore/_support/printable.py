@@ -7,4 +7,4 @@ def printable(text: object) -> str:
     >>> printable("Zoë\x1b[2J\n\udcff!")
     'Zoë [2J  !'
     """
-    return "".join(sign if sign.isprintable() else " " for sign in str(text))
+    return "".join(char if char.isprintable() else " " for char in str(text))

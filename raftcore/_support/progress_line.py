@@ -37,10 +37,11 @@ class ProgressLine:
         self.last = message
         if self._watch.seconds >= self._due_s:
             self._due_s = self._watch.seconds + self._interval_s
-            line = message.partition("\n")[0]
-            self._write(
-                f"\r{line:{LINE_WIDTH}.{LINE_WIDTH}}\r" if self._interactive else f"{message}\n"
-            )
+            if self._interactive:
+                first_line = message.partition("\n")[0]
+                self._write(f"\r{first_line[:LINE_WIDTH].ljust(LINE_WIDTH)}\r")
+            else:
+                self._write(f"{message}\n")
 
     def clear(self) -> None:
         """Erase the message, so that other output can take its place."""

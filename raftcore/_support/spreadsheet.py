@@ -11,7 +11,10 @@ ENCODING = "utf-8-sig"
 """Includes the byte order mark that Excel needs to recognise UTF-8."""
 
 _NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?\Z)(\s*[=+@-]|['\t\r])")
+"""Matches the start of a formula, or an apostrophe, but not a signed number."""
+
 _BEFORE_INNER_FORMULA = re.compile(r'[,;](?=[ "]*[=+@-])')
+"""Matches a separator within a cell that is followed by the start of a formula."""
 
 
 def write_csv(path: Path, rows: Iterable[Iterable[str | int]]) -> None:
@@ -26,8 +29,9 @@ def _harmless(cell: str | int) -> str | int:
 
 
 def escape_formula(cell: str | int) -> str | int:
-    """The cell with an apostrophe in front if a spreadsheet would take it for a formula, or if it
-    already starts with one, so that this can be undone.
+    """Put an apostrophe before a cell that a spreadsheet would take for a formula.
+
+    A cell that starts with an apostrophe gets one too, so that the escaping can be undone.
 
     >>> escape_formula("=1+1"), escape_formula("-1"), escape_formula("-1+A1"), escape_formula("'a")
     ("'=1+1", '-1', "'-1+A1", "''a")

@@ -49,7 +49,8 @@ def _quotas() -> Iterator[float]:
         # A container may see its own group at the top, and nothing at the group's name.
         group = Path(name.lstrip("/"))
         for folder in (group, *group.parents):
-            match " ".join(_read(top / folder / file) for file in files).split():
+            text = " ".join(_read(top / folder / file) for file in files)
+            match text.split():
                 case [quota, period] if quota.isdecimal():  # "max" and "-1" mean no limit
                     yield int(quota) / int(period)
 

@@ -30,7 +30,7 @@ class LocalProcesses(Executor):
     """
 
     def __init__(self, cores: int | None = None) -> None:
-        # each waits for one process
+        # each thread waits for one process
         self._threads = ThreadPoolExecutor(count_cores(cores), "raft-worker")
         self._lock = Lock()
         self._workers: list[Worker] = []

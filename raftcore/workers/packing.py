@@ -18,9 +18,9 @@ from msgspec import StructMeta
 from raftcore.vocabulary.source_lines import is_user_module
 
 GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
-"""What `random.seed` and `numpy.random.seed` change.
+"""The name of each library's global random generator, by module.
 
-After `from random import gauss`, a copy of it would ignore the seed.
+These are not copied: after `from random import gauss`, a copy would ignore `random.seed`.
 """
 
 
@@ -56,17 +56,17 @@ def _user_modules() -> Iterator[ModuleType]:
             yield module
 
 
+def _reduce_code(code: CodeType) -> tuple[object, ...]:
+    """Pickle a code object as cloudpickle does, together with its file name."""
+    make, details = cloudpickle.Pickler.dispatch_table[CodeType](code)
+    return _code_of_file, (code.co_filename, make, details)
+
+
 class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
     """Keeps code objects' file names, so that errors can name the notebook cell and line."""
 
     dispatch_table: ClassVar = ChainMap(
-        {
-            CodeType: lambda code: (
-                _code_of_file,
-                (code.co_filename, *cloudpickle.Pickler.dispatch_table[CodeType](code)),
-            )
-        },
-        cloudpickle.Pickler.dispatch_table,
+        {CodeType: _reduce_code}, cloudpickle.Pickler.dispatch_table
     )
 
     def reducer_override(self, value: object) -> object:
@@ -74,7 +74,8 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
         if isinstance(value, StructMeta) and value.__module__ != "__main__":
             return NotImplemented  # cloudpickle would copy it without its fields
         for module, name in GENERATORS.items():
-            if module in sys.modules and value is getattr(sys.modules[module], name, self):
+            generator = getattr(sys.modules.get(module), name, None)
+            if generator is not None and value is generator:
                 return resolve_name, (f"{module}:{name}",)
         return super().reducer_override(value)
 

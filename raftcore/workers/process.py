@@ -21,17 +21,13 @@ Outcome: TypeAlias = tuple[object, Exception | None]
 """The result of a call, or its exception. A worker sends that, or None as a heartbeat."""
 
 SPAWN = get_context("spawn")
-"""Workers are spawned: a forked one could wait forever for a lock that a thread of this process
-held.
-"""
+"""A forked worker could wait forever for a lock that another thread of this process held."""
 
 HEARTBEAT_S = 1
 """Interval at which a worker sends a heartbeat, and checks that its parent process is alive."""
 
 SILENCE_LIMIT_S = 20
-"""A worker without a heartbeat for this long is killed: code that does not return holds its
-interpreter lock.
-"""
+"""A worker without a heartbeat for this long is killed: it is stuck while holding the GIL."""
 
 
 class WorkerLostError(RuntimeError):
@@ -49,7 +45,8 @@ class Worker:
             target=_serve, args=(other_end, notebook_cells()), daemon=True
         )
         self._process.start()
-        self._began = False
+        self._has_started = False
+        """Whether the worker has sent anything. Its start has no time limit."""
         other_end.close()  # now the end of the worker is seen here as the end of the stream
 
     def call(self, work: Callable[[], Result]) -> Result:
@@ -63,13 +60,13 @@ class Worker:
 
     def _await_outcome(self) -> Outcome:
         silent_s = 0
-        while not self._began or silent_s <= SILENCE_LIMIT_S:
+        while not self._has_started or silent_s <= SILENCE_LIMIT_S:
             had_ended = not self.is_alive
             try:
                 if self._connection.poll(HEARTBEAT_S):
                     outcome: Outcome | None = self._connection.recv()
                     silent_s = 0
-                    self._began = True
+                    self._has_started = True
                     if outcome is not None:
                         return outcome
                 elif had_ended:  # on Windows, the pipe stays open if it ends while it starts
@@ -87,7 +84,7 @@ class Worker:
 
     def _exit_error(self) -> RuntimeError:
         ended = f"a worker process ended with exit code {self._process.exitcode}"
-        if not self._began:
+        if not self._has_started:
             advice = 'in a script, put the call below `if __name__ == "__main__":`'
             return BrokenExecutor(
                 f"{ended}; {advice}. If it is already there, see what the process printed when it "

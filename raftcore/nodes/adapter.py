@@ -25,7 +25,7 @@ from raftcore.nodes.budget import CLOCK, StepBudget
 from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
-from raftcore.nodes.steps import StepCheck
+from raftcore.nodes.steps.check import StepCheck
 from raftcore.nodes.translation import (
     entries_for_node,
     entry_of_node,

@@ -1,4 +1,4 @@
-"""The rules of Figures 2 and 13 against which each step of a node is checked (nodes/steps.py)."""
+"""The rules of Figures 2 and 13 against which each step of a node is checked (nodes/steps)."""
 
 from enum import StrEnum
 

@@ -1,0 +1,120 @@
+"""Checks how a node grants and counts votes (§5.2, §5.4.1)."""
+
+from raftcore.nodes.steps.findings import Findings
+from raftcore.nodes.steps.step import Step
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
+from raftcore.vocabulary.messages import (
+    Message,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.node_format import quoted
+from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
+
+
+class ElectionCheck:
+    """Follows the votes that one node has given and received."""
+
+    def __init__(self, step: Step, findings: Findings) -> None:
+        self.me = step.me
+        self.peers = step.peers
+        self.step = step
+        self.findings = findings
+        self._vote_term = step.me.current_term
+        """The term in which the node gave the vote that it reports."""
+        self.led_term = 0
+        """The latest term in which it was leader, or had the votes of a majority."""
+        self.enter_term()
+
+    def enter_term(self) -> None:
+        self._votes = {self.me.id}
+        """The servers that have voted for it, if it is a candidate in this term."""
+        self._invalid_vote = ""
+        """Describes the latest reply that it must not count."""
+
+    def check_vote_is_reset(self) -> None:
+        """Check that the node does not carry its vote over into a new term."""
+        me = self.me
+        before = self.step.before
+        is_own = me.voted_for == me.id and getattr(self.step.message, "term", 0) < me.current_term
+        granted = [to for to, sent in self.step.sent if getattr(sent, "vote_granted", False)]
+        is_new = is_own or me.voted_for in (None, self.step.source, *granted)
+        if me.voted_for != before.voted_for or is_new:
+            self._vote_term = me.current_term
+        else:
+            self.findings.depart(
+                ProgressRule.RESET_VOTE,
+                f"entered term {me.current_term} and still reports {self._vote_text}. Reset "
+                "votedFor when the term grows",
+            )
+
+    def check_request_vote(self, request: RequestVote, reply: Message | None) -> None:
+        me = self.me
+        before = self.step.before
+        is_behind = me.log.is_ahead_of(request.last_log_index, request.last_log_term)
+        is_free = before.term < request.term or self._vote_term < request.term
+        had_voted = before.voted_for == self.step.source and not is_free
+        if getattr(reply, "vote_granted", False):
+            if is_behind and not had_voted:
+                self.findings.violate(
+                    SafetyRule.ELECTION_RESTRICTION,
+                    f"granted {self.step.input_text}, but {self.step.log_end_text}. Vote only for "
+                    "a log that is at least as up-to-date: compare the last terms, and then the "
+                    "lengths",
+                )
+        elif not is_behind and (is_free or had_voted or before.voted_for is None):
+            verb = "refused" if reply else "did not give"
+            refused = f"{verb} {self.step.source} its vote in term {request.term}"
+            if me.voted_for and self._vote_term < request.term:
+                text = (
+                    f"{refused}. It reports {self._vote_text}. Reset votedFor when the term grows"
+                )
+            else:
+                text = (
+                    f"{refused}, although it had not voted for another server and "
+                    f"{quoted(request)} is up-to-date: {self.step.log_end_text}"
+                )
+            self.findings.depart(ProgressRule.GRANT_VOTE, text)
+        elif request.term == before.term and self.step.has_reset_timer:
+            self.findings.depart(
+                ProgressRule.LEAVE_ELECTION_TIMER,
+                f"reset its election timer although it refused {self.step.input_text}. Only the "
+                "current leader or a granted vote resets it",
+            )
+
+    def check_candidate(self) -> None:
+        """Check that a candidate becomes leader exactly when a majority has voted for it."""
+        me = self.me
+        reply = self.step.message
+        if me.current_term != self.step.before.term:
+            return
+        votes = self._votes
+        if type(reply) is RequestVoteReply:
+            if not reply.vote_granted or reply.term != me.current_term:
+                self._invalid_vote = self.step.input_text
+            elif self.step.source in votes:
+                self._invalid_vote = f"{self.step.input_text} a second time"
+            else:
+                votes.add(self.step.source)
+        has_majority = 2 * len(votes) > len(self.peers) + 1
+        if has_majority:  # it may lead and step down within one later step
+            self.led_term = me.current_term
+        counted = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
+        if me.role is LEADER and not has_majority and self._invalid_vote:
+            self.findings.violate(
+                SafetyRule.COUNT_VOTES,
+                f"became leader {counted}, which is not a majority of {len(self.peers) + 1}. It "
+                f"had received {self._invalid_vote}. Count only granted votes of the current term, "
+                "and each voter once",
+            )
+        elif me.role is CANDIDATE and has_majority:
+            self.findings.depart(
+                ProgressRule.LEAD,
+                f"is still a candidate {counted}, which is a majority of {len(self.peers) + 1}. "
+                "Become leader once a majority has voted, counting the candidate's own vote",
+                about_source=False,
+            )
+
+    @property
+    def _vote_text(self) -> str:
+        return f"votedFor {self.me.voted_for}, from term {self._vote_term}"

@@ -1,0 +1,154 @@
+"""Checks how a leader handles replies and commits entries (§5.3, §5.4)."""
+
+from collections.abc import Iterable
+
+from raftcore.nodes import protocol
+from raftcore.nodes.steps.findings import Findings
+from raftcore.nodes.steps.step import LEADER_REQUESTS, Step
+from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+)
+from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
+
+_REPLIES = AppendEntriesReply, InstallSnapshotReply
+
+
+class LeaderCheck:
+    """Follows what one node has learned about each follower in its term."""
+
+    def __init__(self, step: Step, findings: Findings) -> None:
+        self.me = step.me
+        self.peers = step.peers
+        self.step = step
+        self.findings = findings
+        self.enter_term()
+
+    def enter_term(self) -> None:
+        self.acknowledged = dict.fromkeys(self.peers, 0)
+        """The highest index that each follower has named in a successful reply."""
+        self.sent_up_to = dict.fromkeys(self.peers, 0)
+        """The highest index that the leader has sent to each follower."""
+        self._answered_up_to = dict.fromkeys(self.peers, 0)
+        """The value of `sent_up_to` at each follower's latest successful reply.
+
+        If replies have no match_index, a leader may know by their `round` what they acknowledge.
+        """
+        self._next_index: dict[ServerId, Index] = {}
+        """The nextIndex that the leader reported in its previous step."""
+        self._match_index: dict[ServerId, Index] = {}
+        """The matchIndex that the leader last reported."""
+
+    def check_step(self, state: protocol.State) -> None:
+        """Check the leader's nextIndex, matchIndex and commitIndex."""
+        me = self.me
+        reply = self.step.message
+        if isinstance(reply, _REPLIES) and reply.term == me.current_term:
+            self.check_reply(reply, state)
+        if state.match_index and state.match_index != self._match_index:
+            self._check_match_index(state.match_index)
+            self._match_index = dict(state.match_index)
+        self._next_index = dict(state.next_index or ())
+        has_committed = me.commit_index > self.step.before.commit_index
+        if not has_committed and self.acknowledged.get(self.step.source, 0) <= me.commit_index:
+            return
+        index = self._on_majority(self.acknowledged.values())
+        if has_committed and me.commit_index > self._on_majority(map(self._may_match, self.peers)):
+            self.findings.violate(
+                SafetyRule.LEADER_COMMIT,
+                f"raised its commitIndex to {me.commit_index} after {self.step.input_text}, but "
+                f"{self.acknowledgements_text}. Count only replies of the current term, and commit "
+                "only what a majority has",
+            )
+        elif index > me.commit_index and me.log.term_at(index) == me.current_term:
+            self.findings.depart(
+                ProgressRule.LEADER_COMMIT,
+                f"has commitIndex {me.commit_index}, although {self.acknowledgements_text}. Commit "
+                "an entry of the current term once a majority has it, counting the leader",
+                about_source=False,
+            )
+
+    def _on_majority(self, followers: Iterable[Index]) -> Index:
+        """The highest index on a majority, if the followers have reached these indexes."""
+        last_index = self.me.log.last_index
+        reached = sorted([last_index, *followers])
+        return min(reached[(len(reached) - 1) // 2], last_index)
+
+    def _may_match(self, peer: ServerId) -> Index:
+        """The highest matchIndex that the follower's replies justify."""
+        return self.acknowledged[peer] or self._answered_up_to[peer]
+
+    def check_reply(
+        self, reply: AppendEntriesReply | InstallSnapshotReply, state: protocol.State
+    ) -> None:
+        """Check how a leader handled a reply from its own term."""
+        peer = self.step.source
+        next_index = (state.next_index or {}).get(peer)
+        match_index = (state.match_index or {}).get(peer)
+        if isinstance(reply, AppendEntriesReply) and not reply.success:
+            self._check_refusal(reply.prev_log_index, next_index)
+            return
+        if isinstance(reply, AppendEntriesReply):
+            index = reply.match_index
+            self._answered_up_to[peer] = self.sent_up_to[peer]
+        else:
+            index = reply.last_included_index
+        self.acknowledged[peer] = max(self.acknowledged[peer], index)
+        if match_index is not None and match_index < index:
+            text = f"has matchIndex {match_index} for {peer} after {self.step.input_text}"
+            self.findings.depart(ProgressRule.RAISE_MATCH_INDEX, f"{text}. Raise it to {index}")
+        elif next_index is not None and next_index <= index:
+            text = f"has nextIndex {next_index} for {peer} after {self.step.input_text}"
+            self.findings.depart(ProgressRule.RAISE_NEXT_INDEX, f"{text}. Raise it to {index + 1}")
+
+    def _check_refusal(self, refused: Index, next_index: Index | None) -> None:
+        """Check that the leader goes back after a follower has refused this prevLogIndex."""
+        peer = self.step.source
+        base_index = self.me.log.base_index
+        is_news = self.acknowledged[peer] < refused == self._next_index.get(peer, 0) - 1
+        probes = (
+            sent for to, sent in self.step.sent if to == peer and isinstance(sent, LEADER_REQUESTS)
+        )
+        goes_back = any(getattr(probe, "prev_log_index", 0) < refused for probe in probes)
+        if not is_news or goes_back or next_index is None or next_index <= refused:
+            return
+        text = f"has nextIndex {next_index} for {peer} after {self.step.input_text}"
+        if refused <= base_index:
+            advice = f"Its log begins after index {base_index}, so send the snapshot"
+            self.findings.depart(ProgressRule.SEND_SNAPSHOT, f"{text}. {advice}")
+        else:
+            advice = "Lower nextIndex after a refusal, and try again"
+            self.findings.depart(ProgressRule.LOWER_NEXT_INDEX, f"{text}. {advice}")
+
+    def _check_match_index(self, match_index: dict[ServerId, Index]) -> None:
+        me = self.me
+        for peer, acknowledged in self.acknowledged.items():
+            index = match_index.get(peer, 0)
+            if index <= max(self._may_match(peer), self._match_index.get(peer, 0)):
+                continue
+            if self.step.before.role is LEADER:
+                if getattr(self.step.message, "term", me.current_term) < me.current_term:
+                    advice = "Ignore a reply of an earlier term"
+                else:
+                    advice = "Take matchIndex from the index that a successful reply names"
+                self.findings.violate(
+                    SafetyRule.MATCH_INDEX,
+                    f"raised its matchIndex for {peer} to {index} after {self.step.input_text}, "
+                    f"but in term {me.current_term} {peer} has acknowledged only index "
+                    f"{acknowledged}. {advice}",
+                )
+                continue
+            text = (
+                f"became leader of term {me.current_term} with matchIndex {index} for {peer}. "
+                "Reset matchIndex to 0 after each election"
+            )
+            if index > self.step.before.commit_index:
+                self.findings.violate(SafetyRule.MATCH_INDEX, text)
+            else:  # it can't commit anything new
+                self.findings.depart(ProgressRule.RESET_MATCH_INDEX, text, about_source=False)
+
+    @property
+    def acknowledgements_text(self) -> str:
+        reached = ", ".join(f"{peer} up to {index}" for peer, index in self.acknowledged.items())
+        return f"in term {self.me.current_term} its followers have acknowledged: {reached}"

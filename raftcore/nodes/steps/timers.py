@@ -1,0 +1,74 @@
+"""Checks that a node keeps its timers running, and acts when they expire (§5.2)."""
+
+from raftcore.nodes.protocol import ELECTION, HEARTBEAT
+from raftcore.nodes.steps.findings import Findings
+from raftcore.nodes.steps.step import Step
+from raftcore.vocabulary.basic_types import LEADER
+from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.messages import (
+    RequestVote,
+)
+from raftcore.vocabulary.step_rules import ProgressRule
+
+
+class TimerCheck:
+    """Follows one node's election and heartbeat timers."""
+
+    def __init__(self, step: Step, findings: Findings) -> None:
+        self.me = step.me
+        self.peers = step.peers
+        self.step = step
+        self.findings = findings
+        self._timer_names: set[str] = set()
+        """Which of the names "election" and "heartbeat" the node has used."""
+        self._timeout_ms: float | None = None
+        """The timeout that it set when it last started an election."""
+
+    def check_timeout(self, name: str) -> None:
+        """Check what the node did when this timer expired."""
+        me = self.me
+        before = self.step.before
+        if not self.peers:
+            return
+        if name == HEARTBEAT and me.role is LEADER and not self.step.sent:
+            self.findings.depart(
+                ProgressRule.SEND_HEARTBEATS, f"sent nothing after {self.step.input_text}"
+            )
+        asked = {type(sent) for _, sent in self.step.sent}
+        is_timeout = name == ELECTION and name in self._timer_names and before.role is not LEADER
+        if not is_timeout or PreVote in asked:
+            return
+        if RequestVote not in asked or me.current_term == before.term:
+            self.findings.depart(
+                ProgressRule.START_ELECTION,
+                f"did not ask for votes in a new term when its election timer ran out in term "
+                f"{before.term}",
+            )
+        drawn = [timer.after_ms for timer in self.step.output.timers if timer.name == ELECTION]
+        shortest, longest = me.config.election_timeout_ms
+        if drawn and drawn[-1] and drawn[-1] == self._timeout_ms and shortest < longest:
+            self.findings.depart(
+                ProgressRule.RANDOM_TIMEOUT,
+                f"set an election timeout of {drawn[-1]:g} ms twice in a row. Draw a new random "
+                "one each time",
+            )
+        self._timeout_ms = drawn[-1] if drawn else None
+
+    def check_running(self) -> None:
+        """Check that the timer of the node's role is running, unless it uses other names."""
+        me = self.me
+        timer = HEARTBEAT if me.role is LEADER else ELECTION
+        if timer in me.timers:
+            self._timer_names.add(timer)
+        elif not self.peers or (me.timers and timer not in self._timer_names):
+            return
+        elif me.role is LEADER:
+            text = f"leads term {me.current_term} without a timer for its next heartbeats"
+            self.findings.depart(ProgressRule.SEND_HEARTBEATS, text, about_source=False)
+        else:
+            self.findings.depart(
+                ProgressRule.KEEP_ELECTION_TIMER,
+                f"is a {me.role.value} in term {me.current_term} without an election timer, so it "
+                "will not start an election",
+                about_source=False,
+            )

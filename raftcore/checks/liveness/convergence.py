@@ -1,8 +1,9 @@
 """The two liveness properties and their time limits (§9.3).
 
-Convergence: there is a leader, all running servers have applied its whole log, and no membership
-    change is in progress. Answered:
-clients have the outcomes of their commands.
+- Convergence: there is a leader, all running servers have applied its whole log, and no membership
+  change is in progress.
+- Answered: clients have the outcomes of their commands.
+
 Both are checked in a single view; the caller decides when the time limit has passed.
 """
 
@@ -19,6 +20,9 @@ from raftcore.vocabulary.quorum import is_quorum
 
 CONVERGENCE = "Convergence"
 ANSWERED = "Answered"
+
+BEHIND = "behind"
+"""The kind of NotConverged in which a server follows the leader, but has not applied its log."""
 
 CONVERGING: frozenset[type[Event]] = LEADERSHIP | {
     ev.Acted,
@@ -53,12 +57,11 @@ def can_answer_in_time(config: Config, servers: int) -> bool:
     A client that asks the next server before a reply can arrive follows no redirect, so each
     attempt may go to all servers in turn.
     """
-    twice_ms = 6 * round_trip_ms(config) + 8 * config.sync_ms
+    two_attempts_ms = 6 * round_trip_ms(config) + 8 * config.sync_ms
     if config.client_retry_ms <= broadcast_ms(config):
-        twice_ms += 2 * (servers - 1) * config.client_retry_ms
-    return config.client_limit_ms > twice_ms and (
-        not config.client_sessions or config.session_timeout_ms > 2 * twice_ms
-    )
+        two_attempts_ms += 2 * (servers - 1) * config.client_retry_ms
+    session_lasts = not config.client_sessions or config.session_timeout_ms > 2 * two_attempts_ms
+    return config.client_limit_ms > two_attempts_ms and session_lasts
 
 
 def catches_up(server: ServerView, before: ServerView | None, last_index: Index) -> bool:
@@ -83,16 +86,15 @@ def makes_progress(before: ClusterView, now: ClusterView) -> bool:
 
 def works_off_backlog(before: ClusterView, now: ClusterView, config: Config) -> bool:
     """Whether the cluster is making progress on more uncommitted entries than fit in flight."""
-    return (_has_backlog(before, config) or _has_backlog(now, config)) and makes_progress(
-        before, now
-    )
+    has_backlog = _has_backlog(before, config) or _has_backlog(now, config)
+    return has_backlog and makes_progress(before, now)
 
 
 def _has_backlog(view: ClusterView, config: Config) -> bool:
     leader = view.latest_leader
-    return leader is not None and leader.log.last_index - leader.last_applied > most_in_flight(
-        config
-    )
+    if leader is None:
+        return False
+    return leader.log.last_index - leader.last_applied > most_in_flight(config)
 
 
 def still_catches_up(before: ClusterView, now: ClusterView, config: Config) -> bool:
@@ -106,9 +108,8 @@ def still_catches_up(before: ClusterView, now: ClusterView, config: Config) -> b
         (view.latest_leader.log.last_index for view in (before, now) if view.latest_leader),
         default=0,
     )
-    return last_index - min(applied, default=last_index) > most_in_flight(
-        config
-    ) and makes_progress(before, now)
+    largest_lag = last_index - min(applied, default=last_index)
+    return largest_lag > most_in_flight(config) and makes_progress(before, now)
 
 
 def most_in_flight(config: Config) -> int:
@@ -122,7 +123,10 @@ def most_in_flight(config: Config) -> int:
 class NotConverged(Struct, frozen=True):
     """Why a liveness property does not hold.
 
-    kind: a short name, independent of the servers involved.
+    Attributes:
+        kind: A short name, independent of the servers involved.
+        sentence: What is missing.
+        property: CONVERGENCE or ANSWERED.
     """
 
     kind: str
@@ -136,16 +140,14 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
     if name is None:
         return NotConverged("no leader", "there is no leader with a majority")
     leader = view.servers[name]
-    if (
-        name not in leader.configuration.all_voters
-        and leader.configuration_index <= leader.commit_index
-    ):
+    is_removed = name not in leader.configuration.all_voters
+    if is_removed and leader.configuration_index <= leader.commit_index:
         return NotConverged(
             "removed leader",
             f"{name} leads although a configuration without its vote is committed (thesis 4.2.2)",
         )
     last_term, last_index = leader.log.end
-    # those of earlier terms wait for one (§5.4.2), and Figure 2 has no no-op
+    # without a no-op, entries of earlier terms stay uncommitted until a command arrives (§5.4.2)
     has_own_entry = last_term == leader.current_term
     applicable = last_index if has_own_entry else leader.commit_index
     for server in map(view.servers.__getitem__, leader.configuration.members):
@@ -161,37 +163,35 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
             is_log_known = Facts.LOG in leader.known
             ends = f"the log of {name} ends at" if is_log_known else f"{name} has applied index"
             applied = f"{server.id} has applied index {server.last_applied}"
-            return NotConverged("behind", f"{applied}, but {ends} {last_index}")
+            return NotConverged(BEHIND, f"{applied}, but {ends} {last_index}")
     return unfinished_change(leader)
 
 
 def uncommitted_on_majority(view: ClusterView) -> str:
-    """A clause to add to a sentence if the leader has committed nothing in its term, although a
-    majority has its first entry (§5.3); otherwise "".
+    """A clause to append to a sentence if the leader fails to commit (§5.3); otherwise "".
+
+    That is the case if a majority has the first entry of the leader's term, and it is uncommitted.
     """
     leader = view.latest_leader
     if not leader:
         return ""
     term = leader.current_term
     log = leader.log
-    own = (
-        earlier_index
-        for earlier_index in range(log.base_index, log.last_index + 1)
-        if log.term_at(earlier_index) == term
-    )
-    if (index := next(own, 0)) <= leader.commit_index:
+    indexes = range(log.base_index, log.last_index + 1)
+    index = next((index for index in indexes if log.term_at(index) == term), 0)
+    if index <= leader.commit_index:
         return ""
-    holders = [
-        server.id
-        for server in view.servers.values()
-        if server.log.base_index <= index <= server.log.last_index
-        and server.log.term_at(index) == term
-    ]
+    holders = []
+    for server in view.servers.values():
+        has_index = server.log.base_index <= index <= server.log.last_index
+        if has_index and server.log.term_at(index) == term:
+            holders.append(server.id)
     if not is_quorum(leader.configuration, holders):
         return ""
     clause = f"; {leader.id} has not committed its own entry {index}, although a majority has it"
     for name in holders:
-        if (known := leader.progress.get(name)) and known.match_index < index:
+        known = leader.progress.get(name)
+        if known and known.match_index < index:
             return f"{clause}: its matchIndex for {name} is only {known.match_index}"
     return clause
 

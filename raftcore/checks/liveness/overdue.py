@@ -1,7 +1,19 @@
-"""Finds liveness violations in a running cluster that nobody has touched for a while."""
+"""Finds liveness violations in a running cluster that nobody has touched for a while.
+
+What Raft guarantees depends on the faults that remain:
+
+- Without faults, the cluster converges under a stable leader, and clients get answers.
+- With faults, there is a leader and clients get answers, provided that some server is eligible
+  (explain/eligible_leaders.py).
+- Nothing is guaranteed while the whole network loses messages, or is too slow for the timeouts of
+  some server (§5.6).
+
+The time limits are in convergence.py. They don't apply while the cluster works off a backlog.
+Below, "the period" is the last `convergence_limit_ms` before the present, and each `_check_…`
+function returns the violation that it finds, or None.
+"""
 
 from collections.abc import Callable, Iterator
-from itertools import chain, pairwise, takewhile
 
 from msgspec.structs import replace
 
@@ -20,6 +32,7 @@ from raftcore.checks.explain.eligible_leaders import (
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
+    BEHIND,
     NotConverged,
     answer_limit_ms,
     can_answer_in_time,
@@ -34,11 +47,10 @@ from raftcore.checks.liveness.convergence import (
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import Completed
 
 PAST_SAMPLES = 8
-"""The number of earlier moments to look at: a condition that never held in them counts as missing
-throughout.
-"""
+"""How many moments of the period are examined. What holds in none is taken never to have held."""
 
 CATCH_UP_TIMEOUTS = 120
 """How many election timeouts a leader may wait for new servers: 10 rounds of up to 10 timeouts and
@@ -56,52 +68,49 @@ def overdue(
     view_at: ViewAt,
     exactly_at: ViewAt | None = None,
 ) -> NotConverged | None:
-    """The liveness property that is overdue; None if none is, or if Raft guarantees nothing in this
-    situation.
+    """The liveness property that is overdue; None if none is, or if Raft guarantees nothing.
 
-    since_ms: the last change to the run other than client commands, or the last time that a server
-    halted. Without faults since then, the cluster must have converged under a stable leader; with
-    faults, there must be a leader if one is eligible. In both cases clients must have answers. The
-    time limits are those of fuzzing. Raft guarantees nothing while the network loses messages, or
-    is too slow for the timeouts of some server (§5.6), and no time for a backlog that is being
-    worked off. exactly_at: needed if `view_at` rounds times, since a command may begin and end
-    within one of its steps.
+    Args:
+        now: The present state of the cluster.
+        since_ms: The time of the last action other than a client's command, or of the last halt.
+        config: The current settings of the cluster.
+        view_at: Gives earlier views. It may round times down.
+        exactly_at: Gives earlier views without rounding. Needed if `view_at` rounds, since a
+            command may begin and end between two of its times.
     """
     actual = with_fastest_clock(now, with_actual_delays(now, config))
     if actual is None or not has_reliable_network(actual):
         return None
-    wait_ms = convergence_limit_ms(config)
+    period_ms = convergence_limit_ms(config)
     since_ms += _slow_clock_ms(now, config)
-    if now.at_ms - since_ms < wait_ms:
+    if now.at_ms - since_ms < period_ms:
         return None
-    before = view_at(now.at_ms - wait_ms)
+    before = view_at(now.at_ms - period_ms)
+
     if all_healthy(now, config) and not has_disruptive_server(now, config):
-        is_early = now.at_ms - since_ms < wait_ms + snapshot_ms(now, config)
-        missing = _not_converged(now, before, wait_ms, view_at, is_early) or _no_stable_leader(
-            now, wait_ms, view_at
+        premise = "there was no fault"
+        allow_snapshot = now.at_ms - since_ms < period_ms + snapshot_ms(now, config)
+        violation = (
+            _check_converged(now, before, period_ms, view_at, allow_snapshot)
+            or _check_stable_leader(now, period_ms, view_at)
+            or _check_membership_change(now, since_ms, config, view_at)
         )
-        missing = missing or _no_step_of_change(now, since_ms, config, view_at)
-        why = "there was no fault"
     else:
-        eligible = (
-            eligible_leaders(now, config)
-            if guarantees_leader(config) and eligible_leaders(before, config)
-            else ()
-        )
+        if not guarantees_leader(config) or not eligible_leaders(before, config):
+            return None
+        eligible = eligible_leaders(now, config)
         if not eligible:
             return None
-        missing = _no_leader(now, wait_ms, view_at)
-        why = f"{eligible[0]} could have led a connected quorum"
-    missing = missing or _not_answered(
-        now, since_ms + snapshot_ms(now, config), config, view_at, exactly_at or view_at
-    )
-    return (
-        NotConverged(
-            missing.kind, f"for {wait_ms:,.0f} ms {why}, but {missing.sentence}", missing.property
-        )
-        if missing
-        else None
-    )
+        premise = f"{eligible[0]} could have led a connected quorum"
+        violation = _check_any_leader(now, period_ms, view_at)
+
+    if violation is None:
+        caught_up_ms = since_ms + snapshot_ms(now, config)
+        violation = _check_answers(now, caught_up_ms, config, view_at, exactly_at or view_at)
+    if violation is None:
+        return None
+    sentence = f"for {period_ms:,.0f} ms {premise}, but {violation.sentence}"
+    return replace(violation, sentence=sentence)
 
 
 def _slow_clock_ms(now: ClusterView, config: Config) -> float:
@@ -115,29 +124,35 @@ def _slow_clock_ms(now: ClusterView, config: Config) -> float:
     return 2 * config.election_timeout_ms[1] * (1 / slowest_rate - 1)
 
 
-def _not_converged(
-    now: ClusterView, before: ClusterView, wait_ms: float, view_at: ViewAt, is_early: bool
+def _check_converged(
+    now: ClusterView, before: ClusterView, period_ms: float, view_at: ViewAt, allow_snapshot: bool
 ) -> NotConverged | None:
-    """Why the cluster has not converged at any point in this period.
+    """Check that the cluster has converged at some moment of the period, which began at `before`.
 
     A server may be slightly behind while clients send commands.
     """
     missing = check_convergence(now)
     if missing is None:
         return None
-    if missing.kind == "behind":
-        return _left_behind(now, before, is_early)
-    earlier = (check_convergence(view) for view in _past_views(now, wait_ms, view_at))
-    return (
-        missing if all(found is not None and found.kind != "behind" for found in earlier) else None
-    )
+    if missing.kind == BEHIND:
+        return _check_catching_up(now, before, allow_snapshot)
+    if any(_is_nearly_converged(view) for view in _past_views(now, period_ms, view_at)):
+        return None
+    return missing
 
 
-def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotConverged | None:
-    """A server that has still not applied the entries that the leader had then, although no server
-    catches up with them.
+def _is_nearly_converged(view: ClusterView) -> bool:
+    """Whether the cluster has converged, apart from a server that is behind."""
+    missing = check_convergence(view)
+    return missing is None or missing.kind == BEHIND
 
-    is_early: a server may still be receiving a snapshot.
+
+def _check_catching_up(
+    now: ClusterView, before: ClusterView, allow_snapshot: bool
+) -> NotConverged | None:
+    """Check that the members have applied what the leader had at `before`, or one is catching up.
+
+    With `allow_snapshot`, receiving a snapshot counts as catching up.
     """
     if now.leader is None or now.leader != before.leader:
         return None
@@ -153,18 +168,16 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
         for server in map(now.servers.__getitem__, leader.configuration.members)
         if server.alive and (server.last_applied < applicable or server.log.last_index < last_index)
     ]
-    receiving = {
-        name
-        for name, progress in leader.progress.items()
-        if is_early and progress.state is SNAPSHOT
-    }
-    if not behind or any(
-        server.id in receiving or catches_up(server, before.servers.get(server.id), last_index)
-        for server in behind
-    ):
+    if not behind:
         return None
+    for server in behind:
+        progress = leader.progress.get(server.id)
+        if allow_snapshot and progress and progress.state is SNAPSHOT:
+            return None
+        if catches_up(server, before.servers.get(server.id), last_index):
+            return None
     return NotConverged(
-        "behind",
+        BEHIND,
         (
             f"{behind[0].id} has not applied index {last_index}, which has been in the log of "
             f"{now.leader} the whole time"
@@ -172,75 +185,74 @@ def _left_behind(now: ClusterView, before: ClusterView, is_early: bool) -> NotCo
     )
 
 
-def _no_stable_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverged | None:
+def _check_stable_leader(
+    now: ClusterView, period_ms: float, view_at: ViewAt
+) -> NotConverged | None:
     """Detect endless elections: a new term has begun between every two sampled moments."""
     members = now.configuration.members
-    views = chain([now], _past_views(now, wait_ms, view_at))
-    terms = (
-        max(
-            (server.current_term for server in view.servers.values() if server.id in members),
-            default=0,
-        )
-        for view in views
-    )
-    risen = list(takewhile(lambda pair: pair[0] > pair[1], pairwise(terms)))
-    if len(risen) < PAST_SAMPLES:
-        return None
-    return NotConverged(
-        "no stable leader",
-        f"no leader has lasted: the term has risen from {risen[-1][1]} to {risen[0][0]}",
-    )
+
+    def highest_term(view: ClusterView) -> int:
+        terms = (server.current_term for server in view.servers.values() if server.id in members)
+        return max(terms, default=0)
+
+    term = highest_term(now)
+    for view in _past_views(now, period_ms, view_at):
+        earlier_term = highest_term(view)
+        if earlier_term >= term:
+            return None
+        term = earlier_term
+    sentence = f"no leader has lasted: the term has risen from {term} to {highest_term(now)}"
+    return NotConverged("no stable leader", sentence)
 
 
-def _no_step_of_change(
+def _check_membership_change(
     now: ClusterView, since_ms: float, config: Config, view_at: ViewAt
 ) -> NotConverged | None:
     """Detect a membership change that stalls after its latest configuration was committed."""
-    leader = now.servers[now.leader] if now.leader else None
-    missing = unfinished_change(leader) if leader else None
-    if leader is None or missing is None:
+    if now.leader is None:
         return None
-    may_catch_up = leader.configuration.learners and not leader.configuration.is_joint
-    then_ms = (
-        now.at_ms
-        - convergence_limit_ms(config)
-        - (CATCH_UP_TIMEOUTS * config.election_timeout_ms[1] if may_catch_up else 0.0)
-    )
+    leader = now.servers[now.leader]
+    unfinished = unfinished_change(leader)
+    if unfinished is None:
+        return None
+
+    then_ms = now.at_ms - convergence_limit_ms(config)
+    may_wait_for_learners = leader.configuration.learners and not leader.configuration.is_joint
+    if may_wait_for_learners:
+        then_ms -= CATCH_UP_TIMEOUTS * config.election_timeout_ms[1]
     if then_ms < since_ms:
         return None
+
     before = view_at(then_ms)
     then = before.servers.get(leader.id)
-    if then is None or (then.current_term, then.configuration_index) != (
-        leader.current_term,
-        leader.configuration_index,
-    ):
+    if then is None or then.current_term != leader.current_term:
         return None
-    return (
-        missing
-        if then.configuration_index <= then.commit_index
-        and not works_off_backlog(before, now, config)
-        else None
-    )
+    is_same_step = then.configuration_index == leader.configuration_index
+    was_committed = then.configuration_index <= then.commit_index
+    if is_same_step and was_committed and not works_off_backlog(before, now, config):
+        return unfinished
+    return None
 
 
-def _no_leader(now: ClusterView, wait_ms: float, view_at: ViewAt) -> NotConverged | None:
-    if any(view.leader for view in chain([now], _past_views(now, wait_ms, view_at))):
+def _check_any_leader(now: ClusterView, period_ms: float, view_at: ViewAt) -> NotConverged | None:
+    """Check that there was a leader at some moment of the period."""
+    if now.leader or any(view.leader for view in _past_views(now, period_ms, view_at)):
         return None
     return check_convergence(now)
 
 
-def _past_views(now: ClusterView, wait_ms: float, view_at: ViewAt) -> Iterator[ClusterView]:
-    """Views of the last wait_ms, latest first."""
+def _past_views(now: ClusterView, period_ms: float, view_at: ViewAt) -> Iterator[ClusterView]:
+    """Evenly spaced views of the period, latest first, without the present."""
     return (
-        view_at(now.at_ms - wait_ms * number / PAST_SAMPLES)
+        view_at(now.at_ms - period_ms * number / PAST_SAMPLES)
         for number in range(1, PAST_SAMPLES + 1)
     )
 
 
-def _not_answered(
+def _check_answers(
     now: ClusterView, since_ms: float, config: Config, view_at: ViewAt, exactly_at: ViewAt
 ) -> NotConverged | None:
-    """A client whose answer is overdue, or the latest client that has given up."""
+    """Check that no client has waited too long, or has given up although an answer was due."""
     if not can_answer_in_time(config, len(now.servers)):
         return None
     due_ms = since_ms + convergence_limit_ms(config)  # from then on there is a leader
@@ -248,10 +260,10 @@ def _not_answered(
     for operation in now.waiting:
         client = operation.client
         counted_from_ms = max(operation.invoked_at_ms, due_ms)
-        is_overdue = now.at_ms - counted_from_ms > limit_ms and _reaches_all_servers(
-            now, config, client
-        )
-        if is_overdue and not _is_busy(view_at(counted_from_ms), now, config):
+        is_overdue = now.at_ms - counted_from_ms > limit_ms
+        if not is_overdue or not _reaches_all_servers(now, config, client):
+            continue
+        if not _is_busy(view_at(counted_from_ms), now, config):
             what = (
                 f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command "
                 f"{operation.sequence_num}"
@@ -263,39 +275,34 @@ def _not_answered(
 def gave_up(
     now: ClusterView, since_ms: float, config: Config, exactly_at: ViewAt
 ) -> NotConverged | None:
-    """The latest client that has given up, if it had time for an answer.
+    """Report the latest client that has given up, if Raft had enough time to answer it.
 
-    since_ms, exactly_at: as for `overdue`.
+    The arguments are those of `overdue`.
     """
-    last = next(
-        (
-            outcome
-            for outcome in reversed(now.completed)
-            if outcome.ok is None and outcome.latency_ms >= config.client_limit_ms
-        ),
-        None,
-    )
+    last = _latest_timed_out(now, config)
     if last is None or not _reaches_all_servers(now, config, last.client):
         return None
-    waits_for_election = last.latency_ms >= convergence_limit_ms(config)
-    if not waits_for_election and any(
-        may_lead_badly(now, config, server) for server in now.servers.values()
-    ):
+    outlasted_election = last.latency_ms >= convergence_limit_ms(config)
+    servers = now.servers.values()
+    if not outlasted_election and any(may_lead_badly(now, config, server) for server in servers):
         return None
+
     counted_from_ms = last.at_ms - last.latency_ms
-    # no leader was guaranteed yet, so only the second half counts
-    if counted_from_ms < since_ms + convergence_limit_ms(config):
-        # after any transfer
-        counted_from_ms = max(
-            last.at_ms - last.latency_ms / 2, since_ms + 2 * config.election_timeout_ms[1]
-        )
+    leader_due_ms = since_ms + convergence_limit_ms(config)
+    if counted_from_ms < leader_due_ms:
+        # The command began before a leader was guaranteed. So only the second half of the wait
+        # counts, and only if one server led throughout it, after any leadership transfer.
+        halfway_ms = last.at_ms - last.latency_ms / 2
+        transfer_over_ms = since_ms + 2 * config.election_timeout_ms[1]
+        counted_from_ms = max(halfway_ms, transfer_over_ms)
         left_ms = last.at_ms - counted_from_ms - config.client_retry_ms
         if left_ms < 1 or not _has_led_since(exactly_at(counted_from_ms), now):
             return None
         config = replace(config, client_limit_ms=left_ms)
-    if not can_answer_in_time(config, len(now.servers)) or not _has_time_to_find_leader(
-        now, config
-    ):
+
+    if not can_answer_in_time(config, len(now.servers)):
+        return None
+    if not _has_time_to_find_leader(now, config):
         return None
     if _is_busy(exactly_at(counted_from_ms), exactly_at(last.at_ms), config):
         return None
@@ -306,30 +313,33 @@ def gave_up(
     )
 
 
+def _latest_timed_out(now: ClusterView, config: Config) -> Completed | None:
+    """The latest command whose client reached its time limit without an answer."""
+    for outcome in reversed(now.completed):
+        if outcome.ok is None and outcome.latency_ms >= config.client_limit_ms:
+            return outcome
+    return None
+
+
 def _is_busy(before: ClusterView, now: ClusterView, config: Config) -> bool:
     """Whether a command may be delayed by a backlog, or by a needed follower that lags."""
     return works_off_backlog(before, now, config) or still_catches_up(before, now, config)
 
 
 def _has_led_since(then: ClusterView, now: ClusterView) -> bool:
-    """Whether the current leader already led in `then`, so that no election caused a delay.
-
-    A server may be slightly behind while clients send commands.
-    """
-    missing = check_convergence(then)
-    if now.leader is None or now.leader != then.leader or (missing and missing.kind != "behind"):
+    """Whether the current leader already led in `then`, so that no election caused a delay."""
+    if now.leader is None or now.leader != then.leader or not _is_nearly_converged(then):
         return False
     return now.servers[now.leader].current_term == then.servers[now.leader].current_term
 
 
 def _reaches_all_servers(now: ClusterView, config: Config, client: ClientId) -> bool:
-    """Whether a client can communicate with every server."""
+    """Whether none of a client's links has a fault."""
     return all(has_faultless_link(now, config, client, name) for name in now.servers)
 
 
 def _has_time_to_find_leader(now: ClusterView, config: Config) -> bool:
-    """Whether every server names the leader in time, or the client tries every server twice before
-    it gives up.
+    """Whether a client can try every server twice, or every server would redirect it in time.
 
     After a reply that names no leader, a client waits for a heartbeat interval.
     """

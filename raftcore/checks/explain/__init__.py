@@ -1,5 +1,4 @@
-"""Answers "why?" questions of users in a sentence that names the rule, the missing condition and
-the section of the paper.
+"""Answers a user's "Why?" with the rule, the missing condition and the section of the paper.
 
 All functions are pure and take a view or an event: why_no_leader, why_not_committed, why_pending (a
 client without an answer) and why_refused (a vote, an append, a request or a dropped message).

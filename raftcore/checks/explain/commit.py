@@ -1,4 +1,7 @@
-"""Why an entry is not committed."""
+"""Explains why an entry is not committed.
+
+The "holder" is the server whose copy of the entry the question is about.
+"""
 
 from raftcore.checks.explain.connectivity import (
     clause,
@@ -61,29 +64,26 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
             "Never: it conflicts with an entry that every later leader will have. "
             f"{fate_text(view, holder.id, index)} §5.3, §5.4.1"
         )
-    informed = next(
-        (
-            other
-            for other in view.servers.values()
-            if other.alive and index <= min(other.commit_index, other.log.last_index)
-        ),
-        None,
-    )
-    if informed:
-        return _committed_elsewhere(view, holder, informed, index) + skipped
+    for other in view.servers.values():
+        if other.alive and index <= min(other.commit_index, other.log.last_index):
+            return _committed_elsewhere(view, holder, other, index) + skipped
     waits = _what_it_waits_for(view, holder, index, fate)
-    leader = view.latest_leader
-    is_ordinary = (
-        leader
-        and leader.id == view.leader
-        and leader.current_term == _term(holder, index)
-        and not groups_without_majority(
-            leader.configuration, reachable_voters(view, leader, leader.configuration)
-        )
-    )
-    if fate is None or is_ordinary:
+    if fate is None or _is_ordinary_replication(view, holder, index):
         return waits
     return f"{fate_text(view, holder.id, index)} {waits}"
+
+
+def _is_ordinary_replication(view: ClusterView, holder: ServerView, index: Index) -> bool:
+    """Whether the entry is from the term of the current leader, which reaches a majority."""
+    leader = view.latest_leader
+    if leader is None or leader.id != view.leader:
+        return False
+    return leader.current_term == _term(holder, index) and _reaches_majority(view, leader)
+
+
+def _reaches_majority(view: ClusterView, leader: ServerView) -> bool:
+    reachable = reachable_voters(view, leader, leader.configuration)
+    return not groups_without_majority(leader.configuration, reachable)
 
 
 def _what_it_waits_for(
@@ -125,6 +125,7 @@ def _what_it_waits_for(
 
 
 def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerView:
+    """The server whose entry is meant, chosen as `why_not_committed` describes."""
     name: object = server
     if name is not None and not (isinstance(name, str) and name in view.servers):
         raise ServerNotFound(
@@ -155,9 +156,8 @@ def _holds_same(one: ServerView, other: ServerView, index: Index) -> bool:
     """
     if index > one.log.last_index or index > other.log.last_index:
         return False
-    return (
-        not _term(one, index) or not _term(other, index) or _term(one, index) == _term(other, index)
-    )
+    is_compacted = not _term(one, index) or not _term(other, index)
+    return is_compacted or _term(one, index) == _term(other, index)
 
 
 def _may_be_committed(view: ClusterView, holder: ServerView, index: Index) -> bool:
@@ -176,6 +176,7 @@ def _may_be_committed(view: ClusterView, holder: ServerView, index: Index) -> bo
 def _committed_elsewhere(
     view: ClusterView, holder: ServerView, informed: ServerView, index: Index
 ) -> str:
+    """Explain an entry whose index the server `informed` knows to be committed."""
     if not _holds_same(holder, informed, index):
         return (
             f"Never: index {index} is already committed with an entry of term "
@@ -272,11 +273,10 @@ def _of_an_earlier_term(view: ClusterView, leader: ServerView, index: Index) -> 
     while own <= leader.log.last_index and leader.log.term_at(own) < leader.current_term:
         own += 1
     own_counted = _counted(leader, own)
-    missing = (
-        f"; {_missing(view, leader, own, own_counted)}"
-        if groups_without_majority(leader.configuration, own_counted)
-        else ""
-    )
+    if groups_without_majority(leader.configuration, own_counted):
+        missing = f"; {_missing(view, leader, own, own_counted)}"
+    else:
+        missing = ""
     return (
         f"{leader.id} leads term {leader.current_term}, and counts replicas only for entries from "
         f"that term. It commits entry {index}, from term {leader.log.term_at(index)}, together "
@@ -290,14 +290,13 @@ def _known_so_far(counted: list[ServerId]) -> str:
 
 
 def _missing(view: ClusterView, leader: ServerView, index: Index, counted: list[ServerId]) -> str:
+    """Clauses that say why each voter that the leader still needs has not confirmed the entry."""
     why = clauses_by_server(
         missing_voters(leader.configuration, counted),
         lambda name: _why_not_counted(view, leader, name, index),
     )
     heard_ms = leader.quorum_heard_ms
-    if heard_ms is not None and groups_without_majority(
-        leader.configuration, reachable_voters(view, leader, leader.configuration)
-    ):
+    if heard_ms is not None and not _reaches_majority(view, leader):
         why += f"; no majority has answered anything that {leader.id} sent after {heard_ms:,.0f} ms"
     return why
 
@@ -318,7 +317,8 @@ def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: 
     """How far the entry has come on its way to a follower and back, as a predicate."""
     name = server.id
     if not _holds_same(leader, server, index):
-        if (leader.node or server.node) and (refusal := _recent_refusal(view, leader, server)):
+        refusal = _recent_refusal(view, leader, server)
+        if refusal and (leader.node or server.node):
             return (
                 f"has refused an AppendEntries with prevLogIndex {refusal.prev_log_index} at "
                 f"{refusal.at_ms:,.0f} ms"
@@ -326,20 +326,16 @@ def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: 
         carrier = _carrier(view, leader.id, name, index)
         if carrier is None:
             return "has not received it"
-        return (
-            f"has not received it, since message {carrier.id} is held"
-            if carrier.id in view.held_ms
-            else "is about to receive it"
-        )
+        if carrier.id in view.held_ms:
+            return f"has not received it, since message {carrier.id} is held"
+        return "is about to receive it"
     if server.synced_index < index:
         return "has not synced it to disk"
     reply = _carrier(view, name, leader.id, index)
     if reply is None:
         return f"has stored it, but {leader.id} does not know that yet"
-    return (
-        "has stored it (reply "
-        f"{f'held as message {reply.id}' if reply.id in view.held_ms else 'in flight'})"
-    )
+    where = f"held as message {reply.id}" if reply.id in view.held_ms else "in flight"
+    return f"has stored it (reply {where})"
 
 
 def _recent_refusal(
@@ -375,14 +371,14 @@ def _concerns(sent: MessageSent, index: Index) -> bool:
 
 def _also_relevant(view: ClusterView, leader: ServerView, index: Index) -> str:
     """Mention non-voters that have the entry, and any leader of a later term."""
-    now = leader.configuration
+    configuration = leader.configuration
     learners = [
         name
-        for name in now.learners
-        if name not in now.all_voters and _has_stored(leader, name, index)
+        for name in configuration.learners
+        if name not in configuration.all_voters and _has_stored(leader, name, index)
     ]
     also = f"; {clause(learners, 'has it too, but learners do not count')}" if learners else ""
-    if leader.id not in now.all_voters:
+    if leader.id not in configuration.all_voters:
         also += f"; {leader.id} itself is no longer a voter and does not count"
     later = view.latest_leader
     if later and later.current_term > leader.current_term:

@@ -1,4 +1,8 @@
-"""Which servers are running and can reach each other, and the clauses that describe this."""
+"""Which servers are running and connected, and the clauses that describe this.
+
+`vocabulary/connection.py` defines "connected". In this package, a "predicate" is the part of a
+sentence that follows a server's name, such as "has crashed".
+"""
 
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
 from itertools import groupby
@@ -21,7 +25,9 @@ def clause(names: Collection[str], predicate: str) -> str:
     ('S1 has crashed', 'S1 and S2 have crashed')
     """
     verb, _, rest = predicate.partition(" ")
-    return f"{join_with_and(names)} {verb if len(names) == 1 else PLURALS.get(verb, verb)} {rest}"
+    if len(names) != 1:
+        verb = PLURALS.get(verb, verb)
+    return f"{join_with_and(names)} {verb} {rest}"
 
 
 def clauses_by_server(names: Iterable[ServerId], predicate_of: Callable[[ServerId], str]) -> str:
@@ -186,7 +192,7 @@ def majority_needed(configuration: Configuration) -> str:
 def connected_groups(
     servers: Sequence[ServerId], cuts: Container[tuple[Address, Address]]
 ) -> list[list[ServerId]]:
-    """The servers in groups between which every link is cut in both directions.
+    """The sides of a partition: groups between which every link is cut in both directions.
 
     >>> connected_groups(
     ...     ["S1", "S2", "S3"], {("S1", "S2"), ("S2", "S1"), ("S3", "S2"), ("S2", "S3")}
@@ -195,13 +201,12 @@ def connected_groups(
     """
     groups: list[list[ServerId]] = []
     for server in servers:
-        linked = [
-            group
-            for group in groups
-            if any((server, other) not in cuts or (other, server) not in cuts for other in group)
-        ]
-        groups = [
-            *(group for group in groups if group not in linked),
-            [*(other for group in linked for other in group), server],
-        ]
+        merged = [server]
+        separate = []
+        for group in groups:
+            if all((server, other) in cuts and (other, server) in cuts for other in group):
+                separate.append(group)
+            else:
+                merged += group
+        groups = [*separate, merged]
     return sorted(sorted(group, key=servers.index) for group in groups)

@@ -1,4 +1,7 @@
-"""Why there is no leader."""
+"""Explains why there is no leader.
+
+Each helper describes one possible reason, and returns "" if that reason does not apply.
+"""
 
 from msgspec.structs import replace
 
@@ -22,7 +25,7 @@ from raftcore.checks.explain.refusal import vote_refused
 from raftcore.checks.explain.slow_parts import slow_disk, slow_parts
 from raftcore.checks.explain.timing import timing_problem
 from raftcore.checks.explain.winners import can_win
-from raftcore.checks.format import join_with_and
+from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.facts import Facts
@@ -44,14 +47,17 @@ def why_no_leader(view: ClusterView) -> str:
     """
     require_view(view)
     if view.leader is not None:
-        has_leader = _has_leader(view, view.servers[view.leader])
+        has_leader = _describe_leader(view, view.servers[view.leader])
         return f"{has_leader} {_who_can_win(view)}".rstrip()
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
     if Facts.ELECTIONS not in view.known:
         unknown = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
-        return _too_few_run(view) or _links_forbid(view) or unknown
-    impossible = "" if somebody_can_win(view) else _too_few_run(view) or _links_forbid(view)
+        return _too_few_running(view) or _no_connected_majority(view) or unknown
+    if somebody_can_win(view):
+        impossible = ""
+    else:
+        impossible = _too_few_running(view) or _no_connected_majority(view)
     if impossible:
         return impossible
     now = (
@@ -105,10 +111,11 @@ def _reported_leadership(view: ClusterView) -> str:
 
 
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
-    """When the next election timer of a voter runs out, and whose; None if none is running, or if a
-    node does not report its own.
+    """When the next election timer of a voter runs out, and whose it is.
+
+    Returns None if no timer is running, or if a node does not report its own.
     """
-    able = _may_stand(view)
+    able = _possible_candidates(view)
     if _timers_unknown(able):
         return None
     return min(
@@ -122,23 +129,18 @@ def _timers_unknown(servers: list[ServerView]) -> str:
     return clause(names, "does not report an election timer") if names else ""
 
 
-def _may_stand(view: ClusterView) -> list[ServerView]:
+def _possible_candidates(view: ClusterView) -> list[ServerView]:
     """The servers that may become candidates: only voters do (§6)."""
-    voters = [
-        server
-        for server in view.servers.values()
-        if server.id in view.configuration.all_voters or has_enough_support(view, server)
-    ]
-    return [
-        server
-        for server in voters
-        if is_running(server)
-        and server.role is not Role.LEADER
-        and server.id in server.configuration.all_voters
-    ]
+    possible = []
+    for server in filter(is_running, view.servers.values()):
+        if server.role is Role.LEADER or server.id not in server.configuration.all_voters:
+            continue
+        if server.id in view.configuration.all_voters or has_enough_support(view, server):
+            possible.append(server)
+    return possible
 
 
-def _has_leader(view: ClusterView, leader: ServerView) -> str:
+def _describe_leader(view: ClusterView, leader: ServerView) -> str:
     are_followers_known = Facts.ELECTIONS in view.known
     follows = "follows it" if are_followers_known else "is in that term"
     if is_running(leader):
@@ -159,23 +161,25 @@ def _unreachable_followers(view: ClusterView, leader: ServerView) -> str:
     lost = missing_voters(
         leader.configuration, reachable_voters(view, leader, leader.configuration)
     )
-    return (
-        f" for now, but {clauses_by_server(lost, lambda name: why_unreachable(view, leader, name))}"
-        if lost
-        else ""
-    )
+    if not lost:
+        return ""
+    why = clauses_by_server(lost, lambda name: why_unreachable(view, leader, name))
+    return f" for now, but {why}"
 
 
 def _first_timeout(view: ClusterView) -> str:
-    if unknown := _timers_unknown(_may_stand(view)):
+    if unknown := _timers_unknown(_possible_candidates(view)):
         return f"; {unknown}"
     first = first_election_timeout(view)
-    if first and first[0] - view.at_ms > SLOW_TIMER_MS:
+    if first is None:
+        return ""
+    at_ms, name = first
+    if at_ms - view.at_ms > SLOW_TIMER_MS:
         return "; no election timer runs out within a minute, unless you time out a server"
-    return f"; {first[1]}'s election timer runs out first, at {first[0]:,.0f} ms" if first else ""
+    return f"; {name}'s election timer runs out first, at {at_ms:,.0f} ms"
 
 
-def _too_few_run(view: ClusterView) -> str:
+def _too_few_running(view: ClusterView) -> str:
     running = [name for name in view.configuration.all_voters if is_running(view.servers[name])]
     if not groups_without_majority(view.configuration, running):
         return ""
@@ -185,7 +189,7 @@ def _too_few_run(view: ClusterView) -> str:
     return f"A leader needs votes from {majority_needed(view.configuration)}, but {why}. §5.2"
 
 
-def _links_forbid(view: ClusterView) -> str:
+def _no_connected_majority(view: ClusterView) -> str:
     """Explain that no server can exchange messages with a majority, if that is so."""
     voters = [view.servers[name] for name in view.configuration.all_voters]
     sides = [
@@ -213,18 +217,13 @@ def _candidates(view: ClusterView) -> list[ServerView]:
 
 def _viable_candidates(view: ClusterView) -> list[ServerView]:
     """The candidates that have the votes of a majority or can still get them."""
-    return [
-        server
-        for server in _candidates(view)
-        if not groups_without_majority(
-            server.configuration,
-            {
-                *server.votes,
-                *server.pre_votes,
-                *reachable_voters(view, server, server.configuration),
-            },
-        )
-    ]
+    viable = []
+    for server in _candidates(view):
+        reachable = reachable_voters(view, server, server.configuration)
+        possible_votes = {*server.votes, *server.pre_votes, *reachable}
+        if not groups_without_majority(server.configuration, possible_votes):
+            viable.append(server)
+    return viable
 
 
 def _election(view: ClusterView) -> str:
@@ -258,13 +257,11 @@ def is_split(view: ClusterView, rivals: list[ServerView]) -> bool:
         voter.id: voter.voted_for for voter in view.servers.values() if voter.current_term == term
     }
     given |= {name: candidate.id for candidate in rivals for name in candidate.votes}
-    return all(
-        groups_without_majority(
-            candidate.configuration,
-            [name for name in view.servers if given.get(name) in (None, candidate.id)],
-        )
-        for candidate in rivals
-    )
+    for candidate in rivals:
+        possible_votes = [name for name in view.servers if given.get(name) in (None, candidate.id)]
+        if not groups_without_majority(candidate.configuration, possible_votes):
+            return False
+    return True
 
 
 def _candidacy(view: ClusterView, candidate: ServerView) -> str:
@@ -284,7 +281,7 @@ def _candidacy(view: ClusterView, candidate: ServerView) -> str:
 
 
 def _count_votes(candidate: ServerView) -> str:
-    return f"{len(candidate.votes)} vote{'s' * (len(candidate.votes) != 1)}"
+    return counted(len(candidate.votes), "vote")
 
 
 def _pre_vote_round(view: ClusterView) -> str:
@@ -294,11 +291,10 @@ def _pre_vote_round(view: ClusterView) -> str:
         return ""
     best = max(asking, key=lambda server: (server.current_term, len(server.pre_votes)))
     if not groups_without_majority(best.configuration, best.pre_votes):
-        then = (
-            ", but has not started a new term"
-            if best.node
-            else " and is about to become a candidate"
-        )
+        if best.node:
+            then = ", but has not started a new term"
+        else:
+            then = " and is about to become a candidate"
         return f"{best.id} has the pre-votes of a majority{then}. Thesis 9.6"
     why = clauses_by_server(
         missing_voters(best.configuration, best.pre_votes), lambda name: _no_vote(view, best, name)
@@ -323,11 +319,8 @@ def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
     wants_vote = not candidate.pre_votes
     if wants_vote and voter.current_term > candidate.current_term:
         return "is in a later term"
-    if (
-        wants_vote
-        and voter.current_term == candidate.current_term
-        and voter.voted_for not in (None, candidate.id)
-    ):
+    voted_for_other = voter.voted_for not in (None, candidate.id)
+    if wants_vote and voter.current_term == candidate.current_term and voted_for_other:
         return "voted for another candidate"
     return "has not answered yet"
 
@@ -355,9 +348,10 @@ def _waiting(view: ClusterView) -> str:
     leader = view.latest_leader
     if not timeout:
         return "No running server can become a candidate. §5.2"
-    nobody = (
-        "No candidate can reach a majority" if _candidates(view) else "No server is a candidate yet"
-    )
+    if _candidates(view):
+        nobody = "No candidate can reach a majority"
+    else:
+        nobody = "No server is a candidate yet"
     return f"{paused_prefix(leader) if leader else ''}{nobody}{timeout}. §5.2"
 
 

@@ -22,8 +22,7 @@ from raftcore.vocabulary.scalars import LONGEST_MS
 
 
 def has_reliable_network(config: Config) -> bool:
-    """Whether healthy links lose nothing and are fast enough for the timeouts (§5.6) and their
-    differences (§9.3).
+    """Whether healthy links lose nothing, and meet the timing requirements (§5.6, §9.3).
 
     Otherwise Raft guarantees no leader.
     """
@@ -81,8 +80,8 @@ def is_healthy(server: ServerView, config: Config) -> bool:
 
 def has_faultless_link(view: ClusterView, config: Config, one: Address, other: Address) -> bool:
     """Whether the link between two servers, or a client and a server, has no fault either way."""
-    links = [link for pair in ((one, other), (other, one)) if (link := view.links.get(pair))]
-    return all(_is_faultless(link, config) for link in links)
+    links = view.links.get((one, other)), view.links.get((other, one))
+    return all(link is None or _is_faultless(link, config) for link in links)
 
 
 def _is_faultless(link: Link, config: Config) -> bool:
@@ -97,9 +96,9 @@ def all_healthy(view: ClusterView, config: Config) -> bool:
     """
     members = view.configuration.members
     servers = (server for server in view.servers.values() if server.alive or server.id in members)
-    return all(is_healthy(server, config) for server in servers) and all(
-        _is_faultless(link, config) for link in view.links.values()
-    )
+    if not all(is_healthy(server, config) for server in servers):
+        return False
+    return all(_is_faultless(link, config) for link in view.links.values())
 
 
 def has_disruptive_server(view: ClusterView, config: Config) -> bool:
@@ -118,53 +117,44 @@ def has_disruptive_server(view: ClusterView, config: Config) -> bool:
 
 
 def with_fastest_clock(view: ClusterView, config: Config) -> Config | None:
-    """The configuration with the election timeouts of the fastest running clock; None if they end
-    before the next heartbeat.
+    """The configuration with the election timeouts of the fastest running clock.
 
-    If they are too short for the links, that server may win every election, and step down before a
-    reply can arrive.
+    If these are too short for the links, that server may win every election, and step down before a
+    reply can arrive. Returns None if they may end before the next heartbeat.
     """
     rate = max(
         [1.0, *(server.clock_rate for server in view.servers.values() if is_running(server))]
     )
     shortest_ms, longest_ms = (timeout_ms / rate for timeout_ms in config.election_timeout_ms)
-    return (
-        replace(config, election_timeout_ms=(shortest_ms, longest_ms))
-        if shortest_ms > config.heartbeat_ms
-        else None
-    )
+    if shortest_ms > config.heartbeat_ms:
+        return replace(config, election_timeout_ms=(shortest_ms, longest_ms))
+    return None
 
 
 def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> bool:
-    """Whether a server reaches a quorum, but only with a faulty disk or clock, or over links that
-    are slow or lose messages.
+    """Whether a server reaches a quorum, but only by way of a faulty disk, clock or link.
 
     As a leader it may take a long time over a command, and it may be deposed at any time, long
     after the fault began.
     """
-    cut = {
-        name
-        for pair, link in view.links.items()
-        if server.id in pair and not link.up
-        for name in pair
-    } - {server.id}
+    cut: set[Address] = set()
+    for ends, link in view.links.items():
+        if server.id in ends and not link.up:
+            cut.update(ends)
+    cut.discard(server.id)
     reached = [
         other for other in view.servers.values() if is_running(other) and other.id not in cut
     ]
     if not is_running(server) or not has_quorum_from(server, (other.id for other in reached)):
         return False
-    return not is_healthy(server, config) or not has_quorum_from(
-        server, (other.id for other in reached if _can_rely_on(view, config, server, other))
-    )
+    reliable = (other.id for other in reached if _can_rely_on(view, config, server, other))
+    return not is_healthy(server, config) or not has_quorum_from(server, reliable)
 
 
 def has_quorum_from(server: ServerView, names: Iterable[ServerId]) -> bool:
-    """Whether these servers are a quorum of the server's configuration, and it is a
-    voter itself.
-    """
-    return server.id in server.configuration.all_voters and is_quorum(
-        server.configuration, set(names)
-    )
+    """Whether the server is a voter, and `names` are a quorum of its configuration."""
+    is_voter = server.id in server.configuration.all_voters
+    return is_voter and is_quorum(server.configuration, set(names))
 
 
 def _could_lead(view: ClusterView, config: Config, server: ServerView) -> bool:
@@ -179,12 +169,12 @@ def _would_follow(view: ClusterView, config: Config, server: ServerView) -> Iter
     leads = view.latest_leader is server
     for name in server.configuration.all_voters:
         voter = view.servers.get(name)
-        if name == server.id or (
-            voter
-            and _can_rely_on(view, config, server, voter)
-            and (leads or voter.log.end <= server.log.end)
-        ):
+        if name == server.id:
             yield name
+        elif voter and _can_rely_on(view, config, server, voter):
+            is_up_to_date = voter.log.end <= server.log.end
+            if leads or is_up_to_date:
+                yield name
 
 
 def _can_rely_on(view: ClusterView, config: Config, server: ServerView, voter: ServerView) -> bool:

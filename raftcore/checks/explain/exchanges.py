@@ -28,12 +28,13 @@ def repeated_exchange(events: Iterable[Event], servers: Collection[ServerId]) ->
     """The most frequent message, and the most frequent one in the other direction."""
     counts = Counter(
         (sent.source, sent.target, quoted(sent.message)) for sent in _sent(events, servers)
-    ).most_common()
-    back = [one for one in counts if one[0][:2] == counts[0][0][1::-1]]
-    return ", and ".join(
-        f"{source} sent {target} {message} {counted(count, 'time')}"
-        for (source, target, message), count in counts[:1] + back[:1]
     )
+    clauses: dict[tuple[Address, Address], str] = {}
+    for (source, target, message), count in counts.most_common():
+        if not clauses or (target, source) in clauses:
+            text = f"{source} sent {target} {message} {counted(count, 'time')}"
+            clauses.setdefault((source, target), text)
+    return ", and ".join(clauses.values())
 
 
 def last_received(events: Sequence[Event], server: ServerId) -> str:
@@ -56,7 +57,8 @@ def repeated_entry(events: Iterable[Event], servers: Collection[ServerId]) -> st
     """The entry that one server sent most often to another; "" if none was sent."""
     carriers: dict[tuple[Address, Address, int], list[AppendEntries]] = defaultdict(list)
     for sent in _sent(events, servers):
-        if type(message := sent.message) is AppendEntries:
+        message = sent.message
+        if type(message) is AppendEntries:
             for place in range(1, len(message.entries) + 1):
                 carriers[sent.source, sent.target, message.prev_log_index + place].append(message)
     if not carriers:
@@ -97,16 +99,19 @@ def who_stalls(
         for asker in ([leader.id] if leader else group)
         for name in group
     )
-    return ", and ".join(filter(None, (idle, next(filter(None, stalls), ""))))
+    first_stall = next(filter(None, stalls), "")
+    return ", and ".join(filter(None, (idle, first_stall)))
 
 
 def _stall(
     asker: ServerId, server: ServerView, requests: list[Message], replies: list[Message]
 ) -> str:
-    accepting = "vote_granted", "success", "installed"
-    if len(requests) < MIN_REQUESTS or any(
-        getattr(reply, field, False) for reply in replies for field in accepting
-    ):
+    """Say that the server has accepted none of the asker's many requests; "" if that is not so."""
+    success_fields = "vote_granted", "success", "installed"
+    has_accepted = any(
+        getattr(reply, field, False) for reply in replies for field in success_fields
+    )
+    if len(requests) < MIN_REQUESTS or has_accepted:
         return ""
     last_term, last_index = server.log.end
     return (

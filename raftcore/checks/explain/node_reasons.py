@@ -1,12 +1,13 @@
-"""What a node's state and its departures from Figure 2 show, since it reports no reasons."""
+"""Explains what a node (another Raft) does from its state, since it reports no reasons."""
 
-from collections.abc import Container
+from collections.abc import Container, Iterator
 
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import AppendRefused, MessageDelivered, VoteDenied
 from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.messages import AppendEntries, RequestVote
+from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
 from raftcore.vocabulary.step_rules import ProgressRule
 
 ABOUT_ELECTIONS = (
@@ -39,14 +40,12 @@ def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:
 
     A server that has entered another term since then is left out.
     """
-    steps = (
-        step
-        for server in view.servers.values()
-        for step in server.departures
-        if step.rule in rules
-        and step.term == server.current_term
-        and step.at_ms > view.at_ms - RECENT_MS
-    )
+    steps = []
+    for server in view.servers.values():
+        for one in server.departures:
+            is_recent = one.at_ms > view.at_ms - RECENT_MS
+            if one.rule in rules and one.term == server.current_term and is_recent:
+                steps.append(one)
     step = max(steps, key=lambda step: step.at_ms, default=None)
     return f" At {step.at_ms:,.0f} ms, {step.sentence}." if step else ""
 
@@ -67,36 +66,47 @@ def why_node_refused(trace: Trace, position: int) -> str:
     for step in server.departures:
         if (step.rule, step.peer, step.at_ms) == (rule, peer, event.at_ms):
             return f"{step.sentence}."
-    arrived = (
-        earlier.message
-        for earlier in reversed(trace[max(position - MAX_EVENTS, 0) : position])
-        if type(earlier) is MessageDelivered
-        and (earlier.source, earlier.target) == (peer, server.id)
-    )
+    arrived = _arrived(trace, position, peer, server.id)
     if server.current_term > event.term:
         why = f"it reports term {server.current_term}, and the request has term {event.term}. §5.1"
     elif isinstance(event, VoteDenied):
-        asked = (
-            request
-            for request in arrived
-            if isinstance(request, RequestVote | PreVote)
-            and (request.next_term if isinstance(request, PreVote) else request.term) == event.term
-        )
-        why = _against_vote(server, event, next(asked, None))
+        why = _against_vote(server, event, _refused_vote_request(arrived, event))
     else:
-        sent = (
-            request
-            for request in arrived
-            if type(request) is AppendEntries
-            and (request.term, request.prev_log_index) == (event.term, event.prev_log_index)
-        )
-        why = _against_entries(server, next(sent, None))
+        why = _against_entries(server, _refused_append(arrived, event))
     return f"{server.id} refuses {what}: {why or 'it does not report why.'}"
+
+
+def _arrived(trace: Trace, position: int, source: ServerId, target: ServerId) -> Iterator[Message]:
+    """The messages delivered on a link shortly before this position, latest first."""
+    for event in reversed(trace[max(position - MAX_EVENTS, 0) : position]):
+        if type(event) is MessageDelivered and (event.source, event.target) == (source, target):
+            yield event.message
+
+
+def _refused_vote_request(
+    arrived: Iterator[Message], event: VoteDenied
+) -> RequestVote | PreVote | None:
+    for request in arrived:
+        if isinstance(request, RequestVote) and request.term == event.term:
+            return request
+        if isinstance(request, PreVote) and request.next_term == event.term:
+            return request
+    return None
+
+
+def _refused_append(arrived: Iterator[Message], event: AppendRefused) -> AppendEntries | None:
+    for request in arrived:
+        if type(request) is not AppendEntries:
+            continue
+        if request.term == event.term and request.prev_log_index == event.prev_log_index:
+            return request
+    return None
 
 
 def _against_vote(
     voter: ServerView, event: VoteDenied, request: RequestVote | PreVote | None
 ) -> str:
+    """What in the voter's state forbids this vote; "" if nothing does."""
     if voter.current_term == event.term and voter.voted_for not in (None, event.candidate):
         return f"it reports votedFor {voter.voted_for} in term {event.term}. §5.2"
     last_term, last_index = voter.log.end
@@ -109,9 +119,11 @@ def _against_vote(
 
 
 def _against_entries(follower: ServerView, request: AppendEntries | None) -> str:
+    """How the follower's log compares with the request at prevLogIndex; "" if that is unknown."""
     log = follower.log
-    if request is None or (index := request.prev_log_index) < log.base_index:
+    if request is None or request.prev_log_index < log.base_index:
         return ""
+    index = request.prev_log_index
     if index > log.last_index:
         return f"prevLogIndex is {index}, and its log ends at index {log.last_index}. §5.3"
     if log.term_at(index) == request.prev_log_term:

@@ -1,4 +1,7 @@
-"""Why a client has no answer yet."""
+"""Explains why a client has no answer yet.
+
+Each helper describes one place where a command can wait, and returns "" if it is not there.
+"""
 
 from raftcore.checks.explain.commit import why_not_committed
 from raftcore.checks.explain.connectivity import (
@@ -81,27 +84,23 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
 def _request_in_flight(view: ClusterView, operation: OperationView) -> str:
     for sent in view.messages.values():
         if sent.source == operation.client and isinstance(sent.message, ClientRequest):
-            what = (
-                "request for a session"
-                if isinstance(sent.message.command, OpenSession)
-                else "request"
-            )
+            if isinstance(sent.message.command, OpenSession):
+                what = "request for a session"
+            else:
+                what = "request"
             stopped = why_stopped(view.servers[sent.target])
-            but = (
-                f", but {sent.target} {stopped}; {operation.client} will try another server"
-                if stopped
-                else ""
-            )
+            if stopped:
+                but = f", but {sent.target} {stopped}; {operation.client} will try another server"
+            else:
+                but = ""
             return f"The {what} to {sent.target} {_arrival(view, sent)}{but}. §8"
     return ""
 
 
 def _arrival(view: ClusterView, sent: MessageSent) -> str:
-    return (
-        f"is held as message {sent.id}"
-        if sent.id in view.held_ms
-        else f"is in flight and arrives at {sent.deliver_at_ms:,.0f} ms"
-    )
+    if sent.id in view.held_ms:
+        return f"is held as message {sent.id}"
+    return f"is in flight and arrives at {sent.deliver_at_ms:,.0f} ms"
 
 
 def _read_waits(view: ClusterView, operation: OperationView) -> str:
@@ -134,18 +133,17 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
         index = _uncommitted_index(leader, operation)
         if index:
             is_session = isinstance(leader.log[index].command, OpenSession)
-            what = (
-                f"the session that {operation.client} needs first" if is_session else "the command"
-            )
+            if is_session:
+                what = f"the session that {operation.client} needs first"
+            else:
+                what = "the command"
             why = why_not_committed(view, index, leader.id)
             return (
                 f"{leader.id} has {what} in its log at index {index}, and will answer once it is "
                 f"committed and applied. {why}"
             )
-        if any(
-            (session.client, session.sequence_num) == (operation.client, operation.sequence_num)
-            for session in leader.sessions.values()
-        ):
+        applied = ((session.client, session.sequence_num) for session in leader.sessions.values())
+        if (operation.client, operation.sequence_num) in applied:
             return (
                 f"{leader.id} has applied it, but the answer was lost; the session will return it "
                 f"again when {operation.client} retries. Thesis 6.3"
@@ -157,9 +155,9 @@ def _uncommitted_index(leader: ServerView, operation: OperationView) -> Index:
     """The index of the client's latest uncommitted request in the leader's log, or 0."""
     for index in range(leader.log.last_index, leader.commit_index, -1):
         entry = leader.log[index]
-        if entry.client_id == operation.client and (
-            entry.sequence_num == operation.sequence_num or isinstance(entry.command, OpenSession)
-        ):
+        if entry.client_id != operation.client:
+            continue
+        if entry.sequence_num == operation.sequence_num or isinstance(entry.command, OpenSession):
             return index
     return 0
 
@@ -184,11 +182,10 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
     if leader.log.term_at(leader.commit_index) == leader.current_term:
         return ""
     last = leader.log.last_index
-    why = (
-        why_not_committed(view, last)
-        if last > leader.commit_index
-        else "It is about to append one. §8"
-    )
+    if last > leader.commit_index:
+        why = why_not_committed(view, last)
+    else:
+        why = "It is about to append one. §8"
     return (
         f"{leader.id} can't answer reads until it has committed an entry from its own term "
         f"{leader.current_term}, since only then does it know which entries are committed (thesis "
@@ -207,9 +204,12 @@ def _no_leader(view: ClusterView, operation: OperationView) -> str:
 
 def _unanswered(view: ClusterView, operation: OperationView) -> str:
     asked = operation.latest.target if operation.latest else ""
-    leads = f"; {view.leader} leads" if view.leader and view.leader != asked else ""
-    if leads and view.leader and why_stopped(view.servers[view.leader]):
-        leads += f", but {why_stopped(view.servers[view.leader])}"
+    leads = ""
+    if view.leader and view.leader != asked:
+        leads = f"; {view.leader} leads"
+        stopped = why_stopped(view.servers[view.leader])
+        if stopped:
+            leads += f", but {stopped}"
     retries = f"{operation.client} tries the next server after a timeout{leads}. §8"
     match operation.latest:
         case MessageDropped(source=source, message=ClientReply(), reason=reason):
@@ -231,8 +231,6 @@ def _why_not_answered(server: ServerView) -> str:
         return why_stopped(server)
     if Facts.LOG not in server.known:
         return "has not answered; an opaque node does not show what it has not applied"
-    return (
-        "is waiting for its disk"
-        if server.synced_index < server.log.last_index
-        else "has not answered"
-    )
+    if server.synced_index < server.log.last_index:
+        return "is waiting for its disk"
+    return "has not answered"

@@ -148,11 +148,12 @@ def why_refused(event: Event) -> str:
 
 def vote_refused(voter: ServerView, reason: Reason) -> str:
     """Why this server refused a vote or a pre-vote, as a predicate."""
-    activity = (
-        f"hearing from {voter.leader}" if voter.leader else "hearing from a leader or starting"
-    )
     if voter.role is Role.LEADER:
         activity = "leading with a majority"
+    elif voter.leader:
+        activity = f"hearing from {voter.leader}"
+    else:
+        activity = "hearing from a leader or starting"
     return _VOTES_BRIEFLY.get(reason, f"refused: {reason.value}").format(activity=activity)
 
 
@@ -163,9 +164,8 @@ def _sentence(
 
     A custom rule may refuse for a reason that Raft does not use there.
     """
-    return sentences.get(reason, f"{{server}} refused: {reason.value}.").format(
-        server=server, **others
-    )
+    template = sentences.get(reason, f"{{server}} refused: {reason.value}.")
+    return template.format(server=server, **others)
 
 
 def _reply_refused(event: MessageSent | MessageDelivered) -> str:

@@ -8,15 +8,14 @@ from raftcore.vocabulary.basic_types import ServerId
 def slow_parts(view: ClusterView) -> str:
     """A sentence about the running voters' slow disks, bad links and wrong clocks, or ""."""
     running = [name for name in view.configuration.all_voters if is_running(view.servers[name])]
-    faults = {
-        name: f"has {fault}"
-        for name in running
-        if (
-            fault := slow_disk(view, view.servers[name])
-            or bad_link(view, name, running)
-            or _wrong_clock(view, view.servers[name])
+    faults = {}
+    for name in running:
+        server = view.servers[name]
+        fault = (
+            slow_disk(view, server) or bad_link(view, name, running) or _wrong_clock(view, server)
         )
-    }
+        if fault:
+            faults[name] = f"has {fault}"
     return f"{clauses_by_server(faults, faults.__getitem__)}." if faults else ""
 
 
@@ -30,8 +29,10 @@ def slow_disk(view: ClusterView, server: ServerView) -> str:
 def bad_link(view: ClusterView, name: ServerId, peers: list[ServerId]) -> str:
     """A phrase for a lossy or slow link between a server and a peer; "" if there is none."""
     directions = [pair for peer in peers for pair in ((name, peer), (peer, name))]
-    links = [link for pair in directions if (link := view.links.get(pair)) and link.up]
-    if loss := max((link.loss for link in links), default=0):
+    changed = [view.links[pair] for pair in directions if pair in view.links]
+    links = [link for link in changed if link.up]
+    loss = max((link.loss for link in links), default=0)
+    if loss:
         return f"a link that loses {100 * loss:g}% of its messages"
     delay_ms = max((link.delay_ms[1] for link in links), default=0)
     if _is_slow(view, delay_ms, view.config.delay_ms[1]):

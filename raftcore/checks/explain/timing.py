@@ -1,6 +1,4 @@
-"""The timing requirements: broadcastTime ≪ electionTimeout (§5.6), and random timeouts that differ
-enough (§9.3).
-"""
+"""The timing requirements: broadcastTime ≪ electionTimeout (§5.6), and varied timeouts (§9.3)."""
 
 from math import ceil
 

@@ -69,7 +69,10 @@ def _certain_to_be_eligible(
 
 
 def _might_win(view: ClusterView, server: ServerView, changing: Collection[ServerId]) -> bool:
-    """Whether the server wins if everything that is undecided goes its way."""
+    """Whether the server wins if everything that is undecided goes its way.
+
+    Even a slow or lossy link may deliver a vote, so only cut links count against it.
+    """
     if not is_running(server):
         return False
     is_asking = server.role is CANDIDATE
@@ -96,13 +99,10 @@ def _changing_logs(view: ClusterView) -> set[ServerId]:
         server.id for server, message in _entries_on_their_way(view) if _may_accept(server, message)
     }
     for leader in filter(is_running, view.leaders):
-        changing.update(
-            server.id
-            for server in view.servers.values()
-            if is_running(server)
-            and server.current_term <= leader.current_term
-            and (leader.id, server.id) not in view.cut_ms
-        )
+        for server in filter(is_running, view.servers.values()):
+            may_hear = (leader.id, server.id) not in view.cut_ms
+            if may_hear and server.current_term <= leader.current_term:
+                changing.add(server.id)
     return changing
 
 
@@ -145,9 +145,8 @@ def _membership_may_change(view: ClusterView) -> bool:
         return True
     if any(leader.changes_membership or leader.configuration.is_joint for leader in view.leaders):
         return True
-    return any(
-        isinstance(entry.command, Configuration)
-        for _, message in _entries_on_their_way(view)
-        if isinstance(message, AppendEntries)
-        for entry in message.entries
-    )
+    for _, message in _entries_on_their_way(view):
+        entries = message.entries if isinstance(message, AppendEntries) else ()
+        if any(isinstance(entry.command, Configuration) for entry in entries):
+            return True
+    return False

@@ -1,5 +1,4 @@
-"""Invariants of the servers' internal states, checked after each step; checks/invariants covers
-what events show.
+"""Invariants of the servers' internal states, which events don't show; checked after each step.
 
 single_server.py looks at one state, two_state.py at one server before and after a step, and
 cross_server.py at a server together with others and its disk. They follow the assertions of

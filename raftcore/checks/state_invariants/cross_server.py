@@ -37,11 +37,11 @@ class MatchIndexIsReplicated(StateInvariant):
 
     @staticmethod
     def find_violation(
-        leader: ServerSummary, match: Match, entries: CheckedLog, kept_index: Index
+        leader: ServerSummary, match: Match, entries: CheckedLog, disk_index: Index
     ) -> str:
         """The violation as a sentence, or "".
 
-        entries: the follower's log. kept_index: the last index on its disk.
+        entries: the follower's log. disk_index: the last index on its disk.
         """
         follower, index, term = match
         base_index = entries.base_index
@@ -56,8 +56,8 @@ class MatchIndexIsReplicated(StateInvariant):
             found = entries.entries[index - base_index - 1].term
             if term is not None and found != term:
                 return f"{assumed}, whose entry there is from term {found} instead of {term}"
-            if kept_index < index:
-                return f"{assumed}, whose log is on disk only up to {kept_index}"
+            if disk_index < index:
+                return f"{assumed}, whose log is on disk only up to {disk_index}"
         return ""
 
 
@@ -115,13 +115,10 @@ class LeaseExcludesElection(StateInvariant):
         """
         leader_state = holder.leader_state
         term, other = elected
-        if (
-            leader_state is None
-            or leader_state.transferred
-            or not holder.config.leader_guard
-            or term <= holder.current_term
-            or other == holder.id
-        ):
+        if leader_state is None or leader_state.transferred or not holder.config.leader_guard:
+            return ""
+        is_replaced = term > holder.current_term and other != holder.id
+        if not is_replaced:
             return ""
         until_ms = lease_end_ms(holder, leader_state)
         if now_ms >= until_ms:
@@ -151,13 +148,13 @@ class SavedIndexIsDurable(StateInvariant):
     premise = log_synced
 
     @staticmethod
-    def find_violation(me: ServerSummary, kept_index: Index) -> str:
-        """The violation as a sentence, or "". kept_index: the last index of the log on disk."""
-        if me.synced_index <= kept_index:
+    def find_violation(me: ServerSummary, disk_index: Index) -> str:
+        """The violation as a sentence, or "". disk_index: the last index of the log on disk."""
+        if me.synced_index <= disk_index:
             return ""
         return (
             f"{me.server} counts its log as synced up to {me.synced_index}, "
-            f"but its disk has it only up to {kept_index}"
+            f"but its disk has it only up to {disk_index}"
         )
 
 
@@ -172,23 +169,23 @@ class TermAndVoteAreDurable(StateInvariant):
 
     @staticmethod
     def find_violation(
-        me: ServerId, target: Address, message: Message, kept_term: Term, kept_vote: ServerId | None
+        me: ServerId, target: Address, message: Message, disk_term: Term, disk_vote: ServerId | None
     ) -> str:
         """The violation by a message of this server as a sentence, or "".
 
         Pre-votes need not be durable (thesis 9.6).
         """
         term = getattr(message, "term", 0)  # messages to clients and pre-votes have none
-        if term > kept_term:
+        if term > disk_term:
             return (
                 f"{me} sent a {type(message).__name__} in term {term}, "
-                f"but its disk has term {kept_term}"
+                f"but its disk has term {disk_term}"
             )
         grants_vote = isinstance(message, RequestVoteReply) and message.vote_granted
-        if grants_vote and term == kept_term and kept_vote != target:
+        if grants_vote and term == disk_term and disk_vote != target:
             return (
                 f"{me} voted for {target} in term {term}, but its disk has a vote for "
-                f"{kept_vote or 'nobody'}"
+                f"{disk_vote or 'nobody'}"
             )
         return ""
 

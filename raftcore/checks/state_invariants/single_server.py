@@ -26,7 +26,7 @@ class SingleServerInvariant(StateInvariant, ABC):
     @staticmethod
     @abstractmethod
     def find_violation(me: NodeState) -> str:
-        """The violation as a predicate of the server, or ""."""
+        """What is wrong, as a phrase to follow the server's name; "" if nothing is."""
 
 
 class IndexesInOrder(SingleServerInvariant):
@@ -66,11 +66,9 @@ class IndexesInOrder(SingleServerInvariant):
         last_term = log.term_at(log.last_index)
         if log.last_term != last_term:
             return f"has last_term {log.last_term}, but its last entry is from term {last_term}"
-        return (
-            f"is in term {me.current_term}, but its log ends in term {last_term}"
-            if last_term > me.current_term
-            else ""
-        )
+        if last_term > me.current_term:
+            return f"is in term {me.current_term}, but its log ends in term {last_term}"
+        return ""
 
 
 class SnapshotMatchesLog(SingleServerInvariant):
@@ -115,6 +113,7 @@ class LatestConfigurationInUse(SingleServerInvariant):
     def find_violation(me: NodeState) -> str:
         log = me.log
         index, latest = log.configurations[-1]
+        # the server and its log each cache the configuration; report whichever is wrong
         used = log.configuration if me.configuration == latest else me.configuration
         if used != latest:
             return (
@@ -155,11 +154,9 @@ class VotesMatchRole(SingleServerInvariant):
                 f"is {me.role.value}, but counts pre-votes from "
                 f"{join_with_and(sorted(me.pre_votes))}"
             )
-        return (
-            "has voted or is a candidate in term 0"
-            if me.current_term == 0 and (me.voted_for or me.role is not FOLLOWER)
-            else ""
-        )
+        if me.current_term == 0 and (me.voted_for or me.role is not FOLLOWER):
+            return "has voted or is a candidate in term 0"
+        return ""
 
 
 class LeaderStateOnlyOnLeader(SingleServerInvariant):
@@ -174,25 +171,21 @@ class LeaderStateOnlyOnLeader(SingleServerInvariant):
     @staticmethod
     def find_violation(me: NodeState) -> str:
         leads = me.role is LEADER
-        if leads is (me.leader_state is None):
-            return (
-                "is the leader, but has no leader state"
-                if leads
-                else f"is {me.role.value}, but has leader state"
-            )
-        if leads is not (me.leader_id == me.id):
+        if leads and me.leader_state is None:
+            return "is the leader, but has no leader state"
+        if not leads and me.leader_state is not None:
+            return f"is {me.role.value}, but has leader state"
+        if leads != (me.leader_id == me.id):
             return f"is {me.role.value}, but considers {me.leader_id or 'nobody'} the leader"
         if me.role is CANDIDATE and me.leader_id:
             return f"is a candidate, but follows {me.leader_id}"
         if not leads:
-            return (
-                (
+            if me.progress:
+                return (
                     f"is {me.role.value}, but tracks the progress of "
                     f"{join_with_and(sorted(me.progress))}"
                 )
-                if me.progress
-                else ""
-            )
+            return ""
         followers = {*me.peers, *me.removed_peers}
         if me.progress.keys() != followers:
             tracked = join_with_and(sorted(me.progress))
@@ -231,21 +224,20 @@ def _check_progress(me: NodeState, progress: Progress) -> str:
         return "nextIndex must be higher"
     if not 0 <= progress.match_index < progress.next_index <= last_index + 1:
         return f"its own log ends at {last_index}"
-    if (progress.state is SNAPSHOT) is (progress.snapshot is None):
-        return (
-            "it is sending a snapshot but has none"
-            if progress.state is SNAPSHOT
-            else "it has a snapshot but is not sending it"
-        )
+    if progress.state is SNAPSHOT and progress.snapshot is None:
+        return "it is sending a snapshot but has none"
+    if progress.state is not SNAPSHOT and progress.snapshot is not None:
+        return "it has a snapshot but is not sending it"
     if progress.snapshot and not 0 <= progress.offset <= len(progress.snapshot.data):
         return (
             f"{progress.offset} of {len(progress.snapshot.data)} bytes of the snapshot have arrived"
         )
-    limit = (
-        me.config.max_messages_in_flight
-        if progress.state not in (PROBE, SNAPSHOT)
-        else int(progress.state is PROBE)
-    )
+    if progress.state is SNAPSHOT:
+        limit = 0
+    elif progress.state is PROBE:
+        limit = 1
+    else:
+        limit = me.config.max_messages_in_flight
     if len(in_flight) > limit:
         return f"{len(in_flight)} messages are in flight, with a limit of {limit}"
     if in_flight and not progress.match_index < in_flight[0] <= in_flight[-1] <= last_index:
@@ -266,27 +258,26 @@ class RoundsInOrder(SingleServerInvariant):
     def find_violation(me: NodeState) -> str:
         leader_state = me.leader_state
         assert leader_state
-        ahead = next(
-            (name for name, number in leader_state.answered.items() if number > leader_state.round),
-            "",
-        )
-        if ahead:
-            return (
-                f"counts round {leader_state.answered[ahead]} as answered by {ahead}, "
-                f"but its latest round is {leader_state.round}"
-            )
+        for name, answered in leader_state.answered.items():
+            if answered > leader_state.round:
+                return (
+                    f"counts round {answered} as answered by {name}, "
+                    f"but its latest round is {leader_state.round}"
+                )
         if leader_state.round and leader_state.answered.get(me.id) != leader_state.round:
             return (
                 f"is in round {leader_state.round}, but has itself answered round "
                 f"{leader_state.answered.get(me.id, 0)}"
             )
         sent = leader_state.sent
-        if sent and not (
-            0 < sent[0][0] <= sent[-1][0] <= leader_state.round
-            and len(sent) <= sent[-1][0] - sent[0][0] + 1
-        ):
+        if not sent:
+            return ""
+        oldest, _ = sent[0]
+        newest, _ = sent[-1]
+        is_ordered = 0 < oldest <= newest <= leader_state.round
+        if not is_ordered or len(sent) > newest - oldest + 1:
             return (
-                f"keeps {len(sent)} rounds from {sent[0][0]} to {sent[-1][0]}, "
+                f"keeps {len(sent)} rounds from {oldest} to {newest}, "
                 f"but its latest round is {leader_state.round}"
             )
         return ""
@@ -334,7 +325,7 @@ class DeadlinesInBounds(StateInvariant):
 
     @staticmethod
     def find_violation(me: NodeState, now_ms: float) -> str:
-        """The violation as a predicate of the server, or "".
+        """What is wrong, as a phrase to follow the server's name; "" if nothing is.
 
         now_ms: by the same clock as the times in the server's state.
         """
@@ -451,11 +442,10 @@ def check_server(me: NodeState, now_ms: float, unchanged: bool = False) -> list[
     """
     found: list[StateViolation] = []
     leads = me.leader_state is not None
-    state_invariants = (
-        (LEADERS_ONLY if leads else ())
-        if unchanged
-        else (SINGLE_SERVER_INVARIANTS if leads else ANY_ROLE)
-    )
+    if unchanged:
+        state_invariants = LEADERS_ONLY if leads else ()
+    else:
+        state_invariants = SINGLE_SERVER_INVARIANTS if leads else ANY_ROLE
     for invariant in state_invariants:
         wrong = invariant.find_violation(me)
         if wrong:

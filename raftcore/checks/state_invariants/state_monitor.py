@@ -1,12 +1,11 @@
-"""Checks all state invariants in a simulated cluster: after each step, those of the servers that
-took part in it.
+"""Checks the state invariants of a simulated cluster, for the servers that took part in a step.
 
 It keeps what the states no longer show: the delivered rounds, the contents of the disks, and the
 latest leader. The cost of a step depends on the number of servers, not on the length of the log or
 the run.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Protocol
 
 from raftcore.checks.leases import LeasePolicy
@@ -73,10 +72,10 @@ class DurableState:
 
 
 class StateMonitor:
-    """Receives every event of a run through `emit`, which passes it on to the trace, and checks the
-    states in `check`.
+    """Follows the events of a run, and checks the states of its servers.
 
-    server_ids: the initial servers. `observe` must be called before the first `check`.
+    Create it with the initial servers, and call `observe` once. Then pass every event to `emit`,
+    which forwards it to the trace, and call `check` after each step.
     """
 
     def __init__(self, server_ids: tuple[ServerId, ...], config: Config, trace: Trace) -> None:
@@ -84,20 +83,25 @@ class StateMonitor:
         self._emit = trace.emit
         self._servers: Mapping[ServerId, CheckedServer] = {}
         self._disks: Mapping[ServerId, CheckedDisk] = {}
-        self._stepped: dict[ServerId, None] = dict.fromkeys(server_ids)  # in order
+        self._stepped: dict[ServerId, None] = dict.fromkeys(server_ids)
+        """The servers that were active since the last check, as an ordered set."""
         self._summaries: dict[ServerId, ServerSummary] = {}
-        # of the servers in `_summaries`, at their last check
+        """The state of each running server at its last check."""
         self._inputs: dict[ServerId, tuple[object, ...]] = {}
+        """What that check depended on. While this is unchanged, most invariants are skipped."""
         self._leaders: dict[ServerId, None] = {}
+        """The servers that led at their last check, as an ordered set."""
         self._durable: dict[ServerId, DurableState] = {}
         self._delivered_rounds: dict[tuple[ServerId, ServerId], tuple[Term, int]] = {}
+        """The term and number of the latest delivered heartbeat round, by follower and leader."""
         self._latest_leader: tuple[Term, ServerId] = (0, "")
         self._leases = LeasePolicy(server_ids, config)
         self._found: list[StateViolation] = []
+        """The violations since the last check."""
         self._reported: set[tuple[str, tuple[ServerId, ...]]] = set()
-        self._handlers: dict[type, Callable[[Any], None]] = dict.fromkeys(
-            ev.ServerEvent.__subclasses__(), self._step_of
-        ) | {
+        """The invariant's name and the servers of each violation that `check` has returned."""
+        self._handlers: dict[type, Callable[[Any], None]] = {
+            **dict.fromkeys(ev.ServerEvent.__subclasses__(), self._mark_stepped),
             ev.MessageSent: self._sent,
             ev.MessageDelivered: self._delivered,
             ev.Synced: self._synced,
@@ -132,7 +136,7 @@ class StateMonitor:
         if handle:
             handle(event)
 
-    def _step_of(self, event: ev.ServerEvent) -> None:
+    def _mark_stepped(self, event: ev.ServerEvent) -> None:
         self._stepped[event.server] = None
 
     def _sent(self, event: ev.MessageSent) -> None:
@@ -141,13 +145,11 @@ class StateMonitor:
         if server is None or event.copy_of:  # a client, or a copy, which the server did not send
             return
         self._stepped[event.source] = None
-        kept = self._durable_state(event.source)
-        wrong = (
-            TermAndVoteAreDurable.find_violation(
-                event.source, event.target, message, kept.term, kept.vote
-            )
-            if kept.trusted
-            else ""
+        disk = self._durable_state(event.source)
+        if not disk.trusted:
+            return
+        wrong = TermAndVoteAreDurable.find_violation(
+            event.source, event.target, message, disk.term, disk.vote
         )
         if wrong:
             self._found.append(StateViolation(TermAndVoteAreDurable, wrong, (event.source,)))
@@ -176,8 +178,8 @@ class StateMonitor:
 
     def _truncated(self, event: ev.LogTruncated) -> None:
         self._stepped[event.server] = None
-        kept = self._durable_state(event.server)
-        kept.index = min(kept.index, event.last_index)
+        disk = self._durable_state(event.server)
+        disk.index = min(disk.index, event.last_index)
 
     def _role_changed(self, event: ev.RoleChanged) -> None:
         self._stepped[event.server] = None
@@ -208,10 +210,10 @@ class StateMonitor:
             self._durable_state(action.server).trusted = False
 
     def _durable_state(self, name: ServerId) -> DurableState:
-        kept = self._durable.get(name)
-        if kept is None:
-            kept = self._durable[name] = DurableState()
-        return kept
+        disk = self._durable.get(name)
+        if disk is None:
+            disk = self._durable[name] = DurableState()
+        return disk
 
     # ---- checks
 
@@ -228,24 +230,16 @@ class StateMonitor:
         found = self._found
         self._found = []
         position = len(self._trace) - 1
-        return [
-            Violation(
-                violation.invariant.name,
-                now_ms,
-                violation.sentence,
-                violation.servers,
-                (position,),
-                violation.invariant.section,
-            )
-            for violation in found
-            if self._is_new(violation)
-        ]
-
-    def _is_new(self, violation: StateViolation) -> bool:
-        key = violation.invariant.name, violation.servers
-        is_new = key not in self._reported
-        self._reported.add(key)
-        return is_new
+        violations = []
+        for invariant, sentence, servers in found:
+            if (invariant.name, servers) not in self._reported:
+                self._reported.add((invariant.name, servers))
+                violations.append(
+                    Violation(
+                        invariant.name, now_ms, sentence, servers, (position,), invariant.section
+                    )
+                )
+        return violations
 
     def _check_server(self, name: ServerId, now_ms: float) -> None:
         server = self._servers[name]
@@ -256,10 +250,10 @@ class StateMonitor:
         me: NodeState = server.node.state
         before = self._summaries.get(name)
         keeps_all = self._disks[name].keeps_all
-        inputs = inputs_of_any_role(me), server.paused, keeps_all
-        unchanged = (
-            before is not None and inputs[0] is not None and inputs == self._inputs.get(name)
-        )
+        state_inputs = inputs_of_any_role(me)
+        inputs = state_inputs, server.paused, keeps_all
+        is_comparable = before is not None and state_inputs is not None
+        unchanged = is_comparable and inputs == self._inputs.get(name)
         self._inputs[name] = inputs
         self._found += check_server(me, now_ms, unchanged)
         if unchanged and me.leader_state is None:  # most heartbeats change only a follower's timer
@@ -276,13 +270,13 @@ class StateMonitor:
     def _check_durability(
         self, summary: ServerSummary, server: CheckedServer, me: NodeState, keeps_all: bool
     ) -> None:
-        kept = self._durable_state(summary.server)
+        disk = self._durable_state(summary.server)
         if keeps_all:
-            kept.save(me)
-        kept.index = min(kept.index, me.log.last_index)
-        if not kept.trusted:
+            disk.save(me)
+        disk.index = min(disk.index, me.log.last_index)
+        if not disk.trusted:
             return
-        wrong = SavedIndexIsDurable.find_violation(summary, max(kept.index, me.snapshot_index))
+        wrong = SavedIndexIsDurable.find_violation(summary, max(disk.index, me.snapshot_index))
         if keeps_all and not server.paused and me.synced_index < me.log.last_index:
             wrong = (
                 f"{me.id} has synced its log up to {me.synced_index} of {me.log.last_index}, "
@@ -294,9 +288,7 @@ class StateMonitor:
     def _check_pairs(
         self, before: ServerSummary | None, summary: ServerSummary, me: NodeState
     ) -> None:
-        """Check the new values of matchIndex on this server, and those of leaders for
-        this server.
-        """
+        """Check what it believes about its followers, and what leaders believe about it."""
         if summary.is_leader:
             checked = before.matches if before else {}
             self._leaders[summary.server] = None
@@ -315,30 +307,27 @@ class StateMonitor:
                 self._check_match(self._summaries[leader], own, me)
 
     def _check_match(self, leader: ServerSummary, match: Match, follower: NodeState) -> None:
-        kept = self._durable_state(match.follower)
-        if follower.current_term <= leader.term and kept.trusted:
-            wrong = MatchIndexIsReplicated.find_violation(leader, match, follower.log, kept.index)
+        disk = self._durable_state(match.follower)
+        if follower.current_term <= leader.term and disk.trusted:
+            wrong = MatchIndexIsReplicated.find_violation(leader, match, follower.log, disk.index)
             if wrong:
                 self._found.append(
                     StateViolation(MatchIndexIsReplicated, wrong, (leader.server, match.follower))
                 )
 
     def _check_leases(self, name: ServerId, now_ms: float) -> None:
-        """Check all leaders after an election, otherwise only this server."""
+        """Check all leaders if this server is the latest to be elected, otherwise only itself."""
         if not self._leases.held_since(now_ms):
             return
-        holders = (
-            self._leaders
-            if self._latest_leader[1] == name
-            else [name]
-            if name in self._leaders
-            else []
-        )
+        _, latest = self._latest_leader
+        holders: Iterable[ServerId] = ()
+        if name == latest:
+            holders = self._leaders
+        elif name in self._leaders:
+            holders = [name]
         for holder in holders:
             wrong = LeaseExcludesElection.find_violation(
                 self._servers[holder].node.state, now_ms, self._latest_leader
             )
             if wrong:
-                self._found.append(
-                    StateViolation(LeaseExcludesElection, wrong, (holder, self._latest_leader[1]))
-                )
+                self._found.append(StateViolation(LeaseExcludesElection, wrong, (holder, latest)))

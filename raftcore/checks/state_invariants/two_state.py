@@ -12,9 +12,7 @@ from raftcore.vocabulary.quorum import quorum_index
 
 
 class Match(NamedTuple):
-    """A leader's matchIndex for a follower, with the term of the leader's entry there; None if that
-    has been compacted.
-    """
+    """A leader's matchIndex for a follower, and that entry's term (None if it is compacted)."""
 
     follower: ServerId
     match_index: Index
@@ -24,10 +22,15 @@ class Match(NamedTuple):
 class ServerSummary(NamedTuple):
     """The part of a server's state that the next step is compared with.
 
-    leader: the one that it follows, or last followed in this term. For leaders only: round, the
-    latest heartbeat round; answered, the latest round that each server has answered; quorum_round,
-    the latest that a quorum has answered; oldest_pending_round, the oldest without a quorum, or 0;
-    matches, by follower.
+    The fields after `is_leader` are set only for a leader.
+
+    Attributes:
+        leader: The leader that it follows, or last followed in this term.
+        round: Its latest heartbeat round.
+        answered: The latest round that each server has answered.
+        quorum_round: The latest round that a quorum has answered.
+        oldest_pending_round: The oldest round that still waits for a quorum, or 0.
+        matches: The matchIndex of each follower, unless it is 0.
     """
 
     server: ServerId
@@ -91,7 +94,7 @@ class OneLeaderPerTerm(StateInvariant):
 
     @staticmethod
     def find_violation(before: ServerSummary, after: ServerSummary) -> str:
-        """The violation as a predicate of the server, or ""."""
+        """What is wrong, as a phrase to follow the server's name; "" if nothing is."""
         if before.term != after.term:
             return ""
         if before.voted_for and after.voted_for != before.voted_for:
@@ -115,26 +118,17 @@ class MonotonicRounds(StateInvariant):
 
     @staticmethod
     def find_violation(before: ServerSummary, after: ServerSummary) -> str:
-        """The violation as a predicate of the server, or ""."""
+        """What is wrong, as a phrase to follow the server's name; "" if nothing is."""
         if not (before.is_leader and after.is_leader and before.term == after.term):
             return ""
         if after.round < before.round:
             return (
                 f"went back from round {before.round} to round {after.round} in term {after.term}"
             )
-        lowered = next(
-            (
-                name
-                for name, number in before.answered.items()
-                if after.answered.get(name, 0) < number
-            ),
-            "",
-        )
-        if lowered:
-            return (
-                f"lowered the answered round of {lowered} from {before.answered[lowered]} to "
-                f"{after.answered.get(lowered, 0)}"
-            )
+        for name, earlier in before.answered.items():
+            later = after.answered.get(name, 0)
+            if later < earlier:
+                return f"lowered the answered round of {name} from {earlier} to {later}"
         quorum_round = max(before.quorum_round, after.quorum_round)
         is_lost = (
             before.oldest_pending_round > quorum_round

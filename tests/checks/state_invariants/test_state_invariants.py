@@ -122,11 +122,11 @@ def test_the_summary_of_a_leader() -> None:
 
 def test_match_index_is_in_the_followers_log_and_on_its_disk() -> None:
     state, match, log = summarize_server(leader()), Match("S2", 3, 2), follower().log
-    assert not MatchIndexIsReplicated.find_violation(state, match, log, kept_index=3)
+    assert not MatchIndexIsReplicated.find_violation(state, match, log, disk_index=3)
     assert not MatchIndexIsReplicated.find_violation(
         state, match, compacted(THREE).log, kept_index=3
     )
-    assert MatchIndexIsReplicated.find_violation(state, match, log, kept_index=2) == Mentions(
+    assert MatchIndexIsReplicated.find_violation(state, match, log, disk_index=2) == Mentions(
         "log … disk only … 2"
     )
     assert MatchIndexIsReplicated.find_violation(
@@ -174,8 +174,8 @@ def test_no_other_leader_is_elected_during_a_lease() -> None:
 
 def test_the_synced_part_of_a_log_is_on_disk() -> None:
     state = summarize_server(follower())
-    assert not SavedIndexIsDurable.find_violation(state, kept_index=3)
-    assert SavedIndexIsDurable.find_violation(state, kept_index=2) == Mentions(
+    assert not SavedIndexIsDurable.find_violation(state, disk_index=3)
+    assert SavedIndexIsDurable.find_violation(state, disk_index=2) == Mentions(
         "synced … 3 … disk … only … 2"
     )
 

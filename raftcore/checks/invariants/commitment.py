@@ -1,6 +1,4 @@
-"""Invariants of commitment: when a leader may commit an entry, and which later leaders must have
-it.
-"""
+"""Invariants of commitment: when an entry may be committed, and which leaders must have it."""
 
 from raftcore.checks.coverage.elections import (
     leader_elected_after_a_commit,
@@ -69,16 +67,19 @@ class CommittedIsDurable(Invariant):
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         server = self.servers[event.server]
-        if server.role is not LEADER or (node := server.node_at(event.index)) is None:
+        if server.role is not LEADER:
+            return None
+        node = server.node_at(event.index)
+        if node is None:
             return None
         for voters in server.configuration.voter_groups:
             durable_on = self._durable_on(node, voters)
             if not has_majority(voters, durable_on):
-                owners = (
-                    f"only {join_with_and(durable_on)} {'has' if len(durable_on) == 1 else 'have'}"
-                    if durable_on
-                    else "none has"
-                )
+                if durable_on:
+                    verb = "has" if len(durable_on) == 1 else "have"
+                    owners = f"only {join_with_and(durable_on)} {verb}"
+                else:
+                    owners = "none has"
                 sentence = (
                     f"{event.server} committed index {event.index}, "
                     f"but of the voters {join_with_and(voters)} {owners} it on disk"
@@ -87,15 +88,14 @@ class CommittedIsDurable(Invariant):
         return None
 
     def _durable_on(self, node: EntryNode, names: tuple[ServerId, ...]) -> list[ServerId]:
-        servers = self.servers
-        index = node.index
-        contains = self.state.contains
-        return [
-            name
-            for name in names
-            if (voter := servers[name]).synced_index >= index
-            and (voter.last is node or contains(voter, node))
-        ]
+        """Those of these servers that have the entry on disk."""
+        holders = []
+        for name in names:
+            voter = self.servers[name]
+            is_synced = voter.synced_index >= node.index
+            if is_synced and (voter.last is node or self.state.contains(voter, node)):
+                holders.append(name)
+        return holders
 
     @on(AppendEntriesReply)
     def acknowledged(self, position: int, event: ev.MessageSent) -> Violation | None:
@@ -157,13 +157,13 @@ class CommittedIsDurable(Invariant):
         kept = state.event_parent.index
         restored = state.event_nodes
         synced_index = server.synced_index
-        is_restored = synced_index <= kept or (
-            synced_index <= kept + len(restored)
-            # not node_at: a snapshot that was never synced may have replaced the entry
-            and server.last.may_contain(restored[synced_index - kept - 1])
-        )
-        if is_restored:
+        if synced_index <= kept:
             return None
+        if synced_index <= kept + len(restored):
+            last_synced = restored[synced_index - kept - 1]
+            # not node_at: a snapshot that was never synced may have replaced the entry
+            if server.last.may_contain(last_synced):
+                return None
         sentence = (
             f"{event.server} had synced its log up to index {synced_index} and lost part of it in "
             "a crash"
@@ -183,8 +183,8 @@ class LeaderCompleteness(Invariant):
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
-        # the position and the last entry at its election
         self.leaders: dict[tuple[Term, ServerId], tuple[int, EntryNode]] = {}
+        """By term and leader, the trace position of its election and its last entry then."""
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -210,9 +210,7 @@ class LeaderCompleteness(Invariant):
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
-        """A deposed leader may commit an entry after the election of a later leader, which must
-        have had the entry by then.
-        """
+        """Check a commit by a deposed leader: all later leaders must have had the entry."""
         server = self.servers[event.server]
         node = server.node_at(event.index)
         is_late = (
@@ -266,11 +264,9 @@ class JointQuorum(Invariant):
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
-        return (
-            elected_without_majority(self, position, event)
-            if self.servers[event.server].configuration.is_joint
-            else None
-        )
+        if self.servers[event.server].configuration.is_joint:
+            return elected_without_majority(self, position, event)
+        return None
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:

@@ -31,6 +31,7 @@ class ElectionSafety(Invariant):
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
         self.leader_of: dict[Term, tuple[ServerId, int]] = {}
+        """The first leader of each term, and the trace position of its election."""
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -46,7 +47,8 @@ class ElectionSafety(Invariant):
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
         """Forget the leaderships that had no effect."""
         for term in self.servers[event.server].unsynced_leaderships:
-            if self.leader_of.get(term, ("",))[0] == event.server:
+            leader, _ = self.leader_of.get(term, ("", NO_POSITION))
+            if leader == event.server:
                 del self.leader_of[term]
 
 
@@ -60,11 +62,9 @@ class ElectedByMajority(Invariant):
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
-        return (
-            None
-            if self.servers[event.server].configuration.is_joint
-            else elected_without_majority(self, position, event)
-        )
+        if self.servers[event.server].configuration.is_joint:
+            return None
+        return elected_without_majority(self, position, event)
 
 
 class VoteOnce(Invariant):
@@ -83,6 +83,7 @@ class VoteOnce(Invariant):
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
         self.vote_of: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
+        """By voter and term, the first candidate voted for, and the vote's trace position."""
 
     @on(RequestVote)
     def requested(self, position: int, event: ev.MessageSent) -> Violation | None:
@@ -92,11 +93,9 @@ class VoteOnce(Invariant):
     @on(RequestVoteReply)
     def replied(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: RequestVoteReply = event.message  # type: ignore[assignment]  # by @on
-        return (
-            self._granted(position, event, message.term, event.target)
-            if message.vote_granted
-            else None
-        )
+        if message.vote_granted:
+            return self._granted(position, event, message.term, event.target)
+        return None
 
     def _granted(
         self, position: int, event: ev.MessageSent, term: Term, candidate: ServerId
@@ -108,9 +107,8 @@ class VoteOnce(Invariant):
             return self.violation(
                 position, event, sentence, (event.source, first, candidate), granted_at
             )
-        if voter.synced_term < term or (
-            voter.synced_term == term and voter.synced_vote != candidate
-        ):
+        disk_has_other_vote = voter.synced_term == term and voter.synced_vote != candidate
+        if voter.synced_term < term or disk_has_other_vote:
             sentence = (
                 f"{event.source} voted for {candidate} in term {term}, "
                 "but its disk has no such vote; after a crash it could vote again"
@@ -152,10 +150,8 @@ class VoteOnce(Invariant):
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server = self.servers[event.server]
-        if event.current_term != server.synced_term or server.synced_vote in (
-            None,
-            event.voted_for,
-        ):
+        keeps_vote = server.synced_vote is None or server.synced_vote == event.voted_for
+        if keeps_vote or event.current_term != server.synced_term:
             return None
         vote = event.voted_for or "nobody"
         sentence = (
@@ -167,11 +163,8 @@ class VoteOnce(Invariant):
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         server = self.servers[event.server]
-        is_lost = event.current_term == server.synced_term and server.synced_vote not in (
-            None,
-            event.voted_for,
-        )
-        if not is_lost:
+        keeps_vote = server.synced_vote is None or server.synced_vote == event.voted_for
+        if keeps_vote or event.current_term != server.synced_term:
             return None
         sentence = (
             f"{event.server} lost its synced vote for {server.synced_vote} in term "
@@ -223,11 +216,9 @@ class MonotonicTerm(Invariant):
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
         server = self.servers[event.server]
-        return (
-            self._decreased(position, event, server.term, event.term, server.role_at)
-            if event.term < server.term
-            else None
-        )
+        if event.term < server.term:
+            return self._decreased(position, event, server.term, event.term, server.role_at)
+        return None
 
     @on(ev.Synced, needs=Facts.DISK)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
@@ -245,11 +236,9 @@ class MonotonicTerm(Invariant):
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         server = self.servers[event.server]
         term = event.current_term
-        return (
-            self._decreased(position, event, server.synced_term, term, server.synced_at)
-            if term < server.synced_term
-            else None
-        )
+        if term < server.synced_term:
+            return self._decreased(position, event, server.synced_term, term, server.synced_at)
+        return None
 
     def _decreased(
         self, position: int, event: ev.ServerEvent, before: Term, now: Term, since: int
@@ -298,23 +287,23 @@ def elected_without_majority(
 ) -> Violation | None:
     """The violation of this invariant by a leader without a majority in each group of voters."""
     server = invariant.servers[event.server]
-    if event.role is not LEADER or not (
-        missing := missing_majority(server.configuration, server.votes)
-    ):
+    if event.role is not LEADER:
         return None
-    sentence = f"{event.server} became leader of term {event.term} " + (
-        f"with the votes of {join_with_and(server.votes)}, {missing}"
-        if server.votes
-        else "without having collected a vote as a candidate"
-    )
+    missing = missing_majority(server.configuration, server.votes)
+    if not missing:
+        return None
+    if server.votes:
+        how = f"with the votes of {join_with_and(server.votes)}, {missing}"
+    else:
+        how = "without having collected a vote as a candidate"
+    sentence = f"{event.server} became leader of term {event.term} {how}"
     return invariant.violation(
         position, event, sentence, (event.server,), server.configured_at, *server.votes.values()
     )
 
 
 def missing_majority(configuration: Configuration, agreeing: Collection[ServerId]) -> str:
-    """Which group of voters has no majority among the agreeing servers, as a clause; "" if they are
-    a quorum.
+    """A clause that names a group of voters in which no majority agrees; "" for a quorum.
 
     >>> missing_majority(Configuration(("S1", "S2", "S3"), ("S3", "S4", "S5")), {"S1", "S3"})
     'which is not a majority of S3, S4 and S5'

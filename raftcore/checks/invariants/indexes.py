@@ -33,11 +33,10 @@ class MonotonicCommit(Invariant):
         index = event.index
         if server.commit_index <= index <= server.last.index:
             return None
-        problem = (
-            f"after index {server.commit_index}"
-            if index < server.commit_index
-            else f"but has written its log only up to {server.last.index}"
-        )
+        if index < server.commit_index:
+            problem = f"after index {server.commit_index}"
+        else:
+            problem = f"but has written its log only up to {server.last.index}"
         return self.violation(
             position,
             event,
@@ -53,11 +52,10 @@ class MonotonicCommit(Invariant):
         if index == server.last_applied + 1 and index <= server.commit_index:
             return None
         uncommitted = index > server.commit_index
-        problem = (
-            f"but has committed only up to {server.commit_index}"
-            if uncommitted
-            else f"after index {server.last_applied}"
-        )
+        if uncommitted:
+            problem = f"but has committed only up to {server.commit_index}"
+        else:
+            problem = f"after index {server.last_applied}"
         return self.violation(
             position,
             event,
@@ -87,11 +85,9 @@ class MonotonicCommit(Invariant):
     ) -> Violation | None:
         server = self.servers[event.server]
         is_shorter = last_index < server.last.index
-        return (
-            self._deleted(position, event, server, last_index)
-            if is_shorter and last_index < server.commit_index
-            else None
-        )
+        if is_shorter and last_index < server.commit_index:
+            return self._deleted(position, event, server, last_index)
+        return None
 
     def _deleted(
         self, position: int, event: ev.ServerEvent, server: TracedServer, last_index: Index
@@ -117,12 +113,10 @@ class MonotonicMatch(Invariant):
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
-        # by leader and follower
-        self.match_index: defaultdict[ServerId, dict[ServerId, tuple[Index, int]]] = defaultdict(
-            dict
-        )
-        # (leader, follower): matchIndex may decrease once
+        self.match_index: dict[ServerId, dict[ServerId, tuple[Index, int]]] = defaultdict(dict)
+        """By leader and follower, the latest matchIndex and the trace position that reported it."""
         self.lost_entries: set[tuple[ServerId, ServerId]] = set()
+        """Pairs of a leader and a follower that lost entries, so matchIndex may decrease once."""
 
     @on(ev.RoleChanged, ev.Crashed, ev.Halted)
     def leadership_ended(
@@ -134,7 +128,8 @@ class MonotonicMatch(Invariant):
     def restarted(self, position: int, event: ev.Restarted) -> None:
         last_index = event.kept_index + len(event.entries)
         for leader, known in self.match_index.items():
-            if event.server in known and known[event.server][0] > last_index:
+            match_index, _ = known.get(event.server, _UNKNOWN)
+            if match_index > last_index:
                 self.lost_entries.add((leader, event.server))
 
     @on(ev.ConfigurationChanged)

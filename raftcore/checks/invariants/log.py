@@ -150,12 +150,16 @@ def _both_entries(first: EntryNode, second: EntryNode) -> str:
 
 
 def _previous_entries(first: EntryNode, second: EntryNode) -> str:
-    """How the entries just before these differ; "" if one is unknown, or if they are the same and
-    so were a violation themselves.
+    """A clause on how the entries just before these two differ.
+
+    It is "" if one of them is unknown, or if they are the same and so were a violation themselves.
     """
     one = first.parent
     other = second.parent
-    if not (one and other and one.parent and other.parent) or is_same_entry(one.entry, other.entry):
+    if one is None or other is None:
+        return ""
+    is_placeholder = one.parent is None or other.parent is None
+    if is_placeholder or is_same_entry(one.entry, other.entry):
         return ""
     return f": at index {one.index}, {' and '.join(contrast_entries(one.entry, other.entry))}"
 
@@ -189,11 +193,10 @@ class TermsOrdered(Invariant):
         if last.entry.term <= term:
             return None
         started = "restarted" if isinstance(event, ev.Restarted) else "started"
-        how = (
-            f"is in term {term} and appended"
-            if isinstance(event, ev.EntriesAppended)
-            else f"{started} in term {term} with"
-        )
+        if isinstance(event, ev.EntriesAppended):
+            how = f"is in term {term} and appended"
+        else:
+            how = f"{started} in term {term} with"
         sentence = f"{event.server} {how} an entry of term {last.term} at index {last.index}"
         return self.violation(position, event, sentence, (event.server,), last.at, server.role_at)
 

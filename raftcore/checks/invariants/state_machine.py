@@ -1,6 +1,4 @@
-"""The invariant that all others serve: all servers apply the same entries, with the
-same effects.
-"""
+"""Raft's main guarantee: all servers apply the same entries, with the same effects."""
 
 import msgspec
 
@@ -48,7 +46,8 @@ class StateMachineSafety(Invariant):
         first = state.commitments[index]
         if own == other:
             return None
-        mine, theirs = _contrast_commands(own, other)
+        mine = _describe_with_origin(own)
+        theirs = _describe_with_origin(other)
         sentence = (
             f"{event.server} applied {mine} at index {index}, where {first.server} had applied "
             f"{theirs}"
@@ -67,11 +66,13 @@ class StateMachineSafety(Invariant):
         first = state.commitments[other.index]
         assert own  # a snapshot would contain the committed entry
         mine, theirs = contrast_entries(own.entry, other.entry)
-        sentence = f"{event.server} committed {mine} at index {other.index}, " + (
-            f"but its log does not extend the log in which {first.server} had committed it"
-            if is_same_entry(own.entry, other.entry)
-            else f"where {first.server} had committed {theirs}"
-        )
+        if is_same_entry(own.entry, other.entry):
+            conflict = (
+                f"but its log does not extend the log in which {first.server} had committed it"
+            )
+        else:
+            conflict = f"where {first.server} had committed {theirs}"
+        sentence = f"{event.server} committed {mine} at index {other.index}, {conflict}"
         return self.violation(
             position, event, sentence, (first.server, event.server), first.at, other.at, own.at
         )
@@ -98,8 +99,9 @@ class StateMachineSafety(Invariant):
         )
 
     def _variants(self, index: Index, first: ServerId, second: ServerId) -> str:
-        """A clause about the latest entry up to this index that two servers have with different
-        sessions or times; "" if there is none.
+        """A clause that may explain why two servers applied an index differently, or "".
+
+        It names the latest entry up to that index that they have with different sessions or times.
         """
         state = self.state
         for node in reversed(state.entry_tree.with_variants):
@@ -134,18 +136,18 @@ class StateMachineSafety(Invariant):
             )
         node = state.committed[index]
         commitment = state.commitments[index]
-        problem = ""
         if node.term != event.last_included_term and Facts.LOG in state.known:
             problem = (
                 f"of term {event.last_included_term}, but {commitment.server} committed an entry "
                 f"of term {node.term} there"
             )
-        elif (right := state.reference_kv.contents(index)) != (held := decode_kv_store(event.data)):
-            problem = "whose contents differ from the effects of its entries: " + _first_wrong_key(
-                held, right
-            )
-        if not problem:
-            return None
+        else:
+            right = state.reference_kv.contents(index)
+            held = decode_kv_store(event.data)
+            if held == right:
+                return None
+            difference = _first_wrong_key(held, right)
+            problem = f"whose contents differ from the effects of its entries: {difference}"
         return self.violation(
             position,
             event,
@@ -155,15 +157,12 @@ class StateMachineSafety(Invariant):
         )
 
 
-def _contrast_commands(one: Entry, other: Entry) -> tuple[str, str]:
-    """Two applied entries, each with its client and the time when a leader got it."""
-    first, second = (
-        f"{command} (from {entry.client_id}, given to a leader at {entry.at_ms:,.1f} ms)"
-        if entry.command
-        else "an entry without a command"
-        for entry, command in ((one, describe_entry(one)), (other, describe_entry(other)))
-    )
-    return first, second
+def _describe_with_origin(entry: Entry) -> str:
+    """An entry of an opaque node, with its client and the time when a leader got it."""
+    if not entry.command:
+        return "an entry without a command"
+    origin = f"from {entry.client_id}, given to a leader at {entry.at_ms:,.1f} ms"
+    return f"{describe_entry(entry)} ({origin})"
 
 
 def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:
@@ -176,12 +175,11 @@ def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:
 
 def _contrast_sessions(one: Entry, other: Entry) -> tuple[str, str]:
     """The fields other than term and command in which two entries differ."""
-    fields = [
-        (f"{name}={mine!r}", f"{name}={theirs!r}")
-        for name in ("client_id", "sequence_num", "session_id", "at_ms")
-        if (mine := getattr(one, name)) != (theirs := getattr(other, name))
-    ]
-    return join_with_and(field for field, _ in fields), join_with_and(field for _, field in fields)
+    fields = "client_id", "sequence_num", "session_id", "at_ms"
+    differing = [name for name in fields if getattr(one, name) != getattr(other, name)]
+    first = join_with_and(f"{name}={getattr(one, name)!r}" for name in differing)
+    second = join_with_and(f"{name}={getattr(other, name)!r}" for name in differing)
+    return first, second
 
 
 def _first_wrong_key(held: dict[str, str] | None, right: dict[str, str]) -> str:
@@ -193,11 +191,9 @@ def _first_wrong_key(held: dict[str, str] | None, right: dict[str, str]) -> str:
 
 def describe_effect(event: ev.Applied) -> str:
     """The effect of an entry on the store, as a predicate."""
-    return (
-        "changed nothing"
-        if event.changed_key is None
-        else f"set {shorten(event.changed_key)} to {shorten(event.new_value)}"
-    )
+    if event.changed_key is None:
+        return "changed nothing"
+    return f"set {shorten(event.changed_key)} to {shorten(event.new_value)}"
 
 
 def decode_kv_store(data: bytes) -> dict[str, str] | None:

@@ -1,7 +1,10 @@
-"""The likely cause of a node's failure to make progress, or of its sending too much.
+"""Finds the likely cause when a node (another Raft) makes no progress, or sends too much.
 
-Correct Rafts depart from Figure 2 too, so a departure is blamed only if it fits the kind of the
-failure, concerns the servers that were stuck, and was never made up for.
+A "departure" is a step in which a node did not do what Figure 2 says, such as a vote that it should
+have granted. A "remedy" is a later event which shows that it followed the rule after all.
+
+Correct Rafts depart from Figure 2 too. So a departure is blamed only if it fits the kind of the
+failure, concerns the servers that were stuck, and was never remedied.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -48,15 +51,18 @@ GRACE_MS = 300.0
 """How long a correct Raft may take to make up for a departure."""
 
 RECENT_MS = 3_000.0
-"""What keeps a run stuck happens again and again, so also this shortly before its failure."""
+"""The cause of a stuck run repeats, so it must also occur within this time before the failure."""
 
 
 class Cause(Struct, frozen=True):
     """What probably led to a failure.
 
-    servers: the server whose step at `at_ms` caused it. If no step did, this is empty, and `at_ms`
-    is the time of a stuck run's last progress, or else of the failure. rule: the rule that the step
-    departed from, or "".
+    Attributes:
+        at_ms: The time of the step that caused it. Without such a step, the time of a stuck run's
+            last progress, or else of the failure.
+        sentence: What happened.
+        servers: The server that took the step; empty without such a step.
+        rule: The rule that the step departed from, or "".
     """
 
     at_ms: float
@@ -96,13 +102,15 @@ Remedy = Callable[[ev.Departed, Any], bool]
 """Whether this later event shows that the server follows the rule after all."""
 
 
-def _does(kind: type[ev.ServerEvent], holds: Callable[[Any], object] = bool) -> Remedy:
+def _emits(kind: type[ev.ServerEvent], holds: Callable[[Any], object] = bool) -> Remedy:
+    """The remedy that the server emits an event of this kind, for which `holds` is true."""
     return lambda step, event: (
         type(event) is kind and event.server == step.server and bool(holds(event))
     )
 
 
 def _sends(*kinds: type, flag: str = "") -> Remedy:
+    """The remedy that the server sends such a message, in which the field `flag` is true."""
     return lambda step, event: (
         type(event) is ev.MessageSent
         and event.source == step.server
@@ -119,23 +127,24 @@ def _changes_progress(step: ev.Departed, event: ev.Event) -> bool:
     )
 
 
-_asks = _sends(RequestVote, PreVote)
-_grants = _sends(RequestVoteReply, flag="vote_granted")
+_requests_vote = _sends(RequestVote, PreVote)
+_grants_vote = _sends(RequestVoteReply, flag="vote_granted")
 
+# The rules that each activity depends on, with the remedy for a departure from each.
 FOLLOWING: Mapping[Rule, Remedy] = {
-    Rule.ADOPT_TERM: _does(ev.RoleChanged),
-    Rule.FOLLOW: _does(ev.LeaderRecognized),
+    Rule.ADOPT_TERM: _emits(ev.RoleChanged),
+    Rule.FOLLOW: _emits(ev.LeaderRecognized),
     Rule.SEND_HEARTBEATS: _sends(AppendEntries),
 }
 ELECTING: Mapping[Rule, Remedy] = {
-    Rule.GRANT_VOTE: lambda step, event: _grants(step, event) and event.target == step.peer,
-    Rule.RANDOM_TIMEOUT: _grants,
+    Rule.GRANT_VOTE: lambda step, event: _grants_vote(step, event) and event.target == step.peer,
+    Rule.RANDOM_TIMEOUT: _grants_vote,
     Rule.KEEP_ELECTION_TIMER: lambda step, event: (
-        _asks(step, event) or _does(ev.TimerSet)(step, event)
+        _requests_vote(step, event) or _emits(ev.TimerSet)(step, event)
     ),
-    Rule.LEAVE_ELECTION_TIMER: _asks,
-    Rule.START_ELECTION: _asks,
-    Rule.LEAD: _does(ev.RoleChanged, lambda event: event.role is LEADER),
+    Rule.LEAVE_ELECTION_TIMER: _requests_vote,
+    Rule.START_ELECTION: _requests_vote,
+    Rule.LEAD: _emits(ev.RoleChanged, lambda event: event.role is LEADER),
 }
 REPLICATING: Mapping[Rule, Remedy] = {
     Rule.ANSWER_LEADER: _sends(AppendEntriesReply, InstallSnapshotReply),
@@ -146,24 +155,24 @@ REPLICATING: Mapping[Rule, Remedy] = {
     Rule.LOWER_NEXT_INDEX: _changes_progress,
     Rule.RAISE_NEXT_INDEX: _changes_progress,
     Rule.RAISE_MATCH_INDEX: _changes_progress,
-    Rule.RESET_MATCH_INDEX: _does(ev.Committed),
+    Rule.RESET_MATCH_INDEX: _emits(ev.Committed),
     Rule.SEND_SNAPSHOT: _sends(InstallSnapshot),
-    Rule.INSTALL_SNAPSHOT: _does(ev.SnapshotInstalled),
+    Rule.INSTALL_SNAPSHOT: _emits(ev.SnapshotInstalled),
 }
 COMMITTING: Mapping[Rule, Remedy] = {
-    Rule.APPEND_COMMAND: _does(ev.EntriesAppended),
-    Rule.LEADER_COMMIT: _does(ev.Committed),
-    Rule.FOLLOWER_COMMIT: _does(ev.Committed),
-    Rule.APPLY: _does(ev.Applied),
+    Rule.APPEND_COMMAND: _emits(ev.EntriesAppended),
+    Rule.LEADER_COMMIT: _emits(ev.Committed),
+    Rule.FOLLOWER_COMMIT: _emits(ev.Committed),
+    Rule.APPLY: _emits(ev.Applied),
 }
 STAYING: Mapping[Rule, Remedy] = {
     Rule.SEND_HEARTBEATS: FOLLOWING[Rule.SEND_HEARTBEATS],
-    Rule.RESET_ELECTION_TIMER: _does(ev.TimerSet),
+    Rule.RESET_ELECTION_TIMER: _emits(ev.TimerSet),
 }
 RECOGNISED: Mapping[Rule, Remedy] = {
     Rule.LEAD: lambda _, event: type(event) is ev.RoleChanged and event.role is LEADER,
-    Rule.ACCEPT_ENTRIES: _does(ev.Applied),
-    Rule.INSTALL_SNAPSHOT: _does(ev.LogSaved),
+    Rule.ACCEPT_ENTRIES: _emits(ev.Applied),
+    Rule.INSTALL_SNAPSHOT: _emits(ev.LogSaved),
 }
 """For an opaque node in which the lab has recognised Figure 2."""
 
@@ -184,8 +193,8 @@ def with_last_message(trace: Trace, found: Violation) -> Violation:
     event = trace[end - 1]
     server = event.source if type(event) is ev.MessageSent else getattr(event, "server", "")
     view = trace.view_after(end)
-    is_named = type(event) is ev.UnsafeStep
-    if is_named or server not in view.servers or not view.has_nodes:
+    names_its_message = type(event) is ev.UnsafeStep
+    if names_its_message or server not in view.servers or not view.has_nodes:
         return found
     return replace(found, sentence=_joined(found.sentence, last_received(trace[:end], server)))
 
@@ -211,7 +220,8 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
         seen = repeated_exchange(recent, among) if kind != DEPOSED else ""
         why = "" if view.has_saved_logs else ", since the node is opaque"
-        seen = seen and f"unknown{why}. Lately {seen}"
+        if seen:
+            seen = f"unknown{why}. Lately {seen}"
         step = _first_departure(events, view, RECOGNISED, group) if kind in STUCK else None
     elif kind == DEPOSED:
         step = _why_deposed(trace, events)
@@ -243,7 +253,7 @@ def _last_progress(
 
     None if there was progress until shortly before the failure.
     """
-    since_ms = _calm_since(events)
+    since_ms = _last_fault_or_repair_ms(events)
     received = ""
     if kind == NO_LEADER or not _leader_of(view, group):
         stall = "No server has become leader"
@@ -252,20 +262,18 @@ def _last_progress(
     else:
         server = min(group, key=lambda name: view.servers[name].last_applied)
         stall = f"{server} has applied nothing"
-        ends = [
-            end
-            for end, event in enumerate(events, 1)
-            if isinstance(event, ev.Applied | ev.SnapshotInstalled)
-            and event.server == server
-            and event.at_ms >= since_ms
-        ]
-        if ends:
-            before = events[: ends[-1]]
-            since_ms = before[-1].at_ms
-            received = last_received(before, server)
+        end = 0  # the position after the last event in which it applied something
+        for position, event in enumerate(events):
+            if not isinstance(event, ev.Applied | ev.SnapshotInstalled):
+                continue
+            if event.server == server and event.at_ms >= since_ms:
+                end = position + 1
+        if end:
+            since_ms = events[end - 1].at_ms
+            received = last_received(events[:end], server)
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return None
-    when = received and f", when {received}"
+    when = f", when {received}" if received else ""
     return Cause(since_ms, f"{stall} since {since_ms:,.1f} ms{when}")
 
 
@@ -283,7 +291,8 @@ def _leader_of(view: ClusterView, group: Collection[ServerId]) -> ServerView | N
 
 def _leader_and_behind(view: ClusterView, group: list[ServerId]) -> list[ServerId]:
     """The leader and the servers that have applied less; all of the group if there are none."""
-    if not (leader := _leader_of(view, group)):
+    leader = _leader_of(view, group)
+    if leader is None:
         return group
     behind = [name for name in group if view.servers[name].last_applied < leader.last_applied]
     return [leader.id, *behind] if behind else group
@@ -292,7 +301,9 @@ def _leader_and_behind(view: ClusterView, group: list[ServerId]) -> list[ServerI
 def _why_stuck(
     events: Sequence[ev.Event], view: ClusterView, group: list[ServerId]
 ) -> ev.Departed | None:
-    if not (leader := _leader_of(view, group)):
+    """The departure that keeps the group from electing a leader, or from applying its log."""
+    leader = _leader_of(view, group)
+    if leader is None:
         return _first_departure(events, view, {**FOLLOWING, **ELECTING}, group)
     behind = [
         server.id
@@ -324,23 +335,23 @@ def _first_departure(
     grace_ms: float = GRACE_MS,
 ) -> ev.Departed | None:
     """The first departure of these servers from these rules that is still in effect."""
-    calm_ms = _calm_since(events)
-    latest = (
-        step
-        for name in servers
-        for step in view.servers[name].departures
-        if step.rule in remedies
-        and (step.rule in LASTING or step.at_ms >= max(calm_ms, view.at_ms - RECENT_MS))
-        and (step.rule in ELECTING or step.term == view.servers[name].current_term)
-        # a deposed leader's heartbeats come from outside the group
-        and (step.peer in (None, *servers) or step.rule is Rule.LEAVE_ELECTION_TIMER)
-    )
-    open_steps = (
-        step
-        for last in latest
-        for step in _not_made_up_for(events, last, remedies[last.rule], view.config.sync_ms)
-        if (step.rule in LASTING or step.at_ms >= calm_ms) and step.at_ms <= view.at_ms - grace_ms
-    )
+    calm_ms = _last_fault_or_repair_ms(events)
+    recent_ms = max(calm_ms, view.at_ms - RECENT_MS)
+    open_steps = []
+    for name in servers:
+        server = view.servers[name]
+        for last in server.departures:
+            is_lasting = last.rule in LASTING
+            is_recent = is_lasting or last.at_ms >= recent_ms
+            fits_term = last.rule in ELECTING or last.term == server.current_term
+            # a deposed leader's heartbeats come from outside the group
+            fits_group = last.peer in (None, *servers) or last.rule is Rule.LEAVE_ELECTION_TIMER
+            if not (last.rule in remedies and is_recent and fits_term and fits_group):
+                continue
+            for step in _unremedied(events, last, remedies[last.rule], view.config.sync_ms):
+                is_remedy_overdue = step.at_ms <= view.at_ms - grace_ms
+                if is_remedy_overdue and (is_lasting or step.at_ms >= calm_ms):
+                    open_steps.append(step)
     return min(open_steps, key=lambda step: (step.at_ms, step.server), default=None)
 
 
@@ -355,7 +366,7 @@ def _kept_match_index(step: ev.Departed, view: ClusterView) -> ev.Departed | Non
     return next((one for one in kept if one.term == step.term), None)
 
 
-def _not_made_up_for(
+def _unremedied(
     events: Sequence[ev.Event], last: ev.Departed, remedy: Remedy, sync_ms: float
 ) -> Iterator[ev.Departed]:
     """Yield the departures of the same kind as `last` since the server last remedied one.
@@ -376,7 +387,7 @@ def _not_made_up_for(
             remedy_ms = event.at_ms - (2 * sync_ms if type(event) is ev.MessageSent else 0)
 
 
-def _calm_since(events: Sequence[ev.Event]) -> float:
+def _last_fault_or_repair_ms(events: Sequence[ev.Event]) -> float:
     """The time of the last fault or repair."""
     actions = (event for event in reversed(events) if type(event) is ev.Acted)
     return next((event.at_ms for event in actions if type(event.action) is not Submit), 0.0)
@@ -385,9 +396,10 @@ def _calm_since(events: Sequence[ev.Event]) -> float:
 def _recent_stall(
     trace: Trace, events: Sequence[ev.Event], view: ClusterView, group: list[ServerId]
 ) -> str:
-    since_ms = max(_calm_since(events), view.at_ms - RECENT_MS)
+    """Which server of the group has lately been silent or refused everything; "" if none has."""
+    since_ms = max(_last_fault_or_repair_ms(events), view.at_ms - RECENT_MS)
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return ""
     recent = events[trace.position_at(since_ms) :]
     stall = who_stalls(recent, view, group, _leader_of(view, group))
-    return stall and f"in the last {view.at_ms - since_ms:,.0f} ms, {stall}"
+    return f"in the last {view.at_ms - since_ms:,.0f} ms, {stall}" if stall else ""

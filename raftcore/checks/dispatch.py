@@ -1,5 +1,6 @@
-"""Registers methods as handlers of event types, so that a dispatcher looks them up once and not for
-every event.
+"""Marks methods as handlers of event types.
+
+The monitor collects the handlers once, and then calls only those for the type of each event.
 """
 
 from collections.abc import Callable, Iterator
@@ -9,9 +10,7 @@ from raftcore.checks.violation import Violation
 from raftcore.vocabulary.facts import Facts
 
 Handler: TypeAlias = Callable[[int, Any], Violation | None]
-"""Takes a position in the trace and the event there; returns what the event violates,
-if anything.
-"""
+"""Takes a position in the trace and the event there; returns a violation or None."""
 
 Method = TypeVar("Method", bound=Callable[..., Violation | None])
 
@@ -36,14 +35,9 @@ def on(
 ) -> Callable[[Method], Method]:
     """Mark a method as the handler of these event types.
 
-    The type of a message stands for the MessageSent with such a message.
-
-    MessageSent itself stands for copies, which the network may send long after their originals.
-
-    Args:
-        *event_types: Types of events or of messages.
-        needs: The handler is used only if these facts are known.
-        unless: The handler is a fallback, used only if these facts are not known.
+    `@on(RequestVote)`, with a message type, receives each MessageSent in which a server sends such
+    a message. `@on(MessageSent)` receives only the duplicates that the network makes, possibly long
+    after their originals.
     """
 
     def mark(method: Method) -> Method:

@@ -26,10 +26,13 @@ def is_same_entry(one: Entry, other: Entry) -> bool:
 class EntryNode(Struct, eq=False):
     """An entry at its place in a log.
 
-    parent: the entry before it; None if that is unknown. at, server: the position in the trace
-    where it was first appended, and the server. latest_configuration: the latest one up to this
-    entry, with its index. sibling: the previous node with the same index. variants: the entry by
-    server, once one has appended it with a different session or time from the first.
+    Attributes:
+        parent: The entry before it; None for the root, or if that entry is unknown.
+        at: The trace position at which it was first appended.
+        server: The server that first appended it.
+        latest_configuration: The latest configuration up to this entry, after its index.
+        sibling: The next older node with the same index. The nodes of an index form a linked list.
+        variants: The entry by server, once one has appended it with another session or time.
     """
 
     index: Index
@@ -50,9 +53,7 @@ class EntryNode(Struct, eq=False):
         return self.variants.get(server, self.entry) if self.variants else self.entry
 
     def may_contain(self, other: "EntryNode") -> bool:
-        """Whether the log that ends here contains the other entry; True if too little of the log is
-        known.
-        """
+        """Whether the log that ends here contains the other entry; True if that is unknown."""
         here: EntryNode | None = self
         while here is not None and here.index > other.index:
             here = here.parent
@@ -60,9 +61,11 @@ class EntryNode(Struct, eq=False):
 
 
 class EntryTree:
-    """All entries, by index. root: the parent of every first entry, with index 0 and term 0.
+    """All entries, by index.
 
-    with_variants: the nodes that have variants.
+    Attributes:
+        root: The parent of every first entry, with index 0 and term 0.
+        with_variants: The nodes that have variants.
     """
 
     def __init__(self) -> None:
@@ -93,12 +96,13 @@ class EntryTree:
             return found
         index = parent.index + 1
         command = entry.command
-        latest_configuration = (
-            (index, command) if type(command) is Configuration else parent.latest_configuration
-        )
-        node = self._latest[index] = EntryNode(
-            index, entry, parent, at, server, latest_configuration, self._latest.get(index)
-        )
+        if type(command) is Configuration:
+            latest_configuration = (index, command)
+        else:
+            latest_configuration = parent.latest_configuration
+        sibling = self._latest.get(index)
+        node = EntryNode(index, entry, parent, at, server, latest_configuration, sibling)
+        self._latest[index] = node
         return node
 
     def conflicting(self, node: EntryNode) -> EntryNode | None:

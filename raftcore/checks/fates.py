@@ -113,6 +113,7 @@ def fate_text(view: ClusterView, server: ServerId, index: Index) -> str:
 
 
 def _find(view: ClusterView, server: object, index: object) -> tuple[ServerView, Index]:
+    """Validate the arguments of `entry_fate`, and return the server and the index."""
     require_view(view)
     if not (isinstance(server, str) and server in view.servers):
         raise ServerNotFound(
@@ -144,18 +145,16 @@ def _electable(view: ClusterView) -> list[ServerView]:
     Running servers come first.
     """
     servers = view.servers.values()
-    electable = [
-        server
-        for server in servers
-        if server.id in server.configuration.all_voters
-        and is_quorum(
-            server.configuration, {voter.id for voter in servers if voter.log.end <= server.log.end}
-        )
-    ]
+    electable = []
+    for server in servers:
+        votes = {voter.id for voter in servers if voter.log.end <= server.log.end}
+        if server.id in server.configuration.all_voters and is_quorum(server.configuration, votes):
+            electable.append(server)
     return sorted(electable, key=lambda server: server.paused or not server.alive)
 
 
 def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
+    """The electable servers that lack this entry."""
     return [server for server in _electable(view) if not _holds(server, index, term)]
 
 
@@ -164,9 +163,10 @@ def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[Server
 
 def _safe_text(view: ClusterView, holder: ServerView, index: Index, fate: Fate) -> str:
     if any(server.alive and server.commit_index >= index for server in view.servers.values()):
-        unaware = (
-            "" if holder.commit_index >= index else f", though {holder.id} doesn't know it yet"
-        )
+        if holder.commit_index >= index:
+            unaware = ""
+        else:
+            unaware = f", though {holder.id} doesn't know it yet"
         return f"Entry {index} is committed{unaware}."
     return (
         f"Entry {index} is {fate}, though no running server knows that yet: "

@@ -13,6 +13,11 @@ from raftcore.vocabulary.messages import Entry
 
 MAX_LENGTH = 40
 
+# Of two long values that look alike, a sentence shows this many characters from the start, and
+# this many before their first difference.
+_HEAD_LENGTH = 12
+_CONTEXT_LENGTH = 8
+
 
 def join_with_and(names: Iterable[str]) -> str:
     """Names as a list in a sentence.
@@ -30,7 +35,8 @@ def counted(count: int, thing: str, plural: str = "") -> str:
     >>> counted(1, "key"), counted(2_000, "key"), counted(0, "entry", "entries")
     ('1 key', '2,000 keys', '0 entries')
     """
-    return f"{count:,} {thing if count == 1 else plural or f'{thing}s'}"
+    plural = plural or f"{thing}s"
+    return f"{count:,} {thing if count == 1 else plural}"
 
 
 def shorten(text: str | None) -> str:
@@ -62,9 +68,11 @@ def contrast(one: str | None, other: str | None) -> tuple[str, str]:
     if one is None or other is None:
         return ("nothing", repr(other)) if one is None else (repr(one), "nothing")
     differing = (at for at, pair in enumerate(zip(one, other, strict=False)) if pair[0] != pair[1])
-    begin = next(differing, min(len(one), len(other))) - 8
-    if begin > 12:
-        one, other = (f"{text[:12]}…{text[begin:]}" for text in (one, other))
+    first_difference = next(differing, min(len(one), len(other)))
+    begin = first_difference - _CONTEXT_LENGTH
+    if begin > _HEAD_LENGTH:
+        one = f"{one[:_HEAD_LENGTH]}…{one[begin:]}"
+        other = f"{other[:_HEAD_LENGTH]}…{other[begin:]}"
     one = shorten(one)
     other = shorten(other)
     return (repr(one), repr(other)) if _look_alike(one, other) else (one, other)
@@ -92,16 +100,13 @@ def contrast_times(*times_ms: float) -> list[str]:
     (['1.000 ms', '2.500 ms'], ['1.0 ms', '1.0001 ms'])
     """
     texts = [f"{time_ms:.3f} ms" for time_ms in times_ms]
-    return (
-        texts
-        if len(set(texts)) == len(set(times_ms))
-        else [f"{time_ms!r} ms" for time_ms in times_ms]
-    )
+    if len(set(texts)) == len(set(times_ms)):
+        return texts
+    return [f"{time_ms!r} ms" for time_ms in times_ms]
 
 
 def describe_configuration(configuration: Configuration) -> str:
-    """The voters, in two groups while the configuration is joint, and the learners, now and after
-    the joint phase.
+    """The voters and learners; for a joint configuration, also those that come next.
 
     >>> describe_configuration(Configuration(("S1", "S2"), ("S2", "S3"), ("S4",), ("S1",)))
     'voters S1 S2 and next S2 S3; learners S4; learners next S1'

@@ -20,13 +20,15 @@ LEASE_EVENTS = (Acted, ClockRateChanged, ConfigChanged, Created, TimerSet)
 
 
 class LeasePolicy:
-    """Follows the clocks and election timers of a run. server_ids: the initial servers.
+    """Follows the clocks and election timers of a run, starting with the servers `server_ids`.
 
     Leases are not guaranteed while two clocks differ by more than `max_clock_drift`, nor after a
     server was forced to start an election before its own timer could have run out. They are
     guaranteed again once every lease that was granted until then has expired by the slowest clock.
-    violated_because: why they were last not guaranteed; "" if they always were. timer_set_ms: when
-    each server last set its timer.
+
+    Attributes:
+        violated_because: Why leases were last not guaranteed; "" if they always were.
+        timer_set_ms: When each server last set its timer.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
@@ -44,12 +46,10 @@ class LeasePolicy:
             self.timer_set_ms[event.server] = event.at_ms
         elif isinstance(event, ConfigChanged):
             self._change_timeouts(event.config.election_timeout_ms[0], event.at_ms)
-        elif not isinstance(event, Acted):
-            self._change_rate(
-                event.server,
-                event.rate if isinstance(event, ClockRateChanged) else 1.0,
-                event.at_ms,
-            )
+        elif isinstance(event, ClockRateChanged):
+            self._change_rate(event.server, event.rate, event.at_ms)
+        elif not isinstance(event, Acted):  # a new server, whose clock is right
+            self._change_rate(event.server, 1.0, event.at_ms)
         elif type(event.action) is TimeOut:
             self._force_timeout(event.action.server, event.at_ms)
         elif type(event.action) is SetTimers:
@@ -83,7 +83,8 @@ class LeasePolicy:
         self._rates[server] = rate
         slow = min(self._rates, key=self._rates.__getitem__)
         fast = max(self._rates, key=self._rates.__getitem__)
-        self._slowest_rate, fastest_rate = self._rates[slow], self._rates[fast]
+        self._slowest_rate = self._rates[slow]
+        fastest_rate = self._rates[fast]
         if fastest_rate > (1 + self._drift) * self._slowest_rate:
             self.violated_because = (
                 f"the clock of {slow} ran at rate {self._slowest_rate:g} and the clock of {fast} "
@@ -101,9 +102,8 @@ class LeasePolicy:
 
         Leases that are granted from now on start a new timeout, so they are safe.
         """
-        waited_ms = (now_ms - self.timer_set_ms.get(server, now_ms) + remaining_ms) * self._rates[
-            server
-        ]
+        elapsed_ms = now_ms - self.timer_set_ms.get(server, now_ms)
+        waited_ms = (elapsed_ms + remaining_ms) * self._rates[server]  # by its own clock
         if waited_ms >= self._min_timeout_ms:  # its timer could have run out by itself
             return
         self.violated_because = (
@@ -115,7 +115,5 @@ class LeasePolicy:
 
 
 def is_read(command: Command, mode: ReadMode, default_mode: ReadMode) -> bool:
-    """Whether this is a read of this mode. default_mode: the mode of reads that do not specify
-    one.
-    """
+    """Whether the command is a read of this mode. A read without a mode has `default_mode`."""
     return type(command) is Get and (command.mode or default_mode) is mode

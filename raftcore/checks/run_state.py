@@ -1,10 +1,10 @@
-"""The state of a run as its trace shows it so far: servers, log entries, commitments and client
-requests.
+"""The state of a run according to its trace: servers, log entries, commits and client requests.
 
-It records whatever the events say, even for a faulty server. Invariants see an event before its
-handler here, so they find the state before the event. Only the log entries in the event are already
-in the entry tree: `event_nodes`, which follow `event_parent` in the server's log, and those of them
-that no log had before, `new_nodes`.
+It records whatever the events say, even for a faulty server. Each event is handled in three steps:
+
+1. If the event has log entries, an `insert_…` method adds them to the entry tree.
+2. The invariants check the event. Apart from step 1, they see the state before it.
+3. The event's `@on` handler in this file updates the state.
 """
 
 from bisect import bisect_left
@@ -36,10 +36,14 @@ class Commitment(Struct, frozen=True, gc=False):
 
 
 class Request(Struct, gc=False, eq=False):
-    """A client's command. at, at_ms: the position in the trace and the time when it was sent.
+    """A command that a client has sent.
 
-    answered_index: the highest index of any answer before that; answered_at: the position of that
-    answer. index: of the first committed entry with the command, 0 until there is one.
+    Attributes:
+        at: The trace position at which it was sent.
+        at_ms: The time at which it was sent.
+        answered_index: The highest log index in any answer before that. A read must not be older.
+        answered_at: The trace position of that answer.
+        index: The index of the first committed entry with the command; 0 until there is one.
     """
 
     command: Command
@@ -55,14 +59,20 @@ _NO_REQUESTS: dict[int, Request] = {}
 
 
 class RunState:
-    """A run so far.
+    """What the invariants know about a run so far.
 
-    committed, commitments: by index, the entries that any server has committed, up to
-    committed_index. latest_leader_term: the highest term of any leader. requests: all commands of
-    clients, by client and sequence number. duplicates: the index of each further committed entry
-    with the same command, with the index of the first. answered_index: the highest index of any
-    answer to a client; answered_at:
-    its position in the trace. known: what the trace tells about every server.
+    Attributes:
+        is_opaque: Whether the servers run an opaque node.
+        event_nodes: The log entries of the latest event that had any.
+        event_parent: The entry that they follow in the server's log.
+        new_nodes: Those of `event_nodes` that no log had before.
+        committed: The entry that was first committed at each index, up to `committed_index`.
+        commitments: Who first committed each index, and when. Their terms never decrease.
+        latest_leader_term: The highest term of any leader.
+        requests: All commands of clients, by client and sequence number.
+        duplicates: Maps the index of a command that was committed again to its first index.
+        answered_index: The highest log index in any answer to a client.
+        answered_at: The trace position of that answer.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
@@ -119,6 +129,7 @@ class RunState:
 
         missing_index: the index of one that it lacks.
         """
+        # binary search: the log contains the entry at `low`, and lacks the one at `high`
         low = 0
         high = missing_index
         while high - low > 1:
@@ -133,9 +144,8 @@ class RunState:
 
     def insert_appended(self, position: int, event: ev.EntriesAppended) -> None:
         index = event.first_index - 1
-        self._insert(
-            position, event, self.servers[event.server].node_at(index) or self._unknown(index)
-        )
+        parent = self.servers[event.server].node_at(index) or self._unknown(index)
+        self._insert(position, event, parent)
 
     def insert_initial(self, position: int, event: ev.Started) -> None:
         """Insert the entries with which a server starts the run."""
@@ -143,11 +153,10 @@ class RunState:
 
     def insert_restored(self, position: int, event: ev.Restarted) -> None:
         """Insert the entries that a restarting server found on its disk."""
-        kept = (
-            self.servers[event.server].node_at(event.kept_index)
-            if event.kept_index > event.snapshot_index
-            else None
-        )
+        if event.kept_index > event.snapshot_index:
+            kept = self.servers[event.server].node_at(event.kept_index)
+        else:
+            kept = None
         self._insert(position, event, kept or self._snapshot(event.snapshot_index))
 
     def _insert(
@@ -166,9 +175,10 @@ class RunState:
                 self.new_nodes.append(parent)
 
     def _snapshot(self, index: Index, term: Term = 0) -> EntryNode:
-        return (
-            self.committed[index] if index <= self.committed_index else self._unknown(index, term)
-        )
+        """The last entry that a snapshot up to this index covers."""
+        if index <= self.committed_index:
+            return self.committed[index]
+        return self._unknown(index, term)
 
     def _unknown(self, index: Index, term: Term = 0) -> EntryNode:
         """A placeholder for an entry that the trace has not shown."""
@@ -308,9 +318,9 @@ class RunState:
         server.synced_at = position
         # Entries on disk beyond the last sync count as synced after the next one.
         server.synced_index = min(synced_index, server.last.index)
-        if event.current_term < server.synced_term or (
-            event.current_term == server.synced_term and server.synced_vote
-        ):
+        has_lost_term = event.current_term < server.synced_term
+        may_have_lost_vote = event.current_term == server.synced_term and server.synced_vote
+        if has_lost_term or may_have_lost_vote:
             server.synced_term = event.current_term
             server.synced_vote = event.voted_for
         server.commit_index = server.last_applied = event.snapshot_index

@@ -9,15 +9,20 @@ from raftcore.vocabulary.membership import Configuration
 
 
 class TracedServer:
-    """One server.
+    """What the events so far show about one server.
 
-    Its log consists of a snapshot up to `base` and the `entries` after it, up to `last`.
-
-    is_built_in: False if it runs another Raft.
-    initial_configuration: used until the log contains one. configuration: the one in use.
-    synced_term, synced_vote, synced_index: what its disk has. votes: the voters whose vote it has
-    counted, with positions. won_alone: the terms that it has won as the sole voter since it
-    started. Names that end in `_at` are positions in the trace.
+    Attributes:
+        is_built_in: False if it runs another Raft.
+        initial_configuration: The membership that applies until its log contains one.
+        configuration: The membership that it has reported to use.
+        base: The last entry that its snapshot covers, or the root of the entry tree.
+        entries: The entries of its log after `base`.
+        last: The last of `entries`, or `base` if there are none.
+        synced_term, synced_vote, synced_index: The term, vote and last index on its disk.
+        votes: The voters whose votes it has counted, each with that event's trace position.
+        won_alone: The terms that it has won as the sole voter since it started.
+        configured_at, synced_at, role_at, commit_at: The trace position of the latest change of
+            each kind, or NO_POSITION. Violations cite these as evidence.
     """
 
     def __init__(
@@ -25,7 +30,8 @@ class TracedServer:
     ) -> None:
         self.id = server_id
         self.is_built_in = True
-        self.initial_configuration = self.configuration = initial_configuration
+        self.initial_configuration = initial_configuration
+        self.configuration = initial_configuration
         self.configured_at = NO_POSITION
         self.base = self.last = root
         self.entries: list[EntryNode] = []
@@ -57,11 +63,9 @@ class TracedServer:
     @property
     def log_configuration(self) -> Configuration:
         """The latest configuration in its log, or the initial one."""
-        return (
-            self.last.latest_configuration[1]
-            if self.last.latest_configuration
-            else self.initial_configuration
-        )
+        if self.last.latest_configuration:
+            return self.last.latest_configuration[1]
+        return self.initial_configuration
 
     def node_at(self, index: Index) -> EntryNode | None:
         """The entry at an index of its log; None after the end and before `base`."""
@@ -86,6 +90,7 @@ class TracedServer:
         self.synced_index = min(self.synced_index, last_index)
 
     def compact(self, base: EntryNode) -> None:
+        """Drop the entries up to `base`, which a snapshot now covers."""
         if not self.base.index <= base.index < self.last.index:
             self.reset_to_snapshot(base)
             return

@@ -1,5 +1,7 @@
-"""Detects vacuous success: a property whose premise never occurred in a run was not exercised, and
-neither holds nor fails.
+"""Finds the properties that a run has really tested.
+
+Election Safety holds trivially ("vacuously") in a run without a leader. So each property has a
+premise, a situation from checks/coverage, and counts as exercised only once that has occurred.
 """
 
 from collections.abc import Container, Iterable, Mapping

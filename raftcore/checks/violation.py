@@ -31,10 +31,8 @@ class Violation(Struct, frozen=True):
         return f"{self.property} is violated"
 
     def __str__(self) -> str:
-        return (
-            f"{self.property}{f' ({self.section})' if self.section else ''}, "
-            f"at {self.at_ms:,.1f} ms: {self.sentence}"
-        )
+        section = f" ({self.section})" if self.section else ""
+        return f"{self.property}{section}, at {self.at_ms:,.1f} ms: {self.sentence}"
 
 
 class RuleFailure(Violation, frozen=True):

@@ -81,9 +81,9 @@ def quorum_heard(run: CoverageState, event: ev.QuorumHeard) -> bool:
 @situation(ev.QuorumHeard)
 def lease_held(run: CoverageState, event: ev.QuorumHeard) -> bool:
     """A leader of several voters has a lease while Raft guarantees leases (thesis 6.4.1)."""
-    others = len(run.servers[event.server].configuration.all_voters) > 1
+    has_other_voters = len(run.servers[event.server].configuration.all_voters) > 1
     return (
-        others
+        has_other_voters
         and run.state.config.leader_guard
         and run.state.leases.held_since(event.sent_ms)
         and event.lease_until_ms > event.at_ms

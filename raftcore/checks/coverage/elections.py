@@ -66,9 +66,8 @@ def split_vote(run: CoverageState, event: ev.RoleChanged | ev.PreVoteStarted) ->
     won (§5.2).
     """
     server = run.servers[event.server]
-    if server.role is not CANDIDATE or (
-        isinstance(event, ev.RoleChanged) and event.role is not CANDIDATE
-    ):
+    starts_election = isinstance(event, ev.PreVoteStarted) or event.role is CANDIDATE
+    if server.role is not CANDIDATE or not starts_election:
         return False
     rivals = (
         other.term == server.term and other.role is CANDIDATE and other is not server

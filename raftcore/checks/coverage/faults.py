@@ -32,9 +32,8 @@ def unsynced_data_lost(run: CoverageState, event: ev.Restarted) -> bool:
 def unsynced_data_survived(run: CoverageState, event: ev.Restarted) -> bool:
     """A server restarts with a term or entries that were not synced."""
     server = run.servers[event.server]
-    return event.current_term > server.synced_term or _last_index(event) > max(
-        server.synced_index, server.base.index
-    )
+    synced_index = max(server.synced_index, server.base.index)
+    return event.current_term > server.synced_term or _last_index(event) > synced_index
 
 
 def _last_index(event: ev.Restarted) -> int:
@@ -77,17 +76,16 @@ def message_lost(run: CoverageState, event: ev.MessageDropped) -> bool:
 @situation(ev.MessageSent, needs=Facts.OUTCOMES)
 def message_duplicated(run: CoverageState, event: ev.MessageSent) -> bool:
     """The network duplicates a message."""
-    return True  # MessageSent stands for copies here
+    return True  # only duplicates are dispatched as MessageSent; see `dispatch.on`
 
 
 @situation(ev.MessageDelivered, requires=unreliable_link, needs=Facts.OUTCOMES)
 def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     """A message arrives after a later one on the same link."""
     link = (event.source, event.target)
-    number = event.id
     latest = run.latest_delivered.get(link, 0)
-    run.latest_delivered[link] = max(latest, number)
-    return number < latest
+    run.latest_delivered[link] = max(latest, event.id)
+    return event.id < latest
 
 
 @situation(ev.ClockRateChanged, needs=Facts.OUTCOMES)
@@ -102,8 +100,8 @@ def timing_changed(run: CoverageState, event: ev.ConfigChanged) -> bool:
     return True
 
 
-def _disk_of_halted(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> DiskState | None:
-    """The disk of a server that halts, if its settings were ever changed."""
+def _track_disk(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> DiskState | None:
+    """Record a change of a disk. For a halt, return the server's disk if it was ever changed."""
     if isinstance(event, ev.DiskChanged):
         run.disks[event.server] = event.disk
         return None
@@ -113,14 +111,14 @@ def _disk_of_halted(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> Di
 @situation(ev.DiskChanged, ev.Halted, needs=Facts.OUTCOMES)
 def sync_failed(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> bool:
     """A server halts, since its disk fails to sync."""
-    disk = _disk_of_halted(run, event)
+    disk = _track_disk(run, event)
     return disk is not None and disk.sync_fails
 
 
 @situation(ev.DiskChanged, ev.Halted, needs=Facts.OUTCOMES)
 def disk_full(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> bool:
     """A server halts, since its disk is full."""
-    disk = _disk_of_halted(run, event)
+    disk = _track_disk(run, event)
     return disk is not None and disk.capacity_bytes is not None and not disk.sync_fails
 
 

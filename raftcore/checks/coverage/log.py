@@ -100,9 +100,7 @@ def figure_8_overwritten(run: CoverageState, event: ev.ProgressChanged | ev.LogT
 
 
 def _uncommitted_on_majority(run: CoverageState, event: ev.ProgressChanged) -> EntryNode | None:
-    """The entry at the new matchIndex, if it is uncommitted, of an earlier term, and
-    on a majority.
-    """
+    """The uncommitted entry of an earlier term at the new matchIndex, if a majority has it."""
     leader = run.servers[event.server]
     index = event.match_index
     if index <= run.state.committed_index or leader.role is not LEADER:

@@ -15,13 +15,19 @@ from raftcore.vocabulary.facts import Facts
 class CoverageState:
     """The state of the run just before the current event.
 
-    state: as for the invariants. The rest is updated by the situations themselves.
+    The situations themselves update all attributes except `state` and `servers`, and only until
+    they have occurred.
 
-    writers: by client, the sequence number and the leader that last appended a command.
-    awaiting_quorum: by client, the last read that waited for a majority. snapshot_started: by
-    leader and follower, the last index of the leader's log when it started to send a snapshot.
-    on_majority: entries of earlier terms that were uncommitted then. cut_links: between servers.
-    latest_delivered: by link, the highest message id. disks: those that were changed.
+    Attributes:
+        state: The same state that the invariants see.
+        writers: For each client, the sequence number of its last appended command, and the leader.
+        awaiting_quorum: For each client, the sequence number of its last read that had to wait.
+        snapshot_started: For a leader and a follower, the leader's last index when it began to send
+            a snapshot.
+        on_majority: By index, entries of earlier terms that reached a majority while uncommitted.
+        cut_links: The links between servers that have ever been cut.
+        latest_delivered: The highest id of a message delivered on each link.
+        disks: The settings of each disk that was changed.
     """
 
     def __init__(self, state: RunState) -> None:
@@ -43,9 +49,11 @@ Occurs: TypeAlias = Callable[[CoverageState, Any], bool]
 class Situation(Struct, frozen=True, eq=False):
     """Something that can happen in a run and that tests of Raft should cover.
 
-    about: its definition, a sentence. event_types: those that can bring it about; they are named as
-    in checks/dispatch.py. requires: another situation that must have occurred before. needs: the
-    facts without which the lab can't recognise it.
+    Attributes:
+        about: Its definition, in one sentence that users see.
+        event_types: The events that can bring it about, given as for `dispatch.on`.
+        occurs: Called with each such event. It may take notes in the CoverageState.
+        requires: Another situation that must have occurred before.
     """
 
     name: str

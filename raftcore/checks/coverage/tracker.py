@@ -16,8 +16,10 @@ class CoverageTracker:
 
     The monitor asks those in `pending` about each event, before the run state handles it.
 
-    first_seen: the positions in the trace where situations first occurred, by name. pending: the
-    other situations, by event type. state: the state that they are evaluated on.
+    Attributes:
+        first_seen: The trace position at which each situation first occurred, by name.
+        pending: The situations that are still being looked for, by event type.
+        state: The state that they are evaluated on.
     """
 
     def __init__(self, state: RunState) -> None:

@@ -124,22 +124,22 @@ def test_match_index_is_in_the_followers_log_and_on_its_disk() -> None:
     state, match, log = summarize_server(leader()), Match("S2", 3, 2), follower().log
     assert not MatchIndexIsReplicated.find_violation(state, match, log, disk_index=3)
     assert not MatchIndexIsReplicated.find_violation(
-        state, match, compacted(THREE).log, kept_index=3
+        state, match, compacted(THREE).log, disk_index=3
     )
     assert MatchIndexIsReplicated.find_violation(state, match, log, disk_index=2) == Mentions(
         "log … disk only … 2"
     )
     assert MatchIndexIsReplicated.find_violation(
-        state, match._replace(term=1), log, kept_index=3
+        state, match._replace(term=1), log, disk_index=3
     ) == Mentions("term 2 … 1")
     assert "whose log ends at 3" in MatchIndexIsReplicated.find_violation(
-        state, match._replace(match_index=4), log, kept_index=3
+        state, match._replace(match_index=4), log, disk_index=3
     )
     assert not MatchIndexIsReplicated.find_violation(
-        state, match._replace(match_index=2), compacted(THREE).log, kept_index=0
+        state, match._replace(match_index=2), compacted(THREE).log, disk_index=0
     )
     assert not MatchIndexIsReplicated.find_violation(
-        state, match._replace(term=None), log, kept_index=3
+        state, match._replace(term=None), log, disk_index=3
     )
 
 

@@ -1,6 +1,7 @@
 """What keeps the lab responsive in a slow browser. `make bench` measures the effect."""
 
 import json
+from pathlib import Path
 
 from playwright.sync_api import Browser, Page, expect
 
@@ -24,6 +25,7 @@ write(*range(30))
 lab = Lab(cluster).dock()
 lab.pause()
 """
+WIDGETS = Path(__file__).parents[2] / "widgets"
 INVALIDATIONS = "disabled-by-default-devtools.timeline.invalidationTracking"
 
 # Two states arrive before the next animation frame.
@@ -48,12 +50,16 @@ def write_and_wait(page: Page, number: int) -> None:
 
 def test_a_frame_does_not_restyle_the_elements_around_the_lab(notebook: Page, browser: Browser):
     opened(notebook, LAB)
+    # One rule can slow the whole page, and a view's styles stay there after the view is gone.
+    sheets = [path for path in WIDGETS.rglob("*.css") if path.parent.name != "page"]
+    styles = notebook.add_style_tag(content=read_assets(*map(str, sorted(sheets))))
     write_and_wait(notebook, 100)
     browser.start_tracing(page=notebook, categories=[INVALIDATIONS])
     try:
         write_and_wait(notebook, 101)
     finally:
         events = json.loads(browser.stop_tracing())["traceEvents"]
+        styles.evaluate("node => node.remove()")
     restyled = [
         event["args"]["data"]["nodeName"]
         for event in events

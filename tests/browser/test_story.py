@@ -1,5 +1,6 @@
 """A story as a reader follows it: in its exported page, and in a notebook."""
 
+import re
 from pathlib import Path
 
 from playwright.sync_api import Browser, Page, expect
@@ -21,10 +22,12 @@ story = Story("An election", cluster, [
 
 def expect_step(page: Page, caption: str, *views: str) -> None:
     """The step has reached its moment, and shows only these views and the story's controls."""
-    current = page.locator("[data-mode=story][data-arrived] p[data-current]")
+    current = page.locator(".rl-mode-story[data-arrived] p[data-current]")
     expect(current).to_contain_text(caption, timeout=LIMIT_MS)
     shown = page.locator(".rl-lab .rl-view:visible")
-    expect(shown).to_have_class([f"rl-view rl-{name}" for name in ("caption", *views)])
+    expect(shown).to_have_class(
+        [re.compile(f"^rl-view rl-{name}( |$)") for name in ("caption", *views)]
+    )
     expect(page.locator(".rl-lab :is(button, a, input, select):visible")).to_have_count(3)
 
 

@@ -1,5 +1,5 @@
 // A story's caption, with Back, Next and the way out. stage.css arranges the lab by this view's
-// attributes.
+// classes.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";
@@ -25,6 +25,9 @@ const MOVES = new Map([
 class Caption {
   /** @type {CaptionState} */
   state;
+
+  /** @type {string[]} */
+  classes = [];
 
   /** @param {HTMLElement} root @param {Send} send @param {Model} model */
   constructor(root, send, model) {
@@ -131,11 +134,11 @@ class Caption {
     this.index = state.index;
     const { steps, index, mode, arrived } = state;
     const hadFocus = this.root.contains(document.activeElement); // perhaps on a button that goes
-    setAttributes(this.root, { hidden: !mode, "data-mode": mode, "data-arrived": arrived });
+    setAttributes(this.root, { hidden: !mode, "data-arrived": arrived });
+    this.setClasses();
     this.highlight();
     if (!mode) return;
     const step = steps[index];
-    setAttributes(this.root, { "data-show": step.show.join(" ") });
     setAttributes(this.title, { text: state.title });
     setAttributes(this.count, { text: STORY.count(index + 1, steps.length) });
     setAttributes(this.link, { hidden: !step.link, href: step.link || null });
@@ -149,6 +152,22 @@ class Caption {
     setAttributes(this.spoken, { text: `${place} ${text}` });
     this.drawSteps();
     if (mode !== before?.mode && hadFocus) this.root.focus({ preventScroll: true });
+  }
+
+  /**
+   * Tells the style sheets the mode, and which parts the step shows. These must be classes: once any
+   * `:has()` tests an attribute, Chromium evaluates all of them for each element that is inserted.
+   */
+  setClasses() {
+    const { steps, index, mode } = this.state;
+    const parts = mode ? steps[index].show : [];
+    const wanted = parts.map((part) => `rl-shows-${part}`);
+    if (parts.length > 1) wanted.push("rl-shows-several");
+    if (mode) wanted.push(`rl-mode-${mode}`);
+    for (const name of [...this.classes, ...wanted]) {
+      this.root.classList.toggle(name, wanted.includes(name));
+    }
+    this.classes = wanted;
   }
 
   drawSteps() {

@@ -15,7 +15,7 @@ import { allTexts, columnKey, entryWidth, fateClass, sharedKey, updateLogRow } f
 const COMPACT_HEAD_PX = 66; // the index beside its copies
 const WIDEST_PX = 190;
 const READABLE_PX = 92;
-const STORY = '.rl-caption[data-mode="story"]';
+const STORY = ".rl-caption.rl-mode-story";
 
 class LogGrid {
   /** @type {LogState} */
@@ -93,8 +93,7 @@ class LogGrid {
     const { state, rows, highlighted } = this;
     const lab = this.root.closest(".rl-lab");
     const story = lab?.querySelector(STORY);
-    const isAsked =
-      lab?.matches(".rl-show-match-index") || story?.matches("[data-show~=match_index]");
+    const isAsked = lab?.matches(".rl-show-match-index") || story?.matches(".rl-shows-match_index");
     const isCompact = state.servers.length >= COMPACT_FROM;
     const digits = 7 * String(state.end + 1).length;
     /** @type {Record<string, number>} */

@@ -92,8 +92,7 @@ function startNarration(root, send) {
         };
     const key = JSON.stringify(detail);
     // a story highlights what its caption is about
-    if (root.closest(".rl-lab")?.querySelector("[data-mode=story], [data-mode=introduction]"))
-      return;
+    if (root.closest(".rl-lab")?.querySelector(".rl-mode-story, .rl-mode-introduction")) return;
     if (key !== highlighted) shareInLab(root, "rl-highlight", detail);
     highlighted = key;
   }

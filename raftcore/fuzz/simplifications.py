@@ -1,0 +1,136 @@
+"""Small changes that make a scenario simpler. shrink.py keeps those after which it still fails.
+
+Each change is a function of the scenario, because other changes may be applied before it.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import partial
+from typing import Any, TypeAlias
+
+from msgspec import UNSET
+from msgspec.structs import asdict, replace
+
+from raftcore.vocabulary.actions import Action, SetConfig, SetLink
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.validation import TIMING, names_in_action
+
+Simplification: TypeAlias = Callable[[Scenario], Scenario]
+"""Returns a simpler scenario, or the same one if it does not apply."""
+
+OPTIONAL_FIELDS = {
+    SetLink: ("loss", "duplication", "reordering", "delay_ms", "up"),
+    SetConfig: TIMING,
+}
+"""Fields of actions that are left out if the failure does not need them."""
+
+
+def named_in(action: Action) -> set[object]:
+    """The servers and clients that an action names."""
+    return {name for _, name in names_in_action(action)}
+
+
+def with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:
+    """Simplifications that remove the least used servers, and then each single one."""
+    named = Counter(name for action in scenario.actions for name in named_in(action))
+    numbers = sorted(range(scenario.size, 0, -1), key=lambda number: named[f"S{number}"])
+    for count in range(scenario.size - 1, 1, -1):
+        yield partial(_without_servers, scenario.size, numbers[:count])
+    if scenario.size > 1:
+        for number in numbers:
+            yield partial(_without_servers, scenario.size, [number])
+
+
+def _without_servers(size: int, numbers: list[int], scenario: Scenario) -> Scenario:
+    """Remove servers and give their names to the last ones. Do nothing if `size` is outdated."""
+    if scenario.size != size:
+        return scenario
+    for number in sorted(numbers, reverse=True):
+        rename = partial(_renamed, f"S{number}", f"S{scenario.size}")
+        actions = tuple(
+            replace(action, **{field: rename(value) for field, value in asdict(action).items()})
+            for action in scenario.actions
+        )
+        logs = rename(dict(scenario.logs))
+        scenario = replace(scenario, size=scenario.size - 1, logs=logs, actions=actions)
+    return scenario
+
+
+def _renamed(removed: ServerId, last: ServerId, value: Any) -> Any:
+    """Swap the two names in a value, and leave the removed server out of collections.
+
+    An action that needs the removed server is then refused.
+    """
+    rename = partial(_renamed, removed, last)
+    if isinstance(value, tuple):
+        return tuple(rename(item) for item in value if item != removed)
+    if isinstance(value, dict):
+        return {rename(key): item for key, item in value.items() if key != removed}
+    if value == removed:
+        return last
+    return removed if value == last else value
+
+
+def with_shorter_logs(scenario: Scenario) -> Iterator[Simplification]:
+    """Simplifications that drop all initial logs, then single logs or their last entries."""
+    yield lambda scenario: replace(scenario, logs={}, term=0)
+    for name, log in scenario.logs.items():
+        for length in range(len(log.split())):
+            yield partial(_with_log_of_length, name, length)
+
+
+def _with_log_of_length(name: str, length: int, scenario: Scenario) -> Scenario:
+    terms = scenario.logs.get(name, "").split()
+    if len(terms) <= length:
+        return scenario
+    return replace(scenario, logs={**scenario.logs, name: " ".join(terms[:length])})
+
+
+def with_usual_settings(usual: Config) -> Iterator[Simplification]:
+    """Simplifications that each give one setting its usual value."""
+    for name in Config.__struct_fields__:
+        yield partial(_with_setting, name, getattr(usual, name))
+
+
+def _with_setting(name: str, value: object, scenario: Scenario) -> Scenario:
+    with suppress(ConfigError):  # the value may contradict other settings
+        return replace(scenario, config=replace(scenario.config, **{name: value}))
+    return scenario
+
+
+def with_simpler_actions(scenario: Scenario) -> Iterator[Simplification]:
+    """Simplifications that each unset one optional field of an action."""
+    for place, action in enumerate(scenario.actions):
+        for name in OPTIONAL_FIELDS.get(type(action), ()):
+            yield partial(_without_field, place, name)
+
+
+def _without_field(place: int, name: str, scenario: Scenario) -> Scenario:
+    # an earlier simplification may have led to the refusal of an action, and moved the others
+    actions = list(scenario.actions)
+    if place >= len(actions) or name not in OPTIONAL_FIELDS.get(type(actions[place]), ()):
+        return scenario
+    actions[place] = replace(actions[place], **{name: UNSET})
+    return replace(scenario, actions=tuple(actions))
+
+
+def with_rounder_times(grid_ms: float, scenario: Scenario) -> Iterator[Simplification]:
+    """Simplifications that each round the time of one action to a multiple of `grid_ms`."""
+    for place in range(len(scenario.actions)):
+        yield partial(_rounded, place, grid_ms)
+
+
+def _rounded(place: int, grid_ms: float, scenario: Scenario) -> Scenario:
+    """Round the time of one action, and also move those that it would pass."""
+    actions = scenario.actions
+    if place >= len(actions):
+        return scenario
+    at_ms = round(actions[place].at_ms / grid_ms) * grid_ms
+    before = [replace(action, at_ms=min(action.at_ms, at_ms)) for action in actions[:place]]
+    rounded = replace(actions[place], at_ms=at_ms)
+    after = [replace(action, at_ms=max(action.at_ms, at_ms)) for action in actions[place + 1 :]]
+    return replace(scenario, actions=(*before, rounded, *after))

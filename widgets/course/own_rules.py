@@ -9,7 +9,7 @@ from IPython.display import display
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.first_difference import run_before_difference
-from raftcore.course.grading.solution import Discarded
+from raftcore.course.grading.solution import DiscardedOutput
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -56,7 +56,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     if server is not None:
         run.swap_rules(Rules())  # the others may still follow rules of an earlier try
     run.swap_rules(table, server)
-    other = None if server else Discarded().during(_other_run, run, table)
+    other = None if server else DiscardedOutput().during(_other_run, run, table)
     if other is None:
         who = f"Only {server} follows" if server else "All servers follow"
         text = (

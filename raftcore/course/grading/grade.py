@@ -1,12 +1,16 @@
-"""Grades a solution: compares it with Raft's own rule in recorded calls, then runs clusters with
-it.
+"""Grades a student's function for an exercise.
+
+The points come from three stages. First, the function gets calls that were recorded from Raft's own
+rule, and their effects are compared: what was returned, sent and changed. Each criterion of the
+exercise covers some of those calls or effects. Then a cluster with the function plays the paper's
+Figures 7 and 8. Last, it has to keep all invariants in random runs.
 """
 
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import asdict, replace
@@ -29,7 +33,7 @@ from raftcore.course.grading.recorded_calls import (
 )
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.grading.sentences import explain
-from raftcore.course.grading.solution import Discarded, Endless, Solution, Ungradable
+from raftcore.course.grading.solution import DiscardedOutput, Endless, Solution, Ungradable
 from raftcore.custom_rules.comparison import REFERENCE_RULE, differences, is_same
 from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
 from raftcore.fuzz import Counterexample
@@ -44,6 +48,19 @@ FIGURE_POINTS = 1
 CLUSTERS = "Keep all invariants in random runs with faults"
 CLUSTER_POINTS = 4
 
+ALWAYS_WRONG = {
+    DECREASED: "this index never decreases, even if a message arrives late: use max",
+    NEXT_ABOVE_MATCH: "the follower has those entries, even if a reply arrives late: use max",
+}
+"""Why these effects are wrong in any call. The reason of a criterion would not name the mistake."""
+
+IDLE = "This counts as soon as your function also does something useful."
+CONSTANT = "This counts as soon as your function does not always give the same answer."
+UNTESTED = "Your function failed before this could be tested."
+
+NAME_FIELDS = ("voter_id", "follower_id", "client_id", "server_id")
+"""The fields of a reply that say who answers whom."""
+
 
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
     """Grade a function, given by the name of its rule. Raises ConfigError."""
@@ -55,26 +72,30 @@ def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
     """Grade a function of this process, or one that answers from a sandbox."""
     try:
         comparison = Comparison(exercise, tested, seed)
-        wrong_play, runs = comparison.why_no_points, ClusterRuns(mistake=comparison.why_no_points)
-        if not comparison.why_no_points:
-            wrong_play = Discarded().during(first_wrong_play, exercise, tested)
-            runs = Discarded().during(run_clusters, exercise, tested, (seed + 1) * 1_000)
-        results = (*comparison.results(), *_run_results(wrong_play, runs))
-        first = comparison.first_difference or wrong_play or runs.mistake
-    except Ungradable as error:
-        find = (
-            partial(run_that_stops, exercise, tested)
-            if isinstance(error, Endless)
-            else lambda: None
+        if comparison.why_no_points:
+            wrong_play = comparison.why_no_points
+            runs = ClusterRuns(mistake=comparison.why_no_points)
+        else:
+            wrong_play = DiscardedOutput().during(first_wrong_play, exercise, tested)
+            runs = DiscardedOutput().during(run_clusters, exercise, tested, (seed + 1) * 1_000)
+        results = (
+            *comparison.results(),
+            _stage_result(FIGURES, FIGURE_POINTS, wrong_play, f"{len(PLAYS)} plays"),
+            _stage_result(CLUSTERS, CLUSTER_POINTS, runs.mistake, f"{runs.count} runs"),
         )
-        return Report(no_points(exercise, f"{error}."), find)
+        first_mistake = comparison.first_difference or wrong_play or runs.mistake
+    except Endless as error:
+        return Report(no_points(exercise, f"{error}."), partial(run_that_stops, exercise, tested))
+    except Ungradable as error:
+        return Report(no_points(exercise, f"{error}."), lambda: None)
     return Report(
-        Grade(exercise.rule, results, first, runs.not_reached),
+        Grade(exercise.rule, results, first_mistake, runs.not_reached),
         partial(_counterexample, exercise, tested, comparison, runs),
     )
 
 
 def no_points(exercise: Exercise, why: str) -> Grade:
+    """A grade of zero, which gives `why` as the reason for every criterion."""
     results = [
         Result(criterion.name, criterion.section, 0, criterion.points, why)
         for criterion in exercise.criteria
@@ -98,40 +119,53 @@ def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:
     return names[next(iter(solution))]
 
 
-class Comparison:
-    """The outcome of all recorded calls, by criterion. Raises Ungradable.
+class WrongCall(NamedTuple):
+    """A recorded call, the solution's `actual` effects, and the name of one that is wrong."""
 
-    right: how many calls went well. wrong: the first that did not, with its effects and the one
-    that differs. why_no_points: a sentence if the function is right only where it would be without
-    looking at its arguments; otherwise "".
-    """
+    call: RecordedCall
+    actual: Effects
+    effect: str
+
+
+class Comparison:
+    """Compares a solution with Raft's own rule in all recorded calls. Raises Ungradable."""
 
     def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
         self._exercise = exercise
         self._solution = solution
-        self.right: dict[Criterion, int] = dict.fromkeys(exercise.criteria, 0)
-        self.wrong: dict[Criterion, tuple[RecordedCall, Effects, str]] = {}
+        self._right_calls: dict[Criterion, int] = dict.fromkeys(exercise.criteria, 0)
+        """For each criterion, the number of calls that met it."""
+        self.wrong: dict[Criterion, WrongCall] = {}
+        """For each criterion that was not met, the first call that showed it."""
         self._has_wrong_name = False
+        """Whether a reply was already wrong only in NAME_FIELDS. That mistake counts once."""
+
         calls = recorded_calls(exercise, seed)
         outcomes = list(zip(calls, solution.call_all(calls), strict=True))
-        one_of_each = {case_of(exercise, call): call for call in calls}
-        if any(map(solution.uses_own_rule, one_of_each.values())):
+        call_of_each_case = {case_of(exercise, call): call for call in calls}
+        if any(map(solution.uses_own_rule, call_of_each_case.values())):
             raise Ungradable(
                 f"Your function uses Raft's own {exercise.rule}; write the rule yourself"
             )
         for call, actual in outcomes:
             self._count(call, actual)
         self.why_no_points = _why_no_points(outcomes)
+        """Why the function gets no points even for its right calls; "" if it gets them."""
 
     def _count(self, call: RecordedCall, actual: Effects) -> None:
+        """Count one call as right or wrong, for each criterion that it tests.
+
+        A criterion that names effects is judged by those. All other effects count for the call's
+        case, which is the criterion for this kind of call.
+        """
         different = set(differences(call.expected, actual))
         case = case_of(self._exercise, call)
         assert case
         if "returned" in different and "raised" not in actual:
-            if not _differ_in_names(call.expected["returned"], actual["returned"]):
+            if not _differ_only_in_names(call.expected["returned"], actual["returned"]):
                 self._note(case, call, actual, "returned")  # everything else may follow from that
                 return
-            if self._has_wrong_name:  # it is one slip, so it costs one criterion
+            if self._has_wrong_name:
                 different.remove("returned")
             self._has_wrong_name = True
         for criterion in self._exercise.criteria:
@@ -143,23 +177,19 @@ class Comparison:
         self._note(case, call, actual, wrong)
 
     def _note(self, criterion: Criterion, call: RecordedCall, actual: Effects, wrong: str) -> None:
-        """Count the call for a criterion. wrong: the effect that differs, or ""."""
+        """Count the call for a criterion. `wrong` is the effect that differs, or "" if none."""
         if wrong:
-            self.wrong.setdefault(criterion, (call, actual, wrong))
+            self.wrong.setdefault(criterion, WrongCall(call, actual, wrong))
         else:
-            self.right[criterion] += 1
+            self._right_calls[criterion] += 1
 
     def results(self) -> Iterator[Result]:
-        for criterion, right in self.right.items():
-            is_right = criterion not in self.wrong and right > 0 and not self.why_no_points
-            text = f"{right:,} calls" if is_right else self._sentence(criterion)
-            yield Result(
-                criterion.name,
-                criterion.section,
-                criterion.points * is_right,
-                criterion.points,
-                text,
-            )
+        """The result of each criterion, which gets all its points or none."""
+        for criterion, right_calls in self._right_calls.items():
+            is_met = criterion not in self.wrong and right_calls > 0 and not self.why_no_points
+            points = criterion.points if is_met else 0
+            text = f"{right_calls:,} calls" if is_met else self._sentence(criterion)
+            yield Result(criterion.name, criterion.section, points, criterion.points, text)
 
     @property
     def first_difference(self) -> str:
@@ -167,12 +197,14 @@ class Comparison:
         return self._sentence(next(iter(self.wrong))) if self.wrong else ""
 
     def _sentence(self, criterion: Criterion) -> str:
+        """Why this criterion gets no points."""
         if criterion not in self.wrong:
-            return self.why_no_points if self.right[criterion] else UNTESTED
+            return self.why_no_points if self._right_calls[criterion] else UNTESTED
         call, actual, effect = self.wrong[criterion]
         if "raised" in actual:
             error = self._solution.own_words(actual["raised"])
-            wrote = re.search(r" wrote (?:into )?(me\.\w+)", error)  # the guard has found it later
+            # an invalid write is detected after the call, so its error has no line yet
+            wrote = re.search(r" wrote (?:into )?(me\.\w+)", error)
             line = self._solution.deciding_line(call, f"left {wrote[1]} =") if wrote else ""
             return f"{error}. {line}".strip()
         if effect not in actual:  # only a server in the right role has it
@@ -183,26 +215,11 @@ class Comparison:
         return f"{explain(criterion, call, actual, effect)} {line}".strip()
 
 
-ALWAYS_WRONG = {
-    DECREASED: "this index never decreases, even if a message arrives late: use max",
-    NEXT_ABOVE_MATCH: "the follower has those entries, even if a reply arrives late: use max",
-}
-"""Why these effects are wrong in any call. The reason of a criterion would not name the mistake."""
-
-IDLE = "This counts as soon as your function also does something useful."
-CONSTANT = "This counts as soon as your function does not always give the same answer."
-UNTESTED = "Your function failed before this could be tested."
-
-
-NAMES = ("voter_id", "follower_id", "client_id", "server_id")
-"""The fields of a reply that say who answers whom."""
-
-
-def _differ_in_names(expected: Any, actual: Any) -> bool:
+def _differ_only_in_names(expected: Any, actual: Any) -> bool:
     """Whether a reply is wrong only in the names that it contains."""
     if not isinstance(actual, Struct) or type(expected) is not type(actual):
         return False
-    names = {name: value for name, value in asdict(expected).items() if name in NAMES}
+    names = {name: value for name, value in asdict(expected).items() if name in NAME_FIELDS}
     return is_same(expected, replace(actual, **names))
 
 
@@ -212,21 +229,23 @@ def _why_no_points(outcomes: list[tuple[RecordedCall, Effects]]) -> str:
     A function that raises only in some calls does look at its arguments: it may have a typo in the
     one branch that does something.
     """
-    is_useful = any(
-        not call.useful <= set(differences(call.expected, actual)) for call, actual in outcomes
-    )
+    is_useful = any(_has_useful_effect(call, actual) for call, actual in outcomes)
     failed = [call for call, actual in outcomes if "raised" in actual]
     if failed:
         has_tried = len(failed) < len(outcomes) and any(call.useful for call in failed)
         return "" if is_useful or has_tried else IDLE
     if not is_useful:
         return IDLE
-    expected = {_decision(call.expected) for call, _ in outcomes}
-    return (
-        CONSTANT
-        if len({_decision(outcome) for _, outcome in outcomes}) == 1 < len(expected)
-        else ""
-    )
+    expected_decisions = {_decision(call.expected) for call, _ in outcomes}
+    actual_decisions = {_decision(actual) for _, actual in outcomes}
+    if len(actual_decisions) == 1 and len(expected_decisions) > 1:
+        return CONSTANT
+    return ""
+
+
+def _has_useful_effect(call: RecordedCall, actual: Effects) -> bool:
+    """Whether the function gets an effect right that the exercise's starter code does not."""
+    return bool(call.useful.difference(differences(call.expected, actual)))
 
 
 def _decision(effects: Effects) -> tuple[object, ...]:
@@ -236,40 +255,34 @@ def _decision(effects: Effects) -> tuple[object, ...]:
     return type(answer), *(value for value in values if isinstance(value, bool))
 
 
-def _run_results(wrong_play: str, runs: ClusterRuns) -> tuple[Result, Result]:
-    return (
-        Result(
-            FIGURES,
-            "",
-            0 if wrong_play else FIGURE_POINTS,
-            FIGURE_POINTS,
-            wrong_play or f"{len(PLAYS)} plays",
-        ),
-        Result(
-            CLUSTERS,
-            "",
-            0 if runs.mistake else CLUSTER_POINTS,
-            CLUSTER_POINTS,
-            runs.mistake or f"{runs.count} runs",
-        ),
-    )
+def _stage_result(name: str, points: int, mistake: str, tested: str) -> Result:
+    """All points of a stage with what was `tested`, or none with the `mistake`."""
+    if mistake:
+        return Result(name, "", 0, points, mistake)
+    return Result(name, "", points, points, tested)
 
 
 def _counterexample(
     exercise: Exercise, solution: Solution, comparison: Comparison, runs: ClusterRuns
 ) -> Counterexample | None:
-    """The failed run, or else a run in which the function differs from Raft's own rule, with as few
-    actions as possible. It keeps the exercise's Config, and if possible its faults.
+    """A shrunk run that shows the function's mistake, if there is one.
+
+    That is the random run that failed, or else one in which the function differs from Raft's own
+    rule. It keeps the exercise's Config, and if possible its faults.
     """
     if runs.failed:
         return minimize(*runs.failed, solution.rules, usual=exercise.config)
+    if not comparison.wrong:
+        return run_that_stops(exercise, solution)
     compared = replace(solution.rules, reference=Rules())
     tries = [(seed, exercise.faults) for seed in range(RECORDED_RUNS[0])]
-    tries += [(call.seed, recorded_faults(exercise)) for call, _, _ in comparison.wrong.values()]
-    for seed, faults in tries if comparison.wrong else ():
-        with suppress(RuleError):  # a value that no run can go on with
+    tries += [(wrong.call.seed, recorded_faults(exercise)) for wrong in comparison.wrong.values()]
+    for seed, faults in tries:
+        with suppress(RuleError):  # the function has produced a value that stops the run
             config = recorded_config(exercise, seed)
-            result = run_seed(seed, compared, faults, REFERENCE_RULE, None, config, None, GuidedRun)
+            result = run_seed(
+                seed, compared, faults, wanted=REFERENCE_RULE, config=config, run_type=GuidedRun
+            )
             if result.failure:
                 return minimize(seed, result.failure, compared, usual=exercise.config)
     return run_that_stops(exercise, solution)

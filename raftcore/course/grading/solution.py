@@ -55,7 +55,7 @@ def _endless(finding: str) -> str:
     )
 
 
-class Discarded(io.StringIO):
+class DiscardedOutput(io.StringIO):
     """Discards standard output while a solution is called thousands of times."""
 
     def write(self, text: str) -> int:
@@ -108,7 +108,7 @@ class Solution:
 
         effects = {}
         try:
-            effects = Discarded().during(RuleCall(call.arguments).try_on_copy, until_error)
+            effects = DiscardedOutput().during(RuleCall(call.arguments).try_on_copy, until_error)
         except Exception:
             if not raised:  # otherwise the error has left a state that can't be read
                 raise

@@ -26,9 +26,9 @@ from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_re
 from raftcore.course.classroom.roster import (
     check_layout,
     collect,
-    entry_of,
-    read_entries,
+    read_uploads,
     students_in,
+    upload_at,
 )
 from raftcore.course.classroom.tasks import Settings
 from raftcore.course.grading.exercises import EXERCISES
@@ -187,7 +187,7 @@ def _grade_one(wanted: argparse.Namespace, course: Course, scratch: Path) -> int
             "questions and challenges need a student's id, which --one does not have; "
             "choose an assignment with only exercises and parts of the project"
         )
-    work = read_entries([entry_of(wanted.submissions)], scratch)
+    work = read_uploads([upload_at(wanted.submissions)], scratch)
     sys.stderr.writelines(f"{printable(note)}\n" for note in work.unread)
     jobs = [
         GradingJob(assignment.name, "", task, work.files)

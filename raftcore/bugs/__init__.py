@@ -30,9 +30,14 @@ _ALL = (
     *TRANSFERS,
 )
 
+
+def _catalogue_order(bug: PlantedBug) -> tuple[int, str]:
+    """Sort numerically, and variants such as "27a" and "27b" by their letter."""
+    return int(bug.number.rstrip("abcd")), bug.number
+
+
 PLANTED_BUGS: Mapping[str, PlantedBug] = {
-    bug.number: bug
-    for bug in sorted(_ALL, key=lambda bug: (int(bug.number.rstrip("abcd")), bug.number))
+    bug.number: bug for bug in sorted(_ALL, key=_catalogue_order)
 }
 """All planted bugs by their numbers, in the order of the catalogue."""
 

@@ -1,6 +1,4 @@
-"""Bugs that keep clients from getting an answer, while all safety properties hold
-(§8, thesis 6.2).
-"""
+"""Bugs that leave clients without an answer, although safety holds (§8, thesis 6.2)."""
 
 from msgspec.structs import replace
 
@@ -88,9 +86,7 @@ def refuse_repeated_command(session: Session | None, entry: Entry) -> Result | N
 
 
 def connect_leader_to_bridge_only(cluster: Cluster) -> None:
-    """Leave the leader S1 connected only to S2, which alone is connected to a majority, and submit
-    a command.
-    """
+    """The leader S1 reaches only S2, and only S2 reaches a majority. Then a client writes."""
     cluster.run_for(1_000)
     elect(cluster, "S1")
     settle(cluster)
@@ -108,9 +104,7 @@ def connect_leader_to_bridge_only(cluster: Cluster) -> None:
 
 
 def cut_replies_during_change(cluster: Cluster) -> None:
-    """The leader S1 appends a joint configuration, and from then on receives no messages from other
-    servers.
-    """
+    """The leader S1 appends a joint configuration, and then hears from no other server."""
     cluster.run_for(1_000)
     elect(cluster, "S1")
     settle(cluster)

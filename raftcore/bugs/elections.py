@@ -22,6 +22,9 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.quorum import majority
 
+DUPLICATE = "00"
+"""Votes are a set, so a duplicate is stored under the voter's name with this suffix."""
+
 # ---- wrong rules
 
 
@@ -37,13 +40,15 @@ def clear_vote_on_step_down(me: NodeState, request: AppendEntries) -> AppendEntr
 def count_vote_messages(me: NodeState, reply: RequestVoteReply) -> None:
     """Count every granted vote that arrives."""
     if reply.voter_id in me.votes and reply.vote_granted and reply.term == me.current_term:
-        me.votes.add(f"{reply.voter_id}00")  # wrong: a duplicated message is not a second voter
+        me.votes.add(
+            reply.voter_id + DUPLICATE
+        )  # wrong: a duplicated message is not a second voter
     election.handle_request_vote_reply(me, reply)
 
 
 def has_enough_votes(configuration: Configuration, agreeing: AbstractSet[ServerId]) -> bool:
     """Whether the number of votes from voters, with duplicates, is a majority."""
-    senders = [name.removesuffix("00") for name in agreeing]
+    senders = [name.removesuffix(DUPLICATE) for name in agreeing]
     return bool(configuration.voter_groups) and all(
         sum(sender in voters for sender in senders) >= majority(len(voters))
         for voters in configuration.voter_groups
@@ -152,9 +157,7 @@ def grow_log_in_old_term(cluster: Cluster) -> None:
 
 
 def disrupt_by_removed_server(cluster: Cluster) -> None:
-    """S4 is removed while it is isolated, and has a fast clock, so that it campaigns again and
-    again.
-    """
+    """S4 is removed while it is isolated. Its clock is fast, so it campaigns again and again."""
     cluster.run_for(3_000)
     cluster.isolate("S4")
     cluster.remove_server("S4")

@@ -33,18 +33,17 @@ def snapshot_old_configuration(me: NodeState, index: Index, data: bytes) -> None
 
 def keep_truncated_configuration(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
     """Use the latest configuration that was ever in the log."""
-    latest = me.log.configurations[-1]
+    index, configuration = me.log.configurations[-1]
     reply = replication.answer_append_entries(me, request)
-    if me.log.configuration_index < latest[0]:
-        me.log.configurations.append(latest)  # wrong: a configuration ends with its entry
-        me.log.configuration = latest[1]
+    if me.log.configuration_index < index:
+        # wrong: a configuration ends with its entry
+        me.log.configurations.append((index, configuration))
+        me.log.configuration = configuration
     return reply
 
 
 def change_before_first_commit(me: NodeState, wanted: Configuration) -> str:
-    """Why a membership change cannot start; not because the leader has committed nothing in its
-    term.
-    """
+    """Why a membership change can't start. Allows one before the leader's first commit."""
     objection = membership.why_no_change(me, wanted)
     # wrong: the change of an earlier leader may still be committed
     return "" if "of its own term" in objection else objection
@@ -81,6 +80,7 @@ def count_itself(me: NodeState) -> None:
 
 
 def _commit_by_count(me: NodeState, names: AbstractSet[ServerId]) -> None:
+    """Commit what enough of these servers have: as many as make a majority of the voters."""
     if me.configuration.is_joint:
         replication.advance_commit_index(me)
         return
@@ -132,8 +132,9 @@ def truncate_configuration(cluster: Cluster) -> None:
 
 
 def overlap_two_changes(cluster: Cluster) -> None:
-    """raft-dev, 2015: S1 adds S5, but S2 is elected before any other server learns of that, and
-    removes S1. Then S1 returns.
+    """S1 adds S5, but S2 is elected before it learns of that, and removes S1. Then S1 returns.
+
+    This case was reported on the raft-dev mailing list in 2015.
     """
     add_s5_unheard(cluster)
     cluster.crash("S1")
@@ -185,9 +186,7 @@ def crash_during_joint_configuration(cluster: Cluster) -> None:
 
 
 def begin_joint_configuration(cluster: Cluster, voters: tuple[ServerId, ...]) -> None:
-    """S1 leads a change from S1, S2, S3 to these voters, until all servers have the joint
-    configuration.
-    """
+    """S1 starts a change to these voters. Run until all servers have the joint configuration."""
     elect(cluster, "S1")
     settle(cluster)
     create_s4_and_s5(cluster)

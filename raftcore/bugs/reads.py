@@ -37,6 +37,8 @@ WITH_LEASES = replace(
     max_clock_drift=0.5,
 )
 
+# ---- wrong rules
+
 
 def read_before_first_commit(me: NodeState, request: ClientRequest) -> ClientReply | None:
     """Answer a read after a heartbeat round, without waiting for a commit."""
@@ -120,9 +122,7 @@ def count_stale_refusals(me: NodeState, reply: AppendEntriesReply) -> None:
 
 
 class KeepsDeadline(Server):
-    """A server whose leases follow a change of the clock rate, while its running election timeout
-    does not.
-    """
+    """A server that adapts its leases to a new clock rate, but not its running election timer."""
 
     def set_clock_rate(self, rate: float) -> None:
         """Change the rate from the next deadline on."""

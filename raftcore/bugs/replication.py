@@ -17,9 +17,8 @@ from raftcore.vocabulary.quorum import quorum_index
 
 def count_any_term(me: NodeState) -> None:
     """Commit every entry that a majority has, whatever its term."""
-    reached = {peer: progress.match_index for peer, progress in me.progress.items()} | {
-        me.id: me.synced_index
-    }
+    reached = {peer: progress.match_index for peer, progress in me.progress.items()}
+    reached[me.id] = me.synced_index
     # wrong: entries of older terms need one of this term
     me.commit_to(quorum_index(me.configuration, reached))
 
@@ -151,8 +150,9 @@ def overwrite_conflict_before_tail(cluster: Cluster) -> None:
 
 
 def diverge_then_commit(cluster: Cluster) -> None:
-    """S2 has entries that no other server has, and learns the commit index of a leader whose log is
-    as long.
+    """S2 has entries that no other server has, and then learns the leader's commit index.
+
+    The two logs are equally long.
     """
     elect(cluster, "S1")
     settle(cluster)

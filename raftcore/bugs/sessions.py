@@ -1,6 +1,4 @@
-"""Bugs in client sessions, which keep a retried command from being applied twice (§8,
-thesis 6.3).
-"""
+"""Bugs in client sessions, which keep a retry from being applied twice (§8, thesis 6.3)."""
 
 from collections.abc import Iterable
 
@@ -74,9 +72,7 @@ def lose_reply(cluster: Cluster) -> None:
 
 
 def retry_after_snapshot_restart(cluster: Cluster) -> None:
-    """The reply to C1's command is lost, and C1 retries at a leader that has restarted from a
-    snapshot.
-    """
+    """The reply to C1 is lost, and C1 retries at a leader that has restarted from a snapshot."""
     elect(cluster, "S1")
     cluster.submit("C1", "SET x -")
     settle(cluster)

@@ -24,9 +24,7 @@ def truncate_after_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
 
 
 def keep_conflicting_log(me: NodeState, request: InstallSnapshot) -> InstallSnapshotReply:
-    """Install a snapshot, and keep the log if it is long enough to include the snapshot's last
-    entry.
-    """
+    """Install a snapshot, and keep the log if it has any entry at the snapshot's last index."""
     index = request.last_included_index
     if me.log.base_index < index <= me.log.last_index:
         # wrong: an entry of another term is a conflict
@@ -55,9 +53,7 @@ def never_lower_offset(me: NodeState, reply: InstallSnapshotReply) -> None:
 
 
 def delay_snapshot(cluster: Cluster) -> None:
-    """S3 is sent the same snapshot twice, and acknowledges an entry before the first
-    copy arrives.
-    """
+    """S3 is sent a snapshot twice, and acknowledges an entry before the first copy arrives."""
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S3")

@@ -54,7 +54,8 @@ class WritesTermThenVote(WriteAheadLog):
     def append(self, record: HardState | LogSuffix) -> None:
         """Write the record, but keep a vote for later."""
         if isinstance(record, HardState) and record.voted_for:
-            self._vote, record = record, HardState(record.current_term)
+            self._vote = record
+            record = HardState(record.current_term)
         super().append(record)
 
     def sync(self, done: Callable[[bool], None]) -> None:
@@ -112,6 +113,10 @@ class SkipsDamageServer(Server):
     wal_type = SkipsDamage
 
 
+COMMIT = "commit"
+"""The commit index is stored in the name of a file, such as "commit.7"."""
+
+
 class WritesCommitIndexEarly(Server):
     """Stores the commit index as a file name, which may be durable sooner than the log."""
 
@@ -142,9 +147,6 @@ class ExpectsCommittedEntries(WriteAheadLog):
             if name.startswith(COMMIT):  # like the log, it may have been lost by a failed sync
                 self.disk.rewrite(name, 0, self.disk.read(name))
         return recovered
-
-
-COMMIT = "commit"
 
 
 class CommitAheadServer(WritesCommitIndexEarly):
@@ -188,9 +190,7 @@ class RetriesFailedSyncServer(Server):
 
 
 def crash_before_vote_is_synced(cluster: Cluster) -> None:
-    """S3 votes for S1, crashes before the vote is durable, and receives S2's request in the same
-    term.
-    """
+    """S3 votes for S1, and crashes before the vote is durable. Then S2 asks in the same term."""
     cluster.set_disk("S3", sync_ms=200)
     cluster.cut("S1", "S2")
     cluster.set_link("S2", "S3", delay_ms=(500, 500))
@@ -221,9 +221,7 @@ def crash_before_entry_is_synced(cluster: Cluster) -> None:
 
 
 def crash_between_term_and_vote(cluster: Cluster) -> None:
-    """S3 votes for S1, crashes when its term is durable but its vote is not, and receives S2's
-    request in the same term.
-    """
+    """S3 votes for S1, and crashes when only its term is durable. Then S2 asks in that term."""
     cluster.set_disk("S3", sync_ms=50)
     cluster.cut("S1", "S2")
     cluster.set_link("S2", "S3", delay_ms=(500, 500))
@@ -268,9 +266,7 @@ def flip_bit_of_acknowledged_entry(cluster: Cluster) -> None:
 
 
 def crash_while_catching_up(cluster: Cluster) -> None:
-    """S4 and S5 receive entries together with their commit index, and crash before the entries are
-    durable.
-    """
+    """S4 and S5 receive entries that are already committed, and crash before they are durable."""
     elect(cluster, "S1")
     settle(cluster)
     cluster.partition({"S4", "S5"})

@@ -17,9 +17,7 @@ from raftcore.vocabulary.reasons import Reason
 
 
 class KeepsTransferring(Server):
-    """A server that refuses commands during a transfer, and does not notice that the transfer ended
-    with its leadership.
-    """
+    """A server that does not end its transfer when it steps down, and keeps refusing commands."""
 
     def __init__(self, *parts: Any) -> None:
         super().__init__(*parts)
@@ -56,9 +54,7 @@ class KeepsTransferring(Server):
 
 
 def step_down_during_transfer(cluster: Cluster) -> None:
-    """Isolate S1 while it transfers leadership to S3, let it learn of its successor, and elect it
-    again.
-    """
+    """S1 is isolated during a transfer to S3, learns that S2 leads, and is elected again."""
     elect(cluster, "S1")
     settle(cluster)
     cluster.isolate("S1")

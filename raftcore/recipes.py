@@ -1,13 +1,10 @@
-"""Situations worth watching: clusters that are paused just before the interesting moment, and
-continue from there.
+"""Situations worth watching: clusters that are paused just before the interesting moment.
 
-from raftcore import RECIPES
+    cluster = RECIPES["Figure 8"].cluster()
+    cluster.run_for(1_000)
 
-cluster = RECIPES["Figure 8"].cluster()
-cluster.run_for(1_000)
-
-Each is a function that makes its cluster by ordinary actions. tests/cluster/test_recipes.py proves
-the sentence that it is described with.
+Each recipe is a function that sets up its cluster with ordinary actions.
+tests/cluster/test_recipes.py checks that its description is true.
 """
 
 from collections.abc import Callable
@@ -27,8 +24,8 @@ from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.reprs import summary
 
-LEAD_MS = 20.0
-"""Simulated time before an election timeout: enough to see it coming."""
+BEFORE_TIMEOUT_MS = 20.0
+"""How long before an election timeout a recipe pauses, so that the viewer sees it coming."""
 
 Group: TypeAlias = Literal[
     "Elections", "Partitions", "Replication", "Clients", "Membership", "Disks"
@@ -59,6 +56,7 @@ RECIPES: dict[str, Recipe] = {}
 def recipe(
     group: Group, name: str, watch: str
 ) -> Callable[[Callable[[], Cluster]], Callable[[], Cluster]]:
+    """A decorator that adds a function to RECIPES."""
 
     def add(cluster: Callable[[], Cluster]) -> Callable[[], Cluster]:
         RECIPES[name] = Recipe(name, group, watch, cluster)
@@ -78,7 +76,7 @@ def run_to_next_election(cluster: Cluster) -> None:
         for server in cluster.view.servers.values()
         if server.timer_ms and server.role is Role.FOLLOWER
     ]
-    cluster.run_to(min(timers) - LEAD_MS)
+    cluster.run_to(min(timers) - BEFORE_TIMEOUT_MS)
 
 
 # ---- elections
@@ -112,7 +110,7 @@ def split_vote() -> Cluster:
     cluster = led_by_s1(config=Config(check_quorum=True, leader_guard=True))
     cluster.crash("S1")
     cluster.run_for(140)
-    cluster.set_timers({"S2": LEAD_MS, "S3": LEAD_MS})
+    cluster.set_timers({"S2": BEFORE_TIMEOUT_MS, "S3": BEFORE_TIMEOUT_MS})
     return cluster
 
 

@@ -19,19 +19,19 @@ from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import as_list
 
 RECIPE_SEED = 22
-"""With this seed S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8
-S5 is elected.
+"""The seed of most recipes.
+
+S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8 S5 is elected.
 """
 
 NO_TIMEOUTS = replace(FIGURE_2, election_timeout_ms=(600_000.0, 600_000.0))
 """Figure 2, and no election timer runs out within a challenge: only a person starts elections."""
 
 BY_HAND = Config(election_timeout_ms=(500_000, 900_000), heartbeat_ms=400_000)
-"""Figure 2 of the paper, in which no timer runs out and no heartbeat is sent for several minutes of
-simulated time.
-"""
+"""The paper's Raft, without a timeout or a heartbeat for several simulated minutes."""
 
-WAIT_MS = (100_000.0, 100_000.0)
+HOLDING_DELAY_MS = (100_000.0, 100_000.0)
+"""The delay with which `by_hand` keeps messages waiting until they are released."""
 
 MANUAL_ELECTIONS = Config(
     election_timeout_ms=(10_000.0, 20_000.0),
@@ -68,9 +68,12 @@ def cluster_with_leader(
     """
     cluster = Cluster(size, seed, config, rules)
     chosen = f"S{cluster.scenario.seed % size + 1}"
-    first_ms, last_ms = config.election_timeout_ms
+    shortest_ms, longest_ms = config.election_timeout_ms
     cluster.set_timers(
-        {name: min(first_ms, 800.0) if name == chosen else last_ms for name in cluster.server_ids}
+        {
+            name: min(shortest_ms, 800.0) if name == chosen else longest_ms
+            for name in cluster.server_ids
+        }
     )
     cluster.run_until(
         lambda view: view.leader and len(view.followers_of(view.servers[view.leader])) == size
@@ -83,7 +86,7 @@ def cluster_with_leader(
 
 def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGURE_2) -> Cluster:
     """A cluster of one of these sizes in which a leader has committed a few commands."""
-    # not the numbers that a caller draws from its own Random(seed)
+    # a separate stream, independent of the caller's own Random(seed)
     random = Random(f"led cluster {seed}")
     cluster = Cluster(random.choice(tuple(sizes)), seed, config)
     cluster.run_until(lambda view: view.leader is not None)
@@ -94,6 +97,7 @@ def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGUR
 
 
 def led_by_s1(size: int = 5, config: Config = PRODUCTION) -> Cluster:
+    """A cluster in which S1 has just been elected."""
     cluster = Cluster(size, RECIPE_SEED, config)
     cluster.run_for(350)
     return cluster
@@ -137,7 +141,7 @@ def by_hand(
         ServerNotFound: A name is not in this cluster.
     """
     given: object = logs
-    size = len(logs) if isinstance(given, Mapping) else 1
+    size = len(logs) if isinstance(given, Mapping) else 1  # Cluster reports invalid logs
     names = as_list(senders)
     if names is None:
         raise ConfigError(
@@ -149,8 +153,8 @@ def by_hand(
     for sender in names:
         for target in cluster.server_ids:
             if target != sender:
-                cluster.set_link(sender, target, delay_ms=WAIT_MS)
-    cluster.run_for(1)  # since a lab lets the time of a new cluster pass up to the first timeout
+                cluster.set_link(sender, target, delay_ms=HOLDING_DELAY_MS)
+    cluster.run_for(1)  # at time 0, a lab would skip ahead to the first timeout
     return cluster
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from raftcore.staging import WAIT_MS
+from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Role
 from widgets.text.commands import action_text, command_text, timing_text
@@ -141,7 +141,7 @@ def _links_changed(
         return Narration(
             f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends
         )
-    waiting = sum(link.delay_ms == WAIT_MS for link in links)
+    waiting = sum(link.delay_ms == HOLDING_DELAY_MS for link in links)
     if waiting == len(changed):
         senders = " and ".join(sorted({source for source, _ in changed}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")

@@ -15,8 +15,10 @@ from raftcore.vocabulary.basic_types import Role
 class AbstractState(NamedTuple):
     """One server, and how it relates to another.
 
-    roles: of both; None for a server that is down. term, log_length: -1, 0 or 1 if the first
-    server's is less, equal or greater.
+    Attributes:
+        roles: The roles of both; None for a server that is down.
+        term: -1, 0 or 1 if the first server's term is less, equal or greater.
+        log_length: The same comparison for the lengths of the logs.
     """
 
     roles: tuple[Role | None, Role | None]
@@ -38,16 +40,18 @@ def _relate(one: ServerView, other: ServerView) -> AbstractState:
     shared = min(one.log.last_index, other.log.last_index)
     is_known = shared >= max(one.log.base_index, other.log.base_index)
     return AbstractState(
-        (one.role if one.alive else None, other.role if other.alive else None),
-        _compare(one.current_term, other.current_term),
-        _compare(one.log.last_index, other.log.last_index),
-        is_known and one.log.term_at(shared) != other.log.term_at(shared),
-        one.log.base_index > other.log.last_index,
-        one.commit_index < one.log.last_index,
-        one.configuration == other.configuration,
-        one.configuration.is_joint,
+        roles=(one.role if one.alive else None, other.role if other.alive else None),
+        term=_compare(one.current_term, other.current_term),
+        log_length=_compare(one.log.last_index, other.log.last_index),
+        logs_conflict=is_known and one.log.term_at(shared) != other.log.term_at(shared),
+        other_needs_snapshot=one.log.base_index > other.log.last_index,
+        has_uncommitted=one.commit_index < one.log.last_index,
+        same_configuration=one.configuration == other.configuration,
+        is_joint=one.configuration.is_joint,
     )
 
 
 def _compare(one: int, other: int) -> int:
-    return (one > other) - (one < other)
+    if one == other:
+        return 0
+    return 1 if one > other else -1

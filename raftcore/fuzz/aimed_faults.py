@@ -1,5 +1,7 @@
-"""Faults that lead to a moment of the protocol, such as an election, a first commit or a snapshot,
-and disturb it. Single faults at random times rarely do.
+"""Sequences of faults that are aimed at an election, a first commit or a snapshot.
+
+Each leads the cluster to such a moment and then disturbs it, which single faults at random times
+rarely do.
 """
 
 from collections.abc import Callable
@@ -25,8 +27,9 @@ class AimedFaults(SplitBrainNemesis):
         self._mix = mix
 
     def replace_leader(self) -> None:
-        """Let a majority without the leader elect another one, which is usually cut off soon and
-        gets requests. Several times in a row, this leaves logs that conflict (Figures 7 and 8).
+        """Let a majority elect a new leader, which is usually cut off soon and gets requests.
+
+        Several times in a row, this leaves logs that conflict (Figures 7 and 8).
         """
         cluster = self.cluster
         random = self.random
@@ -38,16 +41,23 @@ class AimedFaults(SplitBrainNemesis):
                 self.read_from_two_leaders()
             if random.random() < 0.6:
                 self.isolate_with_at_most_one(leader)
-            requests: list[OnServer] = [
-                *[self._write_any] * 3 * mix.commands,
-                *[lambda _: self.remove_random_server()] * mix.membership,
-                *[cluster.take_snapshot] * mix.snapshots,
-                *[lambda _: self._read_any(self.any_leader())] * mix.reads,
-            ]
-            for _ in range(random.choice([0, 1, 2, 4]) if requests else 0):
-                with suppress(ControlError):
-                    random.choice(requests)(leader)
-                cluster.run_for(random.choice([0, 2, 4]) * self.round_ms)
+            self._send_requests(leader)
+
+    def _send_requests(self, leader: ServerId) -> None:
+        """Request up to four writes, removals, snapshots or reads, weighted as in the mix."""
+        mix = self._mix
+        requests: list[OnServer] = []
+        requests += [self._write_any] * (3 * mix.commands)
+        requests += [lambda _: self.remove_random_server()] * mix.membership
+        requests += [self.cluster.take_snapshot] * mix.snapshots
+        requests += [lambda _: self._read_any(self.any_leader())] * mix.reads
+        if not requests:
+            return
+        for _ in range(self.random.choice([0, 1, 2, 4])):
+            request = self.random.choice(requests)
+            with suppress(ControlError):
+                request(leader)
+            self.cluster.run_for(self.random.choice([0, 2, 4]) * self.round_ms)
 
     def _elect_without_leader(self) -> ServerId:
         """Return the new leader. Raises ConditionNotReached."""
@@ -60,28 +70,34 @@ class AimedFaults(SplitBrainNemesis):
         names = list(cluster.server_ids)
         random.shuffle(names)
         if old and random.random() < 0.9:
-            names.sort(key=lambda name: name == old.id)
-        if old and self._mix.links and random.random() < 0.3:  # it hears of all this, but late
+            names.sort(key=lambda name: name == old.id)  # the old leader comes last
+        if old and self._mix.links and random.random() < 0.3:
+            # the old leader hears of the election, but late
             cluster.heal()
             self.delay_incoming(old.id)
             cluster.run_for(cluster.config.heartbeat_ms * random.random())
         else:
             least = majority(len(names))
-            cluster.partition(names[: random.choice([least, least, max(least, len(names) - 1)])])
+            most = max(least, len(names) - 1)
+            side_size = random.choice([least, least, most])
+            cluster.partition(names[:side_size])
         if self._mix.timeouts:
             with suppress(ControlError):
                 cluster.time_out(names[0])
         return cluster.simulation.run_until_won(self.election_wait_ms)
 
     def let_server_fall_behind(self) -> None:
+        """Isolate a random server during a few writes, and then reconnect it."""
         self.cluster.isolate(self.random_server())
-        for _ in range(self.random.choice([1, 3, 5]) if self._mix.commands else 0):
+        writes = self.random.choice([1, 3, 5]) if self._mix.commands else 0
+        for _ in range(writes):
             self._write_any(self.any_leader())
             self.cluster.run_for(2 * self.round_ms)
         self.cluster.run_for(6 * self.round_ms)
         self.cluster.partition(self.cluster.server_ids)  # unlike a heal, it keeps other faults
 
     def make_links_unreliable(self, name: ServerId) -> None:
+        """Let all links of this server delay messages, and duplicate or reorder them."""
         random = self.random
         config = self.cluster.config
         longest_ms = config.election_timeout_ms[0] * random.choice([0.1, 0.3, 0.6])

@@ -58,7 +58,9 @@ FIRST_PROBE_CLIENT = 9
 class LivenessResult(Struct, frozen=True):
     """The result of a liveness check.
 
-    checked: the properties that Raft guarantees in this situation; the others were not checked.
+    Attributes:
+        checked: The properties that Raft guarantees in this situation. Others were not checked.
+        not_live: What failed, or None.
     """
 
     checked: tuple[str, ...] = ()
@@ -71,9 +73,8 @@ NOT_APPLICABLE = LivenessResult()
 def check_while_connected(cluster: Cluster) -> LivenessResult:
     """Check that clients are answered while some quorum stays connected.
 
-    Not applicable if no quorum stays connected for long enough, or if the Config turns
-    off what guarantees a leader:
-    pre-vote, check-quorum and the leader guard.
+    Not applicable if no quorum stays connected for long enough, or if the Config turns off what
+    guarantees a leader: pre-vote, check-quorum and the leader guard.
     """
     config = cluster.config
     if not guarantees_leader(config):
@@ -98,48 +99,45 @@ def check_clients_answered(
     if not cluster.config.has_extensions:  # Figure 2 has no no-op, so a read may wait for a write
         return _check_probes(cluster, OTHER_PROBES + READ_PROBES, reason_to_answer)
     reads = _check_probes(cluster, READ_PROBES, reason_to_answer)
-    return (
-        _check_probes(cluster, OTHER_PROBES, reason_to_answer)
-        if reads.checked and reads.not_live is None
-        else reads
-    )
+    if not reads.checked or reads.not_live is not None:
+        return reads
+    return _check_probes(cluster, OTHER_PROBES, reason_to_answer)
 
 
 def _check_probes(
     cluster: Cluster, commands: tuple[Command, ...], reason_to_answer: Callable[[ClusterView], str]
 ) -> LivenessResult:
-    bound_ms = answer_limit_ms(cluster.config, len(cluster.server_ids))
-    began_ms = cluster.now_ms
-    bound_ms += snapshot_ms(cluster.view, cluster.config)
-    if not can_answer_in_time(cluster.config, len(cluster.server_ids)) or not reason_to_answer(
-        cluster.view
-    ):
+    """Submit these commands, and check them as `check_clients_answered` describes."""
+    config = cluster.config
+    size = len(cluster.server_ids)
+    if not can_answer_in_time(config, size) or not reason_to_answer(cluster.view):
         return NOT_APPLICABLE
+    bound_ms = answer_limit_ms(config, size) + snapshot_ms(cluster.view, config)
+    began_ms = cluster.now_ms
+    since_ms = began_ms  # the cluster has had no excuse since then
     probes = ProbeClients(cluster, commands)
-    since_ms = began_ms
     while cluster.now_ms < began_ms + 2 * bound_ms:
         cluster.run_for(cluster.config.heartbeat_ms)
+        probes.collect_answers()
         if probes.all_answered():
             return LivenessResult((ANSWERED,))
         reason = reason_to_answer(cluster.view)
         is_overdue = cluster.now_ms >= since_ms + bound_ms
-        if not reason or (
-            is_overdue
-            and works_off_backlog(cluster.trace.view_at(since_ms), cluster.view, cluster.config)
-        ):
+        if not reason:
             since_ms = cluster.now_ms
         elif is_overdue:
-            return LivenessResult((ANSWERED,), probes.first_unanswered(since_ms, reason))
+            if not works_off_backlog(cluster.trace.view_at(since_ms), cluster.view, cluster.config):
+                return LivenessResult((ANSWERED,), probes.first_unanswered(since_ms, reason))
+            since_ms = cluster.now_ms
     return NOT_APPLICABLE
 
 
 def check_retry_answered(cluster: Cluster) -> NotConverged | None:
-    """In a cluster without faults, lose the leader's first reply to a client.
+    """Drop the leader's first reply to a client, and check that the retry is answered in time.
 
-    None unless the client then gets no answer in time.
-
-    Nothing is checked without sessions, since the command could be applied twice, nor if clients
-    wait very long before they retry.
+    The cluster must have no faults. Returns what failed, or None. Nothing is checked without
+    sessions, since the command could be applied twice, nor if clients wait very long before they
+    retry.
     """
     config = cluster.config
     leader = cluster.leader
@@ -156,27 +154,21 @@ def check_retry_answered(cluster: Cluster) -> NotConverged | None:
     while operation.answer is None and cluster.now_ms < mended.at_ms + bound_ms:
         cluster.run_for(config.heartbeat_ms)
     outcome = operation.answer
-    found = None
-    if outcome is None and not works_off_backlog(mended, cluster.view, config):
+    found: NotConverged | None
+    if outcome is None:
+        if works_off_backlog(mended, cluster.view, config):
+            return None
         found = NotConverged(
             "unanswered", f"{client} has had no answer for {bound_ms:,.0f} ms", ANSWERED
         )
-    elif (
-        outcome is not None and outcome.ok is None and outcome.latency_ms >= config.client_limit_ms
-    ):
+    elif outcome.ok is None and outcome.latency_ms >= config.client_limit_ms:
         found = gave_up(cluster.view, mended.at_ms, config, cluster.trace.view_at)
-    elif outcome is not None:
+    else:
         found = check_not_refused(cluster.view, outcome, config)
-    return (
-        replace(
-            found,
-            sentence=(
-                f"{found.sentence}, although all faults were healed and only one reply was lost"
-            ),
-        )
-        if found
-        else None
-    )
+    if found is None:
+        return None
+    sentence = f"{found.sentence}, although all faults were healed and only one reply was lost"
+    return replace(found, sentence=sentence)
 
 
 def _submit_and_lose_reply(
@@ -208,7 +200,10 @@ class ProbeClients:
         self._waiting.append((client, command, self._cluster.submit(client, command)))
 
     def all_answered(self) -> bool:
-        """Whether every command has an answer. Resubmits those whose client has given up."""
+        return not self._waiting
+
+    def collect_answers(self) -> None:
+        """Stop waiting for answered commands, and resubmit those whose client has given up."""
         waiting = self._waiting
         self._waiting = []
         for client, command, operation in waiting:
@@ -216,7 +211,6 @@ class ProbeClients:
                 self._waiting.append((client, command, operation))
             elif operation.answer.ok is None and not self._failed_after_retry(operation.answer):
                 self._submit(client, command)
-        return not self._waiting
 
     def _failed_after_retry(self, outcome: Completed) -> bool:
         """Whether a server has answered that a compare-and-set failed.
@@ -247,6 +241,5 @@ class ProbeClients:
 def _idle_clients(view: ClusterView) -> Iterator[ClientId]:
     """Clients that wait for nothing and whose links have no faults."""
     in_use = {name for pair in view.links for name in pair}.union(view.pending)
-    return (
-        name for number in range(FIRST_PROBE_CLIENT, 10_000) if (name := f"C{number}") not in in_use
-    )
+    names = (f"C{number}" for number in range(FIRST_PROBE_CLIENT, 10_000))
+    return (name for name in names if name not in in_use)

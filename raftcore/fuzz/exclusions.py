@@ -26,12 +26,14 @@ class Exclusions(Struct, frozen=True):
     def of(cls, ignore: object, min_size: object) -> Self:
         """Validate the arguments `ignore` and `min_size`. Raises ConfigError."""
         names = as_list(ignore)
+        if names is None:  # a single name
+            names = [ignore]
         size = as_int(min_size)
         if size is None or not 1 <= size <= MAX_SERVERS:
             raise ConfigError(
                 f"min_size={short_repr(min_size)} must be a whole number from 1 to {MAX_SERVERS}"
             )
-        return cls(tuple(map(check_property, [ignore] if names is None else names)), size)
+        return cls(tuple(map(check_property, names)), size)
 
     def __str__(self) -> str:
         parts = [f"violations of {', '.join(self.ignored)}"] if self.ignored else []

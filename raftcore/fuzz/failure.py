@@ -1,6 +1,4 @@
-"""A failed random run: the actions, the violation, and the signature by which the same failure is
-recognised in another run.
-"""
+"""A failed random run, and the signature by which a replay is recognised as the same failure."""
 
 import traceback
 from collections.abc import Iterator
@@ -22,11 +20,15 @@ from raftcore.vocabulary.scenario import Scenario
 class Failure(Struct, frozen=True):
     """A violation, and the actions that led to it.
 
-    scenario: the client commands and faults, up to `faults_end_ms`. full_scenario: the same,
-    followed by the actions of the liveness checks if one of those failed; for other properties,
-    they count as faults. evidence_kinds: the types of the events that show the violation, or the
-    kind of NotConverged. expired_timers: the election timers that ran out by themselves, as
-    actions; shrinking makes them explicit. cause: what probably led to a node's failure.
+    Attributes:
+        scenario: The client commands and faults, up to `faults_end_ms`.
+        faults_end_ms: When the failed liveness check began; for other properties, when the run
+            ended.
+        full_scenario: `scenario`, followed by the actions of the failed liveness check, if any.
+        evidence_kinds: The types of the events that show the violation, or the kind of
+            NotConverged.
+        expired_timers: The election timers that ran out by themselves, as actions for the shrinker.
+        cause: What probably led to a node's failure.
     """
 
     scenario: Scenario
@@ -69,8 +71,10 @@ def expired_timers(trace: Trace) -> Iterator[TimeOut]:
     for event in trace:
         if isinstance(event, TimerSet):
             deadlines_ms[event.server] = event.deadline_ms
-        elif _starts_election(event) and event.at_ms == deadlines_ms.pop(event.server, None):
-            yield TimeOut(event.at_ms, event.server)
+        elif _starts_election(event):
+            deadline_ms = deadlines_ms.pop(event.server, None)
+            if event.at_ms == deadline_ms:
+                yield TimeOut(event.at_ms, event.server)
 
 
 def _starts_election(event: Event) -> TypeGuard[PreVoteStarted | RoleChanged]:

@@ -11,9 +11,7 @@ from raftcore.vocabulary.commands import Get, ReadMode, Set
 
 WRITERS = ("C1", "C2", "C3")
 READERS = ("C6", "C7", "C8")
-"""Writing and reading clients are different, so that a read does not wait behind a write of the
-same client.
-"""
+"""Readers are separate from WRITERS, so that a read does not wait behind its client's write."""
 
 
 class FaultInjector:

@@ -157,7 +157,12 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             for kind in cls.__struct_fields__
             if kind not in (*RARE, *RECOVERIES, "partial_partitions")
         }
-        has_rare = rare.choice([0, 0, 0, 1])
-        mix |= {"commands": 1} | {kind: has_rare * rare.choice([0, 1, 1]) for kind in RARE}
+        mix["commands"] = 1
+        has_rare = rare.choice([False, False, False, True])
+        for kind in RARE:
+            weight = rare.choice([0, 1, 1])
+            mix[kind] = weight if has_rare else 0
         recovery = rare.choice(RECOVERIES) if rare.random() < 1 / 16 else None
-        return cls(**(mix | {kind: int(kind == recovery) for kind in RECOVERIES}))
+        for kind in RECOVERIES:
+            mix[kind] = int(kind == recovery)
+        return cls(**mix)

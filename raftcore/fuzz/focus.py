@@ -16,24 +16,30 @@ from raftcore.fuzz.workload import random_config
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
 
-SWITCHES = ("pre_vote", "check_quorum", "leader_guard")
-"""What protects a leader. With these off, elections are frequent, and safety must hold as well."""
+LEADER_PROTECTIONS = ("pre_vote", "check_quorum", "leader_guard")
+"""The settings that protect a leader. Without them, elections are frequent."""
 
 ENDINGS = ("partial_partitions", *RECOVERIES)
 """Kinds of faults that come last, in a healed cluster."""
 
 CUSTOM_SHARE = 0.85
-"""The share of runs that focus on a part with a custom rule, weighted by how many of its rules are
-custom. A rule may also break another part.
+"""The share of runs that focus on a part with a custom rule.
+
+The rest focus on any part, since a rule may also break another one.
 """
 
 
 class Focus(Struct, frozen=True):
-    """A part of Raft.
+    """A part of Raft, and what to draw for a run that tests it.
 
-    rules: those that it depends on. faults: the kinds that reach it; each run has the first one.
-    sizes, settings: the values that the size and fields of Config are drawn from.
-    endings: likewise for the one kind of ENDINGS that a run has; "" for none.
+    A value that is listed several times is drawn more often.
+
+    Attributes:
+        rules: The rules that this part depends on.
+        faults: The kinds of faults that reach it. Every run has the first one.
+        sizes: The possible numbers of servers.
+        settings: The possible values for some fields of Config.
+        endings: The possible last faults, from ENDINGS; "" stands for none.
     """
 
     rules: tuple[str, ...]
@@ -45,70 +51,72 @@ class Focus(Struct, frozen=True):
 
 FOCUSES = {
     "elections": Focus(
-        ("start_election", "answer_request_vote", "handle_request_vote_reply", "is_quorum",
-         "start_leading", "hears_leader", "answer_append_entries"),
-        ("timeouts", "links", "partitions", "crashes", "timers", "leader_faults", "initial_logs",
-         "messages", "transfers"),
-        (3, 3, 4, 5),
+        rules=("start_election", "answer_request_vote", "handle_request_vote_reply", "is_quorum",
+               "start_leading", "hears_leader", "answer_append_entries"),
+        faults=("timeouts", "links", "partitions", "crashes", "timers", "leader_faults",
+                "initial_logs", "messages", "transfers"),
+        sizes=(3, 3, 4, 5),
     ),
     "replication": Focus(
-        ("start_append_entries", "start_heartbeat", "answer_append_entries", "start_leading",
-         "handle_append_entries_reply", "advance_commit_index", "answer_request_vote"),
-        ("partitions", "timeouts", "links", "leader_faults", "crashes", "initial_logs"),
-        (3, 3, 3, 5),
+        rules=("start_append_entries", "start_heartbeat", "answer_append_entries", "start_leading",
+               "handle_append_entries_reply", "advance_commit_index", "answer_request_vote"),
+        faults=("partitions", "timeouts", "links", "leader_faults", "crashes", "initial_logs"),
+        sizes=(3, 3, 3, 5),
         endings=("lost_entries", "", "", "", ""),
     ),
     "persistence": Focus(
-        (SERVER_CLASS,),
-        ("crashes", "disks", "bit_flips", "partitions", "timeouts", "leader_faults"),
-        (1, 3, 3, 3),
-        {"sync_ms": (1, 10, 30)},
+        rules=(SERVER_CLASS,),
+        faults=("crashes", "disks", "bit_flips", "partitions", "timeouts", "leader_faults"),
+        sizes=(1, 3, 3, 3),
+        settings={"sync_ms": (1, 10, 30)},
     ),
     "snapshots": Focus(
-        ("take_snapshot", "answer_install_snapshot", "handle_install_snapshot_reply",
-         "answer_append_entries", SERVER_CLASS),
-        ("snapshots", "links", "partitions", "crashes", "timeouts", "leader_faults"),
-        (3,),
-        {"snapshot_every": (2, 3, 5)},
-        ("long_snapshots", "", "", ""),
+        rules=("take_snapshot", "answer_install_snapshot", "handle_install_snapshot_reply",
+               "answer_append_entries", SERVER_CLASS),
+        faults=("snapshots", "links", "partitions", "crashes", "timeouts", "leader_faults"),
+        sizes=(3,),
+        settings={"snapshot_every": (2, 3, 5)},
+        endings=("long_snapshots", "", "", ""),
     ),
     "membership": Focus(
-        ("why_no_change", "advance_change", "is_removed", "is_quorum", "advance_commit_index",
-         "take_snapshot", "answer_append_entries", "hears_leader", "has_lost_majority"),
-        ("membership", "split_brains", "partitions", "timeouts", "leader_faults"),
-        (3, 4, 4, 5),
+        rules=("why_no_change", "advance_change", "is_removed", "is_quorum", "advance_commit_index",
+               "take_snapshot", "answer_append_entries", "hears_leader", "has_lost_majority"),
+        faults=("membership", "split_brains", "partitions", "timeouts", "leader_faults"),
+        sizes=(3, 4, 4, 5),
         endings=("rejoins", "promotions", "partial_partitions", *[""] * 7),
     ),
     "transfers": Focus(
-        ("answer_timeout_now", "advance_transfer", "answer_pre_vote", "answer_read", SERVER_CLASS),
-        ("transfers", "partitions", "crashes", "reads"),
-        (2, 3, 3),
-        {"leader_guard": (True,)},
+        rules=("answer_timeout_now", "advance_transfer", "answer_pre_vote", "answer_read",
+               SERVER_CLASS),
+        faults=("transfers", "partitions", "crashes", "reads"),
+        sizes=(2, 3, 3),
+        settings={"leader_guard": (True,)},
     ),
     "reads": Focus(
-        ("answer_read", "hears_leader", "handle_append_entries_reply", "start_leading",
-         SERVER_CLASS),
-        ("reads", "clocks", "leader_faults", "transfers", "crashes", "partitions", "timeouts",
-         "links"),
-        (3, 3, 3, 5),
-        {
+        rules=("answer_read", "hears_leader", "handle_append_entries_reply", "start_leading",
+               SERVER_CLASS),
+        faults=("reads", "clocks", "leader_faults", "transfers", "crashes", "partitions",
+                "timeouts", "links"),
+        sizes=(3, 3, 3, 5),
+        settings={
             "leader_guard": (True, True, False),
             "check_quorum": (True, False, False),
             "max_clock_drift": (0, 0.1, 0.9),
         },
     ),
     "availability": Focus(
-        ("has_lost_majority", "hears_leader", "start_pre_vote", "answer_pre_vote",
-         "handle_pre_vote_reply"),
-        ("partitions", "leader_faults", "transfers", "membership", "crashes"),
-        (2, 3, 3, 5),
-        dict.fromkeys(SWITCHES, (True,)),
-        ("partial_partitions", "partial_partitions", "partial_partitions", "promotions", ""),
+        rules=("has_lost_majority", "hears_leader", "start_pre_vote", "answer_pre_vote",
+               "handle_pre_vote_reply"),
+        faults=("partitions", "leader_faults", "transfers", "membership", "crashes"),
+        sizes=(2, 3, 3, 5),
+        settings=dict.fromkeys(LEADER_PROTECTIONS, (True,)),
+        endings=("partial_partitions", "partial_partitions", "partial_partitions", "promotions",
+                 ""),
     ),
     "clients": Focus(
-        ("answer_client_request", "answer_repeated_command", SERVER_CLASS),
-        ("links", "leader_faults", "crashes", "snapshots"),
-        (1, 3, 3),
+        rules=("answer_client_request", "answer_repeated_command", SERVER_CLASS),
+        faults=("links", "leader_faults", "crashes", "snapshots"),
+        sizes=(1, 3, 3),
     ),
 }  # fmt: skip
 
@@ -116,9 +124,9 @@ FOCUSES = {
 def draw_focused(
     random: Random, custom: Collection[str], excluded: Collection[str]
 ) -> tuple[int, Config, FaultMix]:
-    """The size, configuration and faults of a run that focuses on one part of Raft, or on two.
+    """Draw the size, Config and faults of a run that focuses on one or two parts of Raft.
 
-    custom: the names of the rules that were replaced. excluded: kinds of faults that no run has.
+    `custom` has the names of the replaced rules, and `excluded` the kinds of faults to leave out.
     """
     possible = [focus for focus in FOCUSES.values() if focus.faults[0] not in excluded]
     shares = [sum(rule in custom for rule in focus.rules) / len(focus.rules) for focus in possible]
@@ -127,23 +135,34 @@ def draw_focused(
     else:
         main = random.choice(possible)
     other = random.choice(possible) if random.random() < 0.3 else main
-    weights = {
-        kind: random.choice([0, 1, 1, 3])
-        if kind in (*main.faults, *other.faults)
-        else int(random.random() < 0.05)
-        for kind in FaultMix.__struct_fields__
-    }
-    ending = random.choice(main.endings)
-    weights |= {kind: int(kind == ending) for kind in ENDINGS}
-    weights |= {main.faults[0]: random.choice([1, 3, 6]), "commands": random.choice([1, 1, 2])}
-    mix = FaultMix(**(weights | dict.fromkeys(excluded, 0)))
-    settings: dict[str, object] = dict.fromkeys(SWITCHES, False) if random.random() < 0.4 else {}
+    mix = _draw_mix(random, main, other, excluded)
+    settings: dict[str, object] = (
+        dict.fromkeys(LEADER_PROTECTIONS, False) if random.random() < 0.4 else {}
+    )
     settings |= {
         name: random.choice(values) for name, values in {**other.settings, **main.settings}.items()
     }
     if mix.partial_partitions or mix.promotions:  # otherwise Raft promises no leader after them
-        settings |= dict.fromkeys(SWITCHES, True)
+        settings |= dict.fromkeys(LEADER_PROTECTIONS, True)
     return random.choice(main.sizes), _economical_config(random, settings), mix
+
+
+def _draw_mix(random: Random, main: Focus, other: Focus, excluded: Collection[str]) -> FaultMix:
+    """Draw weights that favour the faults of these focuses, with at most one of ENDINGS."""
+    weights: dict[str, int] = {}
+    for kind in FaultMix.__struct_fields__:
+        if kind in main.faults or kind in other.faults:
+            weights[kind] = random.choice([0, 1, 1, 3])
+        else:
+            weights[kind] = int(random.random() < 0.05)
+    ending = random.choice(main.endings)
+    for kind in ENDINGS:
+        weights[kind] = int(kind == ending)
+    weights[main.faults[0]] = random.choice([1, 3, 6])
+    weights["commands"] = random.choice([1, 1, 2])
+    for kind in excluded:
+        weights[kind] = 0
+    return FaultMix(**weights)
 
 
 def _economical_config(random: Random, settings: Mapping[str, object]) -> Config:

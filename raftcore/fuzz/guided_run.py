@@ -14,17 +14,23 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.aimed_faults import AimedFaults
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.focus import ENDINGS, SWITCHES, draw_focused
+from raftcore.fuzz.focus import ENDINGS, LEADER_PROTECTIONS, draw_focused
 from raftcore.fuzz.liveness_after_heal import reconnect_all
-from raftcore.fuzz.workload import RandomRun
+from raftcore.fuzz.workload import RandomRun, never_stop
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
 
-ROUNDS, ROUNDS_BEFORE_ENDING = (4, 8, 16, 32), (1, 2, 4, 16)
-"""The numbers of random actions in a run. Most bugs need few, and a short run shrinks fast."""
+ROUNDS = (4, 8, 16, 32)
+"""The possible numbers of random actions. Most bugs need few, and a short run shrinks fast."""
 
-FIRST_UNGUIDED, UNGUIDED_EVERY = 24, 5
-"""The seeds of a hunt's unguided runs. Most mistakes show before the first one."""
+ROUNDS_BEFORE_ENDING = (1, 2, 4, 16)
+"""The same for a run whose mix has one of ENDINGS."""
+
+FIRST_UNGUIDED = 24
+"""The seed of a hunt's first unguided run. Most mistakes show before it."""
+
+UNGUIDED_EVERY = 5
+"""From then on, one run in this many is unguided."""
 
 
 def run_type_of(seed: int) -> type[RandomRun]:
@@ -34,7 +40,7 @@ def run_type_of(seed: int) -> type[RandomRun]:
 
 
 class UnguidedRun(RandomRun):
-    """A plain random run, in which each combination of SWITCHES is equally likely.
+    """A plain random run, in which each combination of LEADER_PROTECTIONS is equally likely.
 
     It reaches the sizes, settings and faults that the focus of a replaced rule leaves out.
     """
@@ -44,11 +50,15 @@ class UnguidedRun(RandomRun):
         seed: int, random: Random, rules: Rulebook, excluded: Collection[str], /
     ) -> tuple[int, Config, FaultMix]:
         size, config, mix = RandomRun._draw(seed, random, rules, excluded)  # noqa: SLF001  its base
-        return size, replace(config, **{name: random.random() < 0.5 for name in SWITCHES}), mix
+        return (
+            size,
+            replace(config, **{name: random.random() < 0.5 for name in LEADER_PROTECTIONS}),
+            mix,
+        )
 
 
 class GuidedRun(RandomRun):
-    """A random run that draws its size, configuration and faults from a Focus."""
+    """A random run that draws its size, Config and faults from a Focus."""
 
     @staticmethod
     def _draw(
@@ -56,16 +66,12 @@ class GuidedRun(RandomRun):
     ) -> tuple[int, Config, FaultMix]:
         return draw_focused(random, {name.rule for name in rules.names()}, excluded)
 
-    def run(self, stop: Callable[[], object] = bool) -> None:
+    def run(self, stop: Callable[[], object] = never_stop) -> None:
         """Run with random and aimed faults, and end as a RandomRun does."""
         random = self.random
         mix = self._mix
         aimed = AimedFaults(self.cluster, random, mix)
-        self._actions += [lambda: aimed.let_messages_be_overtaken(self._server())] * 2 * mix.links
-        if mix.partitions:
-            self._actions += [aimed.let_server_fall_behind] * (mix.partitions + 3 * mix.snapshots)
-            share = random.choice([0, 0.1, 0.5, 2])
-            self._actions += [aimed.replace_leader] * int(share * len(self._actions))
+        self._add_aimed_actions(aimed)
         stays_unreliable = mix.links and random.random() < 0.5
         if random.random() < 0.7:
             self._await_leader()
@@ -73,7 +79,7 @@ class GuidedRun(RandomRun):
         for _ in range(random.choice(ROUNDS_BEFORE_ENDING if has_ending else ROUNDS)):
             links = self.cluster.view.links.values()
             if stays_unreliable and not any(link.duplication or link.reordering for link in links):
-                aimed.make_links_unreliable(self._server())
+                aimed.make_links_unreliable(self._target_server())
             self.run_faults(rounds=1)
             # faults add up, and little happens without a leader
             if not self.cluster.view.leaders and random.random() < 0.25:
@@ -83,6 +89,16 @@ class GuidedRun(RandomRun):
             if stop():
                 return
         self._apply_last_faults()
+
+    def _add_aimed_actions(self, aimed: AimedFaults) -> None:
+        """Add the aimed faults to the possible actions, each repeated according to its weight."""
+        mix = self._mix
+        overtake = self._on_random_server(aimed.let_messages_be_overtaken)
+        self._actions += [overtake] * (2 * mix.links)
+        if mix.partitions:
+            self._actions += [aimed.let_server_fall_behind] * (mix.partitions + 3 * mix.snapshots)
+            ratio = self.random.choice([0, 0.1, 0.5, 2])
+            self._actions += [aimed.replace_leader] * int(ratio * len(self._actions))
 
     def _await_leader(self) -> None:
         with suppress(ConditionNotReached):

@@ -1,6 +1,4 @@
-"""Searches for a violation: runs random clusters until a check fails, and shrinks the failure to a
-few actions.
-"""
+"""Runs random clusters until a check fails, and shrinks the failure to a few actions."""
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, suppress
@@ -95,7 +93,7 @@ class Counterexample(Struct, frozen=True):
         cluster = Cluster.from_scenario(
             replace(self.scenario, actions=()),
             self.rules,
-            checks="full" if self._is_of_state_invariants else True,
+            checks="full" if self._needs_full_checks else True,
         )
         # the failure itself may be an exception, even of the first action
         with suppress(Exception):
@@ -107,12 +105,12 @@ class Counterexample(Struct, frozen=True):
         return cluster
 
     @property
-    def _is_of_state_invariants(self) -> bool:
+    def _needs_full_checks(self) -> bool:
         return any(self.violation.property == invariant.name for invariant in STATE_INVARIANTS)
 
     def _code(self, scenario: Scenario, until_ms: float, refused: Refused = NONE_REFUSED) -> str:
         reference = self.rules.reference_names()
-        return as_code(scenario, until_ms, True, self._is_of_state_invariants, reference, refused)
+        return as_code(scenario, until_ms, True, self._needs_full_checks, reference, refused)
 
     def as_code(self) -> str:
         """Python code that reproduces the violation."""
@@ -125,12 +123,15 @@ class Counterexample(Struct, frozen=True):
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
         code = self._code(scenario, until_ms, _refused_by_raft(scenario))
         imports, _, run = code.partition("\n\n")
-        more, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(scenario)
+        extra_import, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(
+            scenario
+        )
         body = "\n".join(
             INDENT + line
             for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}")
         )
-        return f"{imports}\n{more}\n\ndef test_the_run_with_seed_{self.seed}() -> None:\n{body}\n"
+        header = f"def test_the_run_with_seed_{self.seed}() -> None:"
+        return f"{imports}\n{extra_import}\n\n{header}\n{body}\n"
 
     def __str__(self) -> str:
         return (
@@ -175,6 +176,7 @@ _ASSERTIONS = {
         "assert check(history(cluster)).verdict is not Verdict.NOT_LINEARIZABLE",
     ),
 }
+"""A test's import and assertion, for each property that is checked at the end of a run."""
 
 
 SHORT_ENOUGH = 15
@@ -185,11 +187,11 @@ Otherwise other runs may lead to a shorter one.
 
 DEFAULT_RUNS = 1_000
 
-MAX_SHRUNK, EXTRA_RUNS = 4, 100
-"""At most this many failures are shrunk.
+MAX_SHRUNK = 4
+"""The maximum number of failures to shrink."""
 
-For that, up to EXTRA_RUNS more runs are tried.
-"""
+EXTRA_RUNS = 100
+"""The maximum number of runs after the first failure, in search of a shorter one."""
 
 
 @checks_keywords
@@ -262,8 +264,8 @@ def hunt(
         seeds = DEFAULT_RUNS if seconds is None else count()
     numbers = check_seeds(seeds)
     workers = count_cores(cores)
-    left_out = Exclusions.of(ignore, min_size)
-    _check_choices(wanted, size, left_out)
+    exclusions = Exclusions.of(ignore, min_size)
+    _check_choices(wanted, size, exclusions)
     work = partial(
         _run,
         rules=with_long_timeout(book),
@@ -271,8 +273,8 @@ def hunt(
         wanted=wanted,
         size=size,
         config=config,
-        ignored=left_out.ignored,
-        min_size=left_out.min_size,
+        ignored=exclusions.ignored,
+        min_size=exclusions.min_size,
     )
     note = single_core_note(work, workers)
     counts = RunStatistics(book.known)
@@ -285,7 +287,7 @@ def hunt(
                 runs, counts, limit_s, wanted, keep_going, lambda text: show(text + note)
             )
             candidates = list(failures) if keep_going else failures
-            found = _shortest(candidates, book, show, left_out.min_size)
+            found = _shortest(candidates, book, show, exclusions.min_size)
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
@@ -293,7 +295,8 @@ def hunt(
             show(f"interrupted after {counts.summary(wanted)}")
             raise
         totals = counts.summary(wanted) + note if keep_going or not found else ""
-        show("\n".join(filter(None, [totals, str(left_out), _outcome(found) if found else ""])))
+        outcome = _outcome(found) if found else ""
+        show("\n".join(line for line in (totals, str(exclusions), outcome) if line))
         return found
 
 
@@ -311,18 +314,18 @@ def _failures(
 ) -> Iterator[tuple[int, Failure]]:
     """Count the runs and yield their failures, until time is up or EXTRA_RUNS are tried."""
     watch = Stopwatch()
-    enough = inf
+    max_runs = inf
     for seed, result in runs:
         counts.add(seed, result)
         if result.failure:
             if not keep_going:
-                enough = min(enough, counts.runs + EXTRA_RUNS)
+                max_runs = min(max_runs, counts.runs + EXTRA_RUNS)
             elif result.failure.is_timeout:
-                enough = counts.runs
+                max_runs = counts.runs
             yield seed, result.failure
         else:
             show(f"seed {seed}: {_verdict(result, wanted)}")
-        if counts.runs >= enough or watch.seconds >= limit_s:
+        if counts.runs >= max_runs or watch.seconds >= limit_s:
             return
 
 
@@ -340,7 +343,8 @@ def _shortest(
             f"shrinking {counted(len(failure.scenario.actions), 'action')}"
         )
         found = minimize(seed, failure, book, show, min_size=min_size)
-        best = min(best or found, found, key=lambda other: len(other.scenario.actions))
+        if best is None or len(found.scenario.actions) < len(best.scenario.actions):
+            best = found
         if len(best.scenario.actions) <= SHORT_ENOUGH:
             break
     return best
@@ -352,11 +356,9 @@ def _outcome(found: Counterexample) -> str:
 
 
 def _verdict(result: RunResult, wanted: str | None) -> str:
-    return (
-        result.verdict
-        if wanted is None or wanted in result.properties
-        else f"{wanted} was not exercised"
-    )
+    if wanted is None or wanted in result.properties:
+        return result.verdict
+    return f"{wanted} was not exercised"
 
 
 def minimize(
@@ -372,7 +374,7 @@ def minimize(
 
     A rule that does not return or causes an endless run takes its whole budget in each replay, so
     only one shorter scenario is tried. A nondeterministic rule fails differently in each replay, so
-    its scenario stays as it is. max_replays, usual, min_size: as for `shrink`.
+    its scenario stays as it is. The last three arguments are those of `shrink`.
     """
     actions = len(failure.full_scenario.actions)
     if failure.is_timeout:
@@ -402,6 +404,7 @@ def minimize(
 def _nondeterministic(
     seed: int, failure: Failure, rules: Rulebook, rule: Suspects
 ) -> Counterexample:
+    """A counterexample that reports nondeterminism in place of the original violation."""
     violation = RuleFailure(
         NONDETERMINISTIC,
         failure.violation.at_ms,
@@ -437,11 +440,11 @@ def _repeat(failure: Failure) -> Callable[[Rulebook], None]:
     return partial(repeat_run, failure.full_scenario, failure.violation.at_ms)
 
 
-def _check_choices(wanted: str | None, size: int | None, left_out: Exclusions) -> None:
-    if wanted is not None and check_property(wanted) in left_out.ignored:
+def _check_choices(wanted: str | None, size: int | None, exclusions: Exclusions) -> None:
+    if wanted is not None and check_property(wanted) in exclusions.ignored:
         raise ConfigError(f"{wanted} can't be both wanted and ignored")
-    if isinstance(size, int) and 0 < size < left_out.min_size:
-        raise ConfigError(f"size={size} must be at least min_size={left_out.min_size}")
+    if isinstance(size, int) and 0 < size < exclusions.min_size:
+        raise ConfigError(f"size={size} must be at least min_size={exclusions.min_size}")
 
 
 def _check_seconds(seconds: float | None) -> float:

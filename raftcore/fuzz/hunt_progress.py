@@ -1,5 +1,7 @@
-"""Shows the progress of a hunt in a notebook: the latest message, and a curve of the abstract
-states that its runs have reached. While the curve rises, a longer hunt may find more.
+"""Shows the progress of a hunt in a notebook.
+
+Above the latest message is a curve of how many abstract states the runs have reached
+(abstract_states.py). While the curve rises, a longer hunt may find more.
 """
 
 import builtins
@@ -15,8 +17,13 @@ from raftcore.checks.format import counted
 from raftcore.fuzz.run_statistics import RunStatistics
 
 INTERVAL_S = 0.25
-WIDTH, HEIGHT, LEFT, TOP = 420, 80, 44, 24
-"""Of the curve, and the room for the labels on its left and above it, in pixels."""
+"""The minimum time between two updates of the display."""
+
+# the size of the curve, and the margins for its labels, in pixels
+WIDTH = 420
+HEIGHT = 80
+LEFT = 44
+TOP = 24
 
 
 class HuntProgress:
@@ -67,7 +74,8 @@ def hunt_progress(
     """The given callback. By default, the curve in a notebook, and a progress line elsewhere."""
     # IPython puts these among the built-in names, so raftcore need not import it
     names: dict[str, Any] = vars(builtins)
-    if on_progress or not hasattr(names.get("get_ipython", object)(), "kernel"):
+    is_notebook = "get_ipython" in names and hasattr(names["get_ipython"](), "kernel")
+    if on_progress or not is_notebook:
         with progress_callback(on_progress) as show_line:
             yield show_line
         return

@@ -17,11 +17,7 @@ def random_logs(random: Random, size: int) -> tuple[dict[ServerId, str], Term]:
     latest = random.randint(1, MOST_TERMS)
     for term in range(1, latest + 1):
         leader = random.choice(list(logs))
-        voters = [
-            name
-            for name, log in logs.items()
-            if (log[-1:], len(log)) <= (logs[leader][-1:], len(logs[leader]))
-        ]
+        voters = [name for name, log in logs.items() if _end(log) <= _end(logs[leader])]
         if len(voters) < majority(size):  # it loses the election (§5.4.1)
             continue
         logs[leader] += [term] * random.randrange(4)
@@ -31,3 +27,9 @@ def random_logs(random: Random, size: int) -> tuple[dict[ServerId, str], Term]:
             if logs[follower][: len(received)] != received:
                 logs[follower] = received
     return {name: " ".join(map(str, log)) for name, log in logs.items()}, latest
+
+
+def _end(log: list[Term]) -> tuple[Term, int]:
+    """The last term and index of a log. The greater pair is more up to date (§5.4.1)."""
+    last_term = log[-1] if log else 0
+    return last_term, len(log)

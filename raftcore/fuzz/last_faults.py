@@ -13,7 +13,7 @@ from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.events import ProgressChanged
 
 SNAPSHOTS = 5
-"""Snapshots after which a leader has compacted what a follower lacks.
+"""How many snapshots a leader must take to compact the entries that a follower lacks.
 
 It keeps up to half of its log each time.
 """
@@ -23,12 +23,10 @@ class LastFaults(FaultInjector):
     """Faults that end a run. Each heals the cluster first, and gives up if its setup fails."""
 
     def restart_during_snapshot(self) -> None:
-        """Let a follower fall behind the leader's snapshot, and restart it after it has received
-        some chunks (Figure 13).
-        """
+        """Let a follower fall behind, and restart it while it receives a snapshot (Figure 13)."""
         cluster = self.cluster
         with suppress(ConditionNotReached, ControlError):
-            leader = self._healthy_leader()
+            leader = self._heal_and_await_leader()
             followers = sorted(cluster.view.servers[leader].progress)
             if not followers:
                 return
@@ -39,19 +37,17 @@ class LastFaults(FaultInjector):
             cluster.restart(follower)
 
     def stall_joint_configuration(self) -> None:
-        """Let the followers receive a joint configuration, while their leader hears no reply and so
-        can't leave it (§6).
-        """
+        """Start a joint configuration that the leader can't leave, as it hears no reply (§6)."""
         cluster = self.cluster
         with suppress(ConditionNotReached, ControlError):
-            leader = self._healthy_leader()
+            leader = self._heal_and_await_leader()
             voters = list(cluster.view.servers[leader].configuration.voters)
             self.random.shuffle(voters)
             cluster.change_membership(voters[2:], learners=voters[:2])
             self.block_incoming(leader)
             cluster.run_for(self.round_ms)
 
-    def _healthy_leader(self) -> ServerId:
+    def _heal_and_await_leader(self) -> ServerId:
         """Heal the cluster, wait for a leader, and give it time for its first commit.
 
         Raises ConditionNotReached.

@@ -1,9 +1,6 @@
-"""Heals a cluster and checks that it recovers: all servers converge under a stable leader, and
-clients are answered (§9.3).
-"""
+"""Heals a cluster, and checks that it converges under a stable leader and answers (§9.3)."""
 
 from collections.abc import Collection
-from contextlib import suppress
 
 from raftcore.checks.explain.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.checks.liveness.convergence import (
@@ -153,22 +150,22 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
                 CONVERGING,
             )
         except ConditionNotReached:
-            # progress right after the heal may have ended for good
+            if corrupted and _majority_is_down(cluster.view):
+                return NOT_APPLICABLE
+            # only recent progress counts, since servers may have got stuck after the heal
             half_time = cluster.trace.view_at(end_ms - limit_ms / 2)
-            if (corrupted and _majority_is_down(cluster.view)) or still_catches_up(
-                half_time, cluster.view, cluster.config
-            ):
+            if still_catches_up(half_time, cluster.view, cluster.config):
                 return NOT_APPLICABLE
             return LivenessResult((CONVERGENCE,), _why_not_converged(cluster.view, corrupted))
         leaderships += 1
-        with suppress(ConditionNotReached):
+        try:
             cluster.run_until(
                 lambda view: view.leader is None,
                 STABLE_LEADER_TIMEOUTS * cluster.config.election_timeout_ms[1],
                 LEADERSHIP,
             )
-            continue
-        return LivenessResult((CONVERGENCE,))
+        except ConditionNotReached:  # the leader has lasted
+            return LivenessResult((CONVERGENCE,))
     return LivenessResult(
         (CONVERGENCE,),
         NotConverged(
@@ -179,16 +176,11 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
 
 def _why_not_converged(view: ClusterView, corrupted: Collection[ServerId]) -> NotConverged | None:
     """Why the servers have not converged. A member may be down only if its log was corrupted."""
-    down = [
-        view.servers[name]
-        for name in view.configuration.members
-        if not view.servers[name].alive and name not in corrupted
-    ]
-    return (
-        NotConverged("down", f"{down[0].id} does not start: {down[0].halted}")
-        if down
-        else check_convergence(view)
-    )
+    for name in view.configuration.members:
+        server = view.servers[name]
+        if not server.alive and name not in corrupted:
+            return NotConverged("down", f"{name} does not start: {server.halted}")
+    return check_convergence(view)
 
 
 def _majority_is_down(view: ClusterView) -> bool:

@@ -1,9 +1,12 @@
-"""What Raft still promises in a run in which a disk loses synced writes.
+"""Decides which violations are excused because a disk has lost synced writes.
 
-In general nothing. But it stays safe and live if a server keeps its term and vote, and loses only
-entries that all other voters have: then no election depends on them. Only the invariants that
-say that this server keeps its entries do not hold then. After any other loss, a run is not judged.
+In general, Raft promises nothing after such a loss, so the rest of the run is not judged. But a
+loss is tolerable if the server keeps its term and vote, and loses only entries that all other
+voters have: no election depends on them. Then Raft stays safe and live, and only the two invariants
+that say that this server keeps its entries are excused.
 """
+
+from msgspec import Struct
 
 from raftcore.checks.format import join_with_and
 from raftcore.checks.invariants.commitment import CommittedIsDurable
@@ -38,18 +41,30 @@ def may_lose_after(view: ClusterView, name: ServerId, kept_index: Index) -> bool
     )
 
 
+class _Loss(Struct, frozen=True):
+    """The entries that a server lacks after a restart. There may be none."""
+
+    server: ServerId
+    indexes: range
+
+
 class LostWrites:
     """Reads a trace incrementally to tell which violations are due to disks that lost writes."""
 
     def __init__(self, trace: Trace) -> None:
         self._trace = trace
         self._position = 0
-        self._lying: set[ServerId] = set()  # their disks lose writes now
-        self._with_gaps: set[ServerId] = set()  # a power failure would show lost writes
-        self._suspects: set[ServerId] = set()  # their next start may show them
-        self._tolerated: dict[int, ServerId] = {}  # by the position of the restart
-        self._lost: dict[int, range] = {}  # likewise, the indexes of the lost entries
+        """The number of events that were read so far."""
+        self._lying: set[ServerId] = set()
+        """The servers whose disks lose writes now."""
+        self._with_gaps: set[ServerId] = set()
+        """The servers that would lose synced writes in a power failure."""
+        self._suspects: set[ServerId] = set()
+        """The servers that had such a power failure, and have not started since."""
+        self._tolerated: dict[int, _Loss] = {}
+        """The tolerable losses, by the position of the restart in the trace."""
         self._judged_until_ms: float | None = None
+        """The time of the first loss that was not tolerable. Nothing is judged from then on."""
 
     def excuses(self, violation: Violation) -> bool:
         """Whether correct Raft may have this violation too, because of lost writes."""
@@ -57,30 +72,37 @@ class LostWrites:
         if self._judged_until_ms is not None and violation.at_ms >= self._judged_until_ms:
             return True
         if violation.property == CommittedIsDurable.name:
-            at = violation.evidence[-1]
-            # with two voters, a late acknowledgement commits what only the leader still has
-            return at in self._tolerated or (
-                isinstance(event := self._trace[at], Committed)
-                and any(start < at and event.index in lost for start, lost in self._lost.items())
-            )
-        # a late acknowledgement may raise matchIndex after the loss, so that it is lowered again
-        return violation.property == MonotonicMatch.name and any(
-            name == violation.servers[-1] and position < violation.evidence[-1]
-            for position, name in self._tolerated.items()
-        )
+            position = violation.evidence[-1]
+            return position in self._tolerated or self._commits_lost_entry(position)
+        if violation.property == MonotonicMatch.name:
+            # a late acknowledgement may raise matchIndex after the loss, so it is lowered again
+            losses = self._losses_before(violation.evidence[-1])
+            return any(loss.server == violation.servers[-1] for loss in losses)
+        return False
+
+    def _commits_lost_entry(self, position: int) -> bool:
+        # with two voters, a late acknowledgement commits what only the leader still has
+        event = self._trace[position]
+        if not isinstance(event, Committed):
+            return False
+        return any(event.index in loss.indexes for loss in self._losses_before(position))
+
+    def _losses_before(self, position: int) -> list[_Loss]:
+        return [loss for restart, loss in self._tolerated.items() if restart < position]
 
     def remark(self) -> str:
         """A clause that names the servers that have lost entries; "" if there is none."""
         self._read()
-        names = sorted({self._tolerated[at] for at, lost in self._lost.items() if lost})
+        names = sorted({loss.server for loss in self._tolerated.values() if loss.indexes})
+        if not names:
+            return ""
         return (
             f"; {join_with_and(names)} lost synced entries earlier, which Figure 2 assumes never "
             "happens: to repair that, a leader must go below matchIndex"
-            if names
-            else ""
         )
 
     def _read(self) -> None:
+        """Process the events that were added to the trace since the last call."""
         start = self._position
         self._position = len(self._trace)
         for position, event in enumerate(self._trace[start:], start):
@@ -93,9 +115,9 @@ class LostWrites:
             elif isinstance(event, Restarted | Halted) and event.server in self._suspects:
                 self._suspects.discard(event.server)
                 if isinstance(event, Restarted) and self._is_tolerable(position, event):
-                    self._tolerated[position] = event.server
                     before = self._trace.view_after(position).servers[event.server]
-                    self._lost[position] = range(event.kept_index + 1, before.synced_index + 1)
+                    lost = range(event.kept_index + 1, before.synced_index + 1)
+                    self._tolerated[position] = _Loss(event.server, lost)
                 elif self._judged_until_ms is None:
                     self._judged_until_ms = event.at_ms
 

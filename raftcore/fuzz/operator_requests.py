@@ -1,9 +1,8 @@
-"""Checks that a healthy cluster does what an operator asks: it takes a snapshot, changes its
-membership and transfers leadership.
+"""Checks that a healthy cluster takes snapshots, changes members and transfers leadership.
 
-A rule that ignores such requests breaks no invariant, and clients do not notice it. Only a run that
-replaces one of the rules for a request makes that request, so that other runs stay short, and
-contain no change of membership or leader that their faults exclude.
+An operator requests these things. A rule that ignores such a request breaks no invariant, and
+clients do not notice it. A run makes a request only if a rule for it is custom, so that other runs
+stay short, and contain no change of membership or leader that their faults exclude.
 """
 
 from collections.abc import Callable, Iterator
@@ -32,7 +31,7 @@ A message that was delayed before the heal may still depose the leader that work
 
 
 class OperatorRequest(Struct, frozen=True):
-    """What an operator asks for. what: the words after "a request to"."""
+    """What an operator asks for. `what` completes the phrase "a request to"."""
 
     what: str
     make: Callable[[], object]
@@ -40,8 +39,9 @@ class OperatorRequest(Struct, frozen=True):
 
 
 def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
-    """Make each request for which a rule is custom, in a cluster that has converged and has no
-    faults. None if all are carried out.
+    """Make each request for which a rule is custom. Return what failed, or None.
+
+    The cluster must have converged and have no faults.
     """
     custom = {rule.rule for rule in cluster.scenario.rules}
     for kind, requests, rules in _KINDS:
@@ -49,17 +49,16 @@ def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
         if leader is None or custom.isdisjoint({SERVER_CLASS, *rules}):
             continue
         for request in requests(cluster, cluster.view.servers[leader]):
-            if why := _why_not_done(cluster, request):
+            why = _try_request(cluster, request)
+            if why:
                 return NotConverged(
                     kind,
                     f"all faults were healed, but {ATTEMPTS} requests to {request.what} {why}",
                     ANSWERED,
                 )
-    return (
-        None
-        if custom.isdisjoint({SERVER_CLASS, "advance_transfer", "answer_client_request"})
-        else _check_failed_transfers(cluster)
-    )
+    if custom.isdisjoint({SERVER_CLASS, "advance_transfer", "answer_client_request"}):
+        return None
+    return _check_failed_transfers(cluster)
 
 
 def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
@@ -83,14 +82,15 @@ def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
     for _ in range(2):
         with suppress(ControlError):
             cluster.transfer_leadership(target)
-        if not_live := check_clients_answered(
+        result = check_clients_answered(
             cluster, lambda _: f"a transfer to {target}, which is down, must end"
-        ).not_live:
-            return not_live
+        )
+        if result.not_live:
+            return result.not_live
     return None
 
 
-def _why_not_done(cluster: Cluster, request: OperatorRequest) -> str:
+def _try_request(cluster: Cluster, request: OperatorRequest) -> str:
     """Repeat the request until it is done and the cluster converges. Return why not, or ""."""
     why = ""
     for _ in range(ATTEMPTS):
@@ -111,13 +111,9 @@ def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest
     """The leader takes a snapshot of all that it has applied (§7)."""
 
     def is_taken(view: ClusterView) -> bool:
-        return (
-            max(
-                (snapshot.last_included_index for snapshot in view.servers[leader.id].snapshots),
-                default=0,
-            )
-            >= leader.last_applied
-        )
+        snapshots = view.servers[leader.id].snapshots
+        latest_index = max((snapshot.last_included_index for snapshot in snapshots), default=0)
+        return latest_index >= leader.last_applied
 
     yield OperatorRequest(
         f"take a snapshot on {leader.id}", lambda: cluster.take_snapshot(leader.id), is_taken
@@ -129,36 +125,33 @@ def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[Operat
 
     Then all do, through joint configurations (§6).
     """
-    now = leader.configuration
+    original = leader.configuration
 
     def change_to(voters: list[ServerId]) -> OperatorRequest:
         return OperatorRequest(
             f"change the voters to {', '.join(voters)}",
-            lambda: cluster.change_membership(voters, set(now.members) - set(voters)),
+            lambda: cluster.change_membership(voters, set(original.members) - set(voters)),
             lambda view: set(view.configuration.all_voters) == set(voters),
         )
 
     # a server whose log was corrupted can't catch up
-    if all(cluster.view.servers[name].alive for name in now.voters):
-        followers = [name for name in now.voters if name != leader.id]
-        for demoted in (followers[:1], followers)[: len(followers)]:
-            yield change_to([name for name in now.voters if name not in demoted])
-            yield change_to(list(now.voters))
+    if not all(cluster.view.servers[name].alive for name in original.voters):
+        return
+    followers = [name for name in original.voters if name != leader.id]
+    if followers:
+        yield change_to([name for name in original.voters if name != followers[0]])
+        yield change_to(list(original.voters))
+    if len(followers) > 1:
+        yield change_to([name for name in original.voters if name not in followers])
+        yield change_to(list(original.voters))
 
 
 def _transfers(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest]:
-    """The leader transfers its leadership to another running voter, if there is one
-    (thesis 3.10).
-    """
-    target = next(
-        (
-            name
-            for name in leader.configuration.voters
-            if name != leader.id and cluster.view.servers[name].alive
-        ),
-        None,
-    )
-    if target:
+    """The leader hands over to another running voter, if there is one (thesis 3.10)."""
+    followers = [name for name in leader.configuration.voters if name != leader.id]
+    running = [name for name in followers if cluster.view.servers[name].alive]
+    if running:
+        target = running[0]
         yield OperatorRequest(
             f"transfer leadership to {target}",
             lambda: cluster.transfer_leadership(target),

@@ -1,5 +1,4 @@
-"""Partial partitions: some links are cut permanently, many in one direction, and one quorum stays
-connected.
+"""Partial partitions: links are cut for good, often one way, but one quorum stays connected.
 
 In most of them the leader is not part of that quorum. Omni-Paxos (EuroSys 2023) names three such
 networks: the leader loses its quorum, the only server with a quorum is not connected to the leader,
@@ -42,7 +41,8 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
             cluster.set_link(source, target, up=False)
     for name, server in view.servers.items():
         if server.alive and name not in (*quorum, view.leader) and random.random() < 0.1:
-            random.choice([cluster.crash, cluster.pause])(name)
+            fault = random.choice([cluster.crash, cluster.pause])
+            fault(name)
 
 
 def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
@@ -53,7 +53,7 @@ def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
     names = [name for name, server in view.servers.items() if server.alive]
     random.shuffle(names)
     if random.random() < 0.8:
-        names.sort(key=lambda name: name == view.leader)
+        names.sort(key=lambda name: name == view.leader)  # the leader comes last
     for hub in names:
         server = view.servers[hub]
         quorum = [hub]

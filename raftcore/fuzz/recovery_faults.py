@@ -1,6 +1,6 @@
 """Faults after which one follower depends on its leader, or the cluster on one follower.
 
-They come at the end of a random run, for the reason that last_faults.py gives.
+They come at the end of a random run, since a later election would hide a failure to recover.
 """
 
 from collections.abc import Callable
@@ -16,8 +16,8 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.events import Completed, ProgressChanged, Synced
 
-SHARE = 0.85
-"""The share of runs with these faults in their mix that end with one, not another fault."""
+PROBABILITY = 0.85
+"""The probability that a run ends with one of these faults, if its mix has any."""
 
 HEARTBEATS_TO_FORGET = 12
 """How long to wait until a removed server's name is free."""
@@ -38,12 +38,13 @@ class RecoveryFaults(LastFaults):
             "long_snapshots": self._send_snapshot_under_load,
         }
         faults = [fault for kind, fault in kinds.items() for _ in range(getattr(mix, kind))]
-        if not faults or self.cluster.view.has_nodes or self.random.random() >= SHARE:
+        if not faults or self.cluster.view.has_nodes or self.random.random() >= PROBABILITY:
             return False
         with suppress(ConditionNotReached, ControlError):
-            leader = self._leader_of_all()
+            leader = self._converge_with_all_voting()
             if followers := self._followers(leader):
-                self.random.choice(faults)(leader, self.random.choice(followers))
+                fault = self.random.choice(faults)
+                fault(leader, self.random.choice(followers))
         return True
 
     def _rejoin_with_empty_disk(self, leader: ServerId, follower: ServerId) -> None:
@@ -61,7 +62,7 @@ class RecoveryFaults(LastFaults):
                 cluster.create_server(name)
                 break
         else:
-            return
+            return  # the name is still in use
         cluster.add_server(name)
         if self.random.random() < 0.5:
             self.write(leader, "x")
@@ -98,18 +99,20 @@ class RecoveryFaults(LastFaults):
         rest = [name for name in self._followers(leader) if name != follower]
         if not rest:
             return
-        voters = [leader, rest.pop(self.random.randrange(len(rest)))]
+        second_voter = rest.pop(self.random.randrange(len(rest)))
+        voters = [leader, second_voter]
         cluster.change_membership(voters, [follower, *rest])
         self._converge()
         cluster.set_link(leader, follower, up=False)
         cluster.change_membership([*voters, follower], rest)
         cluster.run_until(
-            lambda view: follower in view.servers[voters[1]].configuration.voters,
+            lambda view: follower in view.servers[second_voter].configuration.voters,
             self.election_wait_ms,
             LEADERSHIP,
         )
         cluster.run_for(self.random.choice([0, 4]) * self.round_ms)
-        self.random.choice([cluster.crash, cluster.isolate])(leader)
+        fault = self.random.choice([cluster.crash, cluster.isolate])
+        fault(leader)
 
     def _send_snapshot_under_load(self, leader: ServerId, follower: ServerId) -> None:
         """Let a leader commit commands and take snapshots while it sends an older one (§7).
@@ -135,7 +138,7 @@ class RecoveryFaults(LastFaults):
         with suppress(ControlError):  # the leader may just have taken one by itself
             self.cluster.take_snapshot(leader)
 
-    def _leader_of_all(self) -> ServerId:
+    def _converge_with_all_voting(self) -> ServerId:
         """Heal the cluster, make all running servers voters, converge, and return the leader."""
         cluster = self.cluster
         heal_all(cluster)

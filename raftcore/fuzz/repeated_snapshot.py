@@ -16,9 +16,12 @@ from raftcore.vocabulary.config import Config
 
 
 class _Transfer(Struct):
-    """A snapshot on its way. index: its last one, or less if a later snapshot has replaced it.
+    """A snapshot that a leader sends to a follower.
 
-    compacted_at: the position of the leader's latest snapshot since the transfer began.
+    Attributes:
+        index: The last index of the leader's snapshot when the transfer began.
+        compacted_at: The position in the trace of the leader's latest snapshot since then, if any.
+        is_installed: Whether the leader knows that the follower has installed it.
     """
 
     index: Index
@@ -27,46 +30,50 @@ class _Transfer(Struct):
 
 
 def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
-    """The first snapshot that a follower needs only because of a compaction during the one
-    before. Other Rafts are not checked.
+    """Find a snapshot that is needed only because the leader compacted during the one before.
+
+    Other Rafts are not checked.
     """
     if not cluster.view.largest_snapshot_bytes or cluster.view.has_nodes:
         return None
-    latest: dict[ServerId, Index] = {}
+    snapshot_index: dict[ServerId, Index] = {}
     transfers: dict[ServerId, dict[ServerId, _Transfer]] = {}  # by leader and follower
     states: dict[tuple[ServerId, ServerId], FollowerState] = {}
     for position, event in enumerate(cluster.trace):
         if type(event) is ev.ProgressChanged:
             pair = event.server, event.follower
-            was = states.get(pair)
+            old_state = states.get(pair)
             states[pair] = event.state
-            if was is event.state is SNAPSHOT:  # a late reply to entries; the transfer goes on
-                continue
-            own = transfers.setdefault(event.server, {})
-            before = own.pop(event.follower, None)
+            if old_state is SNAPSHOT and event.state is SNAPSHOT:
+                continue  # a late reply to entries; the transfer goes on
+            by_follower = transfers.setdefault(event.server, {})
+            before = by_follower.pop(event.follower, None)
             if event.state is SNAPSHOT:
                 if before and before.is_installed and before.compacted_at:
                     return _violation(event, (before.compacted_at, position))
-                own[event.follower] = _Transfer(latest.get(event.server, 0))
+                by_follower[event.follower] = _Transfer(snapshot_index.get(event.server, 0))
             elif before and event.state is REPLICATE and not before.is_installed:
-                own[event.follower] = _Transfer(before.index, before.compacted_at, True)
+                by_follower[event.follower] = _Transfer(
+                    before.index, before.compacted_at, is_installed=True
+                )
         elif type(event) is ev.SnapshotTaken:
-            latest[event.server] = event.last_included_index
+            snapshot_index[event.server] = event.last_included_index
             transfers[event.server] = {
-                follower: _Transfer(transfer.index, position)
+                follower: _Transfer(transfer.index, compacted_at=position)
                 for follower, transfer in transfers.get(event.server, {}).items()
                 if not transfer.is_installed and _keeps_up(transfer, event, cluster.config)
             }
         elif type(event) is ev.SnapshotInstalled:
-            latest[event.server] = event.last_included_index
+            snapshot_index[event.server] = event.last_included_index
         elif type(event) is ev.Restarted:
-            latest[event.server] = event.snapshot_index
+            snapshot_index[event.server] = event.snapshot_index
         elif type(event) is ev.RoleChanged or type(event) is ev.ConfigurationChanged:
             transfers.pop(event.server, None)
     return None
 
 
 def _keeps_up(transfer: _Transfer, taken: ev.SnapshotTaken, config: Config) -> bool:
+    """Whether the follower lacks at most as many entries as could be sent in a snapshot's time."""
     chunks = taken.size_bytes // config.snapshot_chunk_bytes + 1
     return taken.last_included_index - transfer.index <= chunks * most_in_flight(config)
 

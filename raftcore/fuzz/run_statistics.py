@@ -22,16 +22,20 @@ ALL_PROPERTIES = (
 class RunStatistics:
     """Totals over many runs.
 
-    undecided: runs whose linearizability check ran out of steps. failed: the seeds that failed,
-    with their failures. properties: in how many runs each was exercised. situations: in how many
-    runs each occurred. known: what the lab knows about every server. states: the abstract
-    states of all runs. growth: pairs of a number of runs and of the states until then, for each run
-    that has reached a new one.
+    Attributes:
+        known: What the lab knows about every server.
+        undecided: The number of runs whose linearizability check ran out of steps.
+        failed: The seeds that failed, with their failures.
+        properties: For each property, the number of runs that exercised it.
+        situations: For each situation, the number of runs in which it occurred.
+        states: The abstract states of all runs.
+        growth: The number of runs and of states, after each run that reached a new state.
     """
 
     def __init__(self, known: Facts = Facts.ALL) -> None:
         self.known = known
-        self.runs = self.undecided = 0
+        self.runs = 0
+        self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
         self.properties = dict.fromkeys(ALL_PROPERTIES, 0)
         self.situations = dict.fromkeys((situation.name for situation in SITUATIONS), 0)
@@ -46,12 +50,10 @@ class RunStatistics:
         if not result.states <= self.states:
             self.states |= result.states
             self.growth.append((self.runs, len(self.states)))
-        for names, counts in (
-            (result.properties, self.properties),
-            (result.situations, self.situations),
-        ):
-            for name in names:
-                counts[name] += 1
+        for name in result.properties:
+            self.properties[name] += 1
+        for name in result.situations:
+            self.situations[name] += 1
 
     @property
     def not_checked(self) -> tuple[str, ...]:
@@ -79,6 +81,11 @@ class RunStatistics:
             count = self.properties.get(wanted)  # not known for the rules of a node's steps
             how_often = "" if count is None else f"; exercised in {count:,}"
             return f"{runs}{unknown}: no violation of {wanted}{how_often}"
+        return "\n".join([f"{runs}{unknown}: no violation", *self._coverage()])
+
+    def _coverage(self) -> list[str]:
+        """Lines that say what the runs have exercised, and what they have missed."""
+        skipped = self.not_checked
         idle = [
             name for name, count in self.properties.items() if not count and name not in skipped
         ]
@@ -90,16 +97,14 @@ class RunStatistics:
             f"{len(self.properties)} properties, in {len(self.situations) - len(unseen)} of "
             f"{len(self.situations)} situations and {len(self.states):,} abstract states"
         )
-        lines = [f"{runs}{unknown}: no violation", exercised]
         missing = {
             "not exercised": idle,
             "not checked": skipped,
             "never occurred": [name for name in unseen if name not in hidden],
             "unknown, since a node may not show them": hidden,
         }
-        return "\n".join(
-            [*lines, *(f"{what}: {', '.join(names)}" for what, names in missing.items() if names)]
-        )
+        lines = [f"{what}: {', '.join(names)}" for what, names in missing.items() if names]
+        return [exercised, *lines]
 
     def _violated(self) -> list[str]:
         seeds: dict[str, list[int]] = {}

@@ -1,5 +1,7 @@
-"""Runs a seed or a scenario and checks it: invariants during the run, liveness and linearizability
-at its end.
+"""Runs a seed or a scenario, and checks it.
+
+Invariants are checked during the run, and liveness and linearizability at its end. Throughout,
+`wanted` is the only property whose violation counts, or None if all count.
 """
 
 from collections.abc import Callable, Collection
@@ -51,8 +53,9 @@ FINAL_PROPERTIES = *LIVENESS, LINEARIZABILITY
 """Properties that are checked once, at the end of a run."""
 
 NEED_SESSIONS = frozenset({ClientIntegrity.name, LINEARIZABILITY})
-"""Properties that correct servers violate too if `Config.client_sessions` is off, since a retry may
-then take effect twice (thesis 6.3).
+"""Properties that correct servers violate too if `Config.client_sessions` is off.
+
+A retry may then take effect twice (thesis 6.3).
 """
 
 MAX_CHECK_STEPS = 200_000
@@ -65,7 +68,7 @@ It is longer than in a notebook, since other processes compete for the processor
 """
 
 REFUSALS = (ControlError, ConfigError, ServerNotFound)
-"""What an action raises that is no longer possible after an earlier one was left out."""
+"""The errors of an action that has become impossible because an earlier one was left out."""
 
 REPLAY_SLICE_MS = 100.0
 """Simulated time after which a replay looks whether the wanted violation has occurred."""
@@ -74,10 +77,12 @@ REPLAY_SLICE_MS = 100.0
 class RunResult(Struct, frozen=True):
     """The result of one random run.
 
-    failure: the first violation; None if there is none. undecided: whether the linearizability
-    check ran out of steps. situations, properties: the names of the situations that occurred, and
-    of the properties that were exercised, in the order of the catalogues. states: the
-    abstract states that a guided run has reached.
+    Attributes:
+        failure: The first violation, or None.
+        undecided: Whether the linearizability check ran out of steps.
+        situations: The names of the situations that occurred, in the order of their catalogue.
+        properties: The names of the properties that were exercised, in the order of theirs.
+        states: The abstract states that a guided run has reached.
     """
 
     failure: Failure | None
@@ -89,13 +94,9 @@ class RunResult(Struct, frozen=True):
     @property
     def verdict(self) -> str:
         """The violated property, "undecided" or "no violation"."""
-        return (
-            self.failure.violation.property
-            if self.failure
-            else "undecided"
-            if self.undecided
-            else "no violation"
-        )
+        if self.failure:
+            return self.failure.violation.property
+        return "undecided" if self.undecided else "no violation"
 
 
 def run_seed(
@@ -113,8 +114,8 @@ def run_seed(
 ) -> RunResult:
     """Run a random cluster with faults, heal it, and check it.
 
-    wanted: restricts the checks to one property. checks: as for Cluster; None for what `wanted`
-    needs. run_type: for the runs of a hunt, see guided_run.py. ignored, min_size: see Exclusions.
+    Most arguments are passed to `run_type`; see RandomRun. By default, `checks` is the level that
+    `wanted` needs. Violations of the `ignored` properties do not count.
 
     Raises RuleError, with the seed, if a custom rule has a mistake that makes every verdict
     meaningless, causes a message storm, or fails in a run in which another property is wanted.
@@ -143,16 +144,13 @@ def checks_needed_for(wanted: str | None) -> CheckLevel:
 
     State invariants take a third of the time of a run.
     """
-    return (
-        "full"
-        if wanted is None or wanted in {invariant.name for invariant in STATE_INVARIANTS}
-        else True
-    )
+    if wanted is None or wanted in {invariant.name for invariant in STATE_INVARIANTS}:
+        return "full"
+    return True
 
 
 def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) -> Failure | None:
-    """Repeat the actions of a scenario, without those that are refused, and return the failure if
-    `wanted` is violated again.
+    """Repeat a scenario, skipping refused actions. Return the failure if `wanted` is violated.
 
     The faults end at `until_ms`, or with the last action if that is later. Otherwise it would be
     taken during the final checks, and be missing from the failure's scenario. The cluster is healed
@@ -193,7 +191,7 @@ def counted_replay(
 
 def run_past_refusals(cluster: Cluster, scenario: Scenario, until_ms: float) -> None:
     """Run up to and including `until_ms`, skipping the scenario's actions that are refused."""
-    for _ in scenario.actions:  # each may be refused
+    for _ in scenario.actions:  # each refusal interrupts run_to once
         with suppress(*REFUSALS):
             cluster.run_to(until_ms)
             return
@@ -209,20 +207,18 @@ def run_and_check(
 ) -> RunResult:
     """Call `run` with a function that says when to stop, and check the cluster.
 
-    check_end: whether it is then healed, and checked for liveness and linearizability. If
-    linearizability is wanted, it is checked in any case. ignored: properties that may be violated.
+    With `check_end`, it is then healed, and checked for liveness and linearizability. If
+    linearizability is wanted, it is checked in any case. The `ignored` properties may be violated.
     """
     lost_writes = LostWrites(cluster.trace)
 
     def first_violation() -> Violation | None:
-        counted = (
-            violation
-            for violation in cluster.violations
-            if _counts(violation.property, wanted, cluster) and violation.property not in ignored
-        )
-        return next(
-            (violation for violation in counted if not lost_writes.excuses(violation)), None
-        )
+        for violation in cluster.violations:
+            name = violation.property
+            counts = _is_failure(name, wanted, cluster) and name not in ignored
+            if counts and not lost_writes.excuses(violation):
+                return violation
+        return None
 
     scenario = cluster.scenario
     faults_end_ms = cluster.now_ms
@@ -242,10 +238,12 @@ def run_and_check(
         found = first_violation() or violation_of_exception(cluster, error)
     if found is None or wanted not in (None, found.property) or lost_writes.excuses(found):
         return _result(cluster, wanted, final, None)
+
+    # a replay repeats a failed liveness check itself, so the scenario must end before that check
     if found.property not in LIVENESS:
         scenario = cluster.scenario
         faults_end_ms = cluster.now_ms
-    if found.property == CONVERGENCE:  # a replay that wants it begins with the heal
+    elif found.property == CONVERGENCE:
         scenario, faults_end_ms = final.before_heal
     if found.property in LIVENESS:
         found = replace(found, sentence=found.sentence + lost_writes.remark())
@@ -278,18 +276,22 @@ def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> 
     return is_endless(error.finding) or not cluster.violations
 
 
-def _counts(found: str, wanted: str | None, cluster: Cluster) -> bool:
+def _is_failure(found: str, wanted: str | None, cluster: Cluster) -> bool:
     """Whether a violation of this property is a failure of the run."""
-    return (
-        found == wanted if wanted else cluster.config.client_sessions or found not in NEED_SESSIONS
-    )
+    if wanted:
+        return found == wanted
+    return cluster.config.client_sessions or found not in NEED_SESSIONS
 
 
 class FinalChecks:
     """Results of the checks at the end of a run.
 
-    checked: the properties whose premise held, so that they were exercised. before_heal: what had
-    led to the cluster that was healed, and the time of the heal.
+    Attributes:
+        ignored: The properties whose violations do not count.
+        before_heal: The scenario and the time when the latest liveness check began.
+        checked: The properties whose premise held, so that they were exercised.
+        not_live: What a liveness check has found, or None.
+        undecided: Whether the linearizability check ran out of steps.
     """
 
     def __init__(self, cluster: Cluster, ignored: Collection[str]) -> None:
@@ -308,7 +310,7 @@ def _result(
     all_invariants: list[type[Invariant | StateInvariant]] = [*INVARIANTS, *STATE_INVARIANTS]
     applicable = [one for one in all_invariants if one.needs in known]
     invariants = (
-        name for name in exercised(applicable, seen) if wanted or _counts(name, None, cluster)
+        name for name in exercised(applicable, seen) if wanted or _is_failure(name, None, cluster)
     )
     checked = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
     properties = tuple(name for name in checked if name not in final.ignored)
@@ -317,17 +319,16 @@ def _result(
 
 
 def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) -> None:
-    """Check that clients are answered while a quorum stays connected, and that the cluster
-    converges and answers after a heal.
+    """Check liveness while a quorum stays connected and after a heal, and update `final`.
 
-    If only convergence is wanted, no client asks, so that the scenario has no commands that do
-    not matter.
+    If only convergence is wanted, no client asks, so that the scenario has no commands that do not
+    matter.
     """
-    checks: tuple[Callable[[Cluster], LivenessResult], ...] = (
-        (partial(check_after_heal, ask_clients=False),)
-        if wanted == CONVERGENCE
-        else (check_while_connected, check_after_heal)
-    )
+    checks: list[Callable[[Cluster], LivenessResult]]
+    if wanted == CONVERGENCE:
+        checks = [partial(check_after_heal, ask_clients=False)]
+    else:
+        checks = [check_while_connected, check_after_heal]
     for check_live in checks:
         cluster.run_for(0)  # as in a replay, the check sees all that happens at this time
         final.before_heal = cluster.scenario, cluster.now_ms
@@ -344,17 +345,14 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
     """The violation of liveness or linearizability, if there is one."""
     not_live = final.not_live
     if not_live:
-        after = (
-            f"{convergence_limit_ms(cluster.config):,.0f} ms after the heal "
-            if not_live.property == CONVERGENCE
-            else ""
-        )
-        sentence = f"{after}{not_live.sentence}{uncommitted_on_majority(cluster.view)}"
+        sentence = f"{not_live.sentence}{uncommitted_on_majority(cluster.view)}"
+        if not_live.property == CONVERGENCE:
+            sentence = f"{convergence_limit_ms(cluster.config):,.0f} ms after the heal {sentence}"
         return Violation(not_live.property, cluster.now_ms, sentence, (), ())
     must_converge = wanted in (None, CONVERGENCE) and CONVERGENCE not in final.ignored
     if must_converge and (repeated := find_repeated_snapshot(cluster)):
         return repeated
-    if not _counts(LINEARIZABILITY, wanted, cluster) or LINEARIZABILITY in final.ignored:
+    if not _is_failure(LINEARIZABILITY, wanted, cluster) or LINEARIZABILITY in final.ignored:
         return None
     result = check(history(cluster), MAX_CHECK_STEPS)
     final.undecided = result.verdict is Verdict.UNKNOWN

@@ -39,11 +39,9 @@ def map_seeds(
 
 def single_core_note(work: object, cores: int) -> str:
     """A note for progress messages if `work` can't be pickled and so uses one core, or ""."""
-    return (
-        " (on one core: the rules hold an object that cannot be pickled)"
-        if cores > 1 and pack(work) is None
-        else ""
-    )
+    if cores > 1 and pack(work) is None:
+        return " (on one core: the rules hold an object that cannot be pickled)"
+    return ""
 
 
 def _map_in_order(

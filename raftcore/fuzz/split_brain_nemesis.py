@@ -1,8 +1,7 @@
-"""Nemeses that produce two leaders, or two candidates of one term, that do not hear from each
-other.
+"""Sequences of faults that produce two leaders, or two candidates, out of each other's reach.
 
-Most safety bugs show only then, and random faults rarely lead there. So these nemeses look at the
-state of the cluster first.
+Most safety bugs show only then, and random faults rarely lead there. So this nemesis (Jepsen's term
+for a source of faults) looks at the state of the cluster first.
 """
 
 from collections.abc import Callable
@@ -45,12 +44,15 @@ class SplitBrainNemesis(FaultInjector):
                 self.cluster.restart(server.id)
 
     def _partition_candidates(self) -> list[ServerView]:
-        """Partition the cluster and return one candidate for each side; [] if no partition has a
-        possible winner on both sides.
+        """Partition the cluster, and return a possible winner for each side.
+
+        If no such partition is found, nothing changes and the list is empty.
         """
         view = self.cluster.view
         names = list(self.cluster.server_ids)
-        for _ in range(PARTITION_ATTEMPTS if len(names) > 1 else 0):
+        if len(names) < 2:
+            return []
+        for _ in range(PARTITION_ATTEMPTS):
             self.random.shuffle(names)
             cut = self.random.randrange(1, len(names))
             sides = names[:cut], names[cut:]
@@ -90,9 +92,7 @@ class SplitBrainNemesis(FaultInjector):
     # ---- membership changes that few servers learn of
 
     def overlap_membership_changes(self) -> None:
-        """Let two successive leaders change the membership while few servers hear them; then hold
-        two elections at once.
-        """
+        """Let two leaders in turn change the membership in a minority; then hold two elections."""
         self.change_membership_in_minority()
         with suppress(ConditionNotReached):
             self._run_until_successor()
@@ -106,14 +106,10 @@ class SplitBrainNemesis(FaultInjector):
         """Cut off the leader with at most one follower, and let it change the membership."""
         if self.cluster.view.leaders:
             self.isolate_with_at_most_one(self.latest_leader())
+            remove = self.remove_random_server
+            change = self.random.choice([remove, remove, self.change_membership_randomly])
             with suppress(ControlError):
-                self.random.choice(
-                    [
-                        self.remove_random_server,
-                        self.remove_random_server,
-                        self.change_membership_randomly,
-                    ]
-                )()
+                change()
             self.cluster.run_for(2 * self.round_ms)
 
     def remove_random_server(self) -> None:
@@ -122,24 +118,24 @@ class SplitBrainNemesis(FaultInjector):
     def change_membership_randomly(self) -> None:
         names = list(self.cluster.server_ids)
         self.random.shuffle(names)
-        voters, learners = (
-            sorted(self.random.sample(range(len(names) + 1), 2)) if len(names) > 1 else (1, 1)
-        )
-        self.cluster.change_membership(names[:voters], names[voters:learners])
+        if len(names) == 1:
+            self.cluster.change_membership(names, [])
+            return
+        voters_end, learners_end = sorted(self.random.sample(range(len(names) + 1), 2))
+        self.cluster.change_membership(names[:voters_end], names[voters_end:learners_end])
 
     # ---- reads from new and from deposed leaders
 
     def elect_second_leader(self) -> None:
-        """Elect a second leader while the first one no longer receives messages, and read from
-        both.
-        """
+        """Elect a second leader while the first receives no messages, and read from both."""
         with suppress(ConditionNotReached):
             if not self.cluster.view.leader:
                 reconnect_all(self.cluster)
                 self._run_until(lambda view: view.leader)
             if self.random.random() < 0.7:  # otherwise the next candidate is left to chance
                 with suppress(ControlError):
-                    self.random.choice([self._transfer_leadership, self._isolate_leader])()
+                    depose = self.random.choice([self._transfer_leadership, self._isolate_leader])
+                    depose()
             self._run_until(_has_candidate)
             self.block_incoming(self.oldest_leader())
             self._run_until(lambda view: len(view.leaders) > 1)
@@ -152,9 +148,7 @@ class SplitBrainNemesis(FaultInjector):
         self.cluster.isolate(self.oldest_leader())
 
     def read_from_two_leaders(self) -> None:
-        """Write through the latest leader, wait for the answer, and read the same key from the
-        oldest leader, which may be deposed.
-        """
+        """Write a key through the latest leader, and then read it from the oldest one."""
         key = self.random.choice("xyz")
         client = self.write(self.latest_leader(), key)
         with suppress(ConditionNotReached):
@@ -218,8 +212,10 @@ class SplitBrainNemesis(FaultInjector):
         return (leader, self.random.choice(others)) if others else ("", "")
 
     def drift_clocks_apart(self, slow: float, fast: float) -> None:
-        """Start an election timeout on a fast clock, slow it and the leader's clock down, and
-        isolate the leader.
+        """Try to make the leader's lease outlast a follower's election timeout.
+
+        The timeout starts on a fast clock. Then both clocks slow down, and the leader is usually
+        isolated.
         """
         leader, other = self._leader_and_other()
         if not other:
@@ -247,8 +243,9 @@ class SplitBrainNemesis(FaultInjector):
 
 
 def _can_win(view: ClusterView, name: ServerId, side: list[ServerId]) -> bool:
-    """Whether this server could win an election among the servers on its side; in a joint
-    configuration, by one majority of the two.
+    """Whether this server could win an election among the servers on its side.
+
+    In a joint configuration one of the two majorities is enough, as it may be for wrong rules.
     """
     server = view.servers[name]
     alive = {other for other in side if view.servers[other].alive}
@@ -259,6 +256,7 @@ def _can_win(view: ClusterView, name: ServerId, side: list[ServerId]) -> bool:
 
 
 def _has_candidate(view: ClusterView) -> bool:
+    """Whether a server campaigns while another still leads."""
     return bool(view.leaders) and any(
         server.alive and server.role is CANDIDATE for server in view.servers.values()
     )

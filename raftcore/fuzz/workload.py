@@ -42,14 +42,16 @@ BUILT_IN_ONLY = ("membership", "transfers", "split_brains", "timing", *RECOVERIE
 """Kinds of faults that a cluster with another Raft refuses, or need not tolerate."""
 
 
+def never_stop() -> bool:
+    return False
+
+
 class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
 
     If `faults`, `size` or `config` is None, the seed draws it. With a Config that has no
     extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft. A drawn size is
     raised to `min_size`.
-
-    states: the abstract states between its actions; only a GuidedRun collects them.
     """
 
     def __init__(
@@ -70,7 +72,9 @@ class RandomRun(FaultInjector):
         if book.nodes:
             excluded.update(BUILT_IN_ONLY)
         drawn_size, drawn_config, drawn_mix = self._draw(seed, random, book, excluded)
-        drawn_size = max([drawn_size, min_size, *(int(name[1:]) for name in book.nodes if name)])
+        # a node for "S5" needs at least five servers
+        node_numbers = [int(name[1:]) for name in book.nodes if name]
+        drawn_size = max([drawn_size, min_size, *node_numbers])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
         has_logs = mix.initial_logs and Facts.DISK in book.known
@@ -82,6 +86,7 @@ class RandomRun(FaultInjector):
         self._actions = self._weighted_actions(mix)
         self._mix = mix
         self.states: set[AbstractState] = set()
+        """The abstract states between the actions. Only a GuidedRun collects them."""
 
     @staticmethod
     def _draw(
@@ -93,32 +98,34 @@ class RandomRun(FaultInjector):
         mix = FaultMix.sampled(random, Random(f"random run {seed} rare kinds"))
         return size, config, replace(mix, **dict.fromkeys(excluded, 0))
 
-    def run_faults(self, stop: Callable[[], object] = bool, rounds: int = STEPS_PER_RUN) -> None:
-        """Apply `rounds` random actions, with random pauses, until `stop` returns
-        something true.
-        """
+    def run_faults(
+        self, stop: Callable[[], object] = never_stop, rounds: int = STEPS_PER_RUN
+    ) -> None:
+        """Apply `rounds` random actions with random pauses, or fewer if `stop()` becomes true."""
         for _ in range(rounds):
             self.cluster.run_for(
                 self.random.choice([0, 0, 1, 5, 20, 60, 200, 400]) * self.random.random()
             )
+            action = self.random.choice(self._actions)
             # an action that is impossible now is refused and changes nothing
             with suppress(ControlError):
-                self.random.choice(self._actions)()
+                action()
             if stop():
                 return
 
-    def run(self, stop: Callable[[], object] = bool) -> None:
-        """Run with faults; then, if the mix has partial partitions and a leader is guaranteed, cut
-        all links but those of one quorum.
-
-        Some runs end in the middle of a membership change or of sending a snapshot, if the mix has
-        these kinds. If it has RECOVERIES, most runs end with one of those instead.
-        """
+    def run(self, stop: Callable[[], object] = never_stop) -> None:
+        """Apply random actions, and then the last faults, unless `stop()` becomes true."""
         self.run_faults(stop)
         if not stop():
             self._apply_last_faults()
 
     def _apply_last_faults(self) -> None:
+        """Apply the faults whose effect a later election would hide.
+
+        If the mix has RECOVERIES, most runs end with one of those. Otherwise, if it has partial
+        partitions and a leader is guaranteed, only one quorum is sure to stay connected. Some runs
+        end in the middle of a membership change or of sending a snapshot.
+        """
         mix = self._mix
         scenario = self.cluster.scenario
         last = RecoveryFaults(self.cluster, Random(f"random run {scenario.seed} last faults"))
@@ -192,7 +199,7 @@ class RandomRun(FaultInjector):
             action for kind, actions in kinds.items() for action in actions * getattr(faults, kind)
         ]
 
-    def _server(self) -> ServerId:
+    def _target_server(self) -> ServerId:
         """Any server, with a preference for leaders, where most bugs show."""
         leaders = [server.id for server in self.cluster.view.leaders]
         return self.random.choice(
@@ -200,7 +207,7 @@ class RandomRun(FaultInjector):
         )
 
     def _on_random_server(self, action: Callable[[ServerId], object]) -> RandomAction:
-        return lambda: action(self._server())
+        return lambda: action(self._target_server())
 
     def _hold(self) -> None:
         self._act_on_one(self.cluster.hold_message, self.cluster.view.messages)
@@ -238,7 +245,7 @@ class RandomRun(FaultInjector):
             )
 
     def _submit_command(self) -> None:
-        through = self.random.choice([None, self._server()])
+        through = self.random.choice([None, self._target_server()])
         self.cluster.submit(
             self.random.choice(["C1", "C2", "C3", "C4", "C5"]), random_command(self.random), through
         )
@@ -255,7 +262,9 @@ class RandomRun(FaultInjector):
         if self.random.random() < 0.15:
             nemesis.drift_clocks_apart(1 / apart, apart)
         else:
-            self.cluster.set_clock_rate(self._server(), self.random.choice([1 / apart, 1, apart]))
+            self.cluster.set_clock_rate(
+                self._target_server(), self.random.choice([1 / apart, 1, apart])
+            )
 
     def _change_timing(self) -> None:
         """Change all timeouts in proportion, and the delay or loss of all links."""
@@ -279,12 +288,15 @@ class RandomRun(FaultInjector):
             [(40.0, False, None), (1.0, True, None), (1.0, False, 4_000)]
         )
         self.cluster.set_disk(
-            self._server(), sync_ms=sync_ms, sync_fails=sync_fails, capacity_bytes=capacity_bytes
+            self._target_server(),
+            sync_ms=sync_ms,
+            sync_fails=sync_fails,
+            capacity_bytes=capacity_bytes,
         )
 
     def _repair_disk(self) -> None:
         self.cluster.set_disk(
-            self._server(),
+            self._target_server(),
             sync_ms=self.cluster.config.sync_ms,
             sync_fails=False,
             capacity_bytes=None,
@@ -293,7 +305,7 @@ class RandomRun(FaultInjector):
     def _degrade_link(self) -> None:
         random = self.random
         source = random.choice([*self.cluster.server_ids, "C1"])
-        target = self._server()
+        target = self._target_server()
         if source == target:
             return
         shortest = random.choice([0, 1, 10, 100])
@@ -324,8 +336,8 @@ class RandomRun(FaultInjector):
         random = self.random
         if random.random() < 0.5:
             self.cluster.submit(random.choice(WRITERS), random_command(random), leader)
-            self.cluster.run_for(self._moment_ms())
-        random.choice(
+            self.cluster.run_for(self._short_time_ms())
+        fault = random.choice(
             [
                 self.cluster.crash,
                 self.cluster.isolate,
@@ -333,7 +345,8 @@ class RandomRun(FaultInjector):
                 self.block_incoming,
                 self.delay_incoming,
             ]
-        )(leader)
+        )
+        fault(leader)
 
     def _hit_new_leader(self) -> None:
         """Wait for a new leader, and let a fault hit it right after its election."""
@@ -345,20 +358,20 @@ class RandomRun(FaultInjector):
                 self.election_wait_ms,
                 LEADERSHIP,
             )
-            cluster.run_for(self._moment_ms())
-            self.random.choice([self._split, self._crash_or_disconnect_leader])()
+            cluster.run_for(self._short_time_ms())
+            fault = self.random.choice([self._split, self._crash_or_disconnect_leader])
+            fault()
 
     def _transfer_over_slow_link(self) -> None:
-        """Transfer leadership over a slow link and stop the leader, so that TimeoutNow arrives
-        after the transfer was abandoned.
-        """
+        """Transfer leadership over a slow link and stop the leader, so that TimeoutNow is late."""
         leader = self.any_leader()
         target = self.random_server()
         if leader != target:
             self.delay_link(leader, target)
             self.cluster.transfer_leadership(target)
-            self.cluster.run_for(self._moment_ms())
-            self.random.choice([self.cluster.crash, self.cluster.isolate])(leader)
+            self.cluster.run_for(self._short_time_ms())
+            fault = self.random.choice([self.cluster.crash, self.cluster.isolate])
+            fault(leader)
 
     def _transfer_to_unheard_server(self) -> None:
         """Transfer leadership to a server whose messages are all dropped."""
@@ -366,7 +379,7 @@ class RandomRun(FaultInjector):
         self.cluster.transfer_leadership(target)
         self.block_outgoing(target)
 
-    def _moment_ms(self) -> float:
+    def _short_time_ms(self) -> float:
         """A random time of up to four message and sync delays."""
         return self.random.choice([0, 1, 4]) * self.round_ms * self.random.random()
 
@@ -376,7 +389,7 @@ def _leader_terms(view: ClusterView) -> set[tuple[ServerId, Term]]:
 
 
 def random_config(random: Random) -> Config:
-    """A random configuration with which Raft guarantees that a leader is elected."""
+    """A random Config with which Raft guarantees that a leader is elected."""
     delay_ms = random.choice([(10, 20), (0, 0), (0, 5), (1, 30)])
     sync_ms = random.choice([0, 0.5, 1, 10, 30])
     # Raft guarantees a leader only if a broadcast with its replies takes less time than an election

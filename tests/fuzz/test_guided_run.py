@@ -11,7 +11,7 @@ from raftcore.checks.explain.eligible_leaders import guarantees_leader, has_reli
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.abstract_states import abstract_states
-from raftcore.fuzz.focus import ENDINGS, FOCUSES, SWITCHES, draw_focused
+from raftcore.fuzz.focus import ENDINGS, FOCUSES, LEADER_PROTECTIONS, draw_focused
 from raftcore.fuzz.guided_run import GuidedRun, run_type_of
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
@@ -43,7 +43,9 @@ def test_raft_promises_a_leader_with_each_configuration_that_is_drawn():
 def test_no_focus_starves_a_combination_of_switches_or_a_size(rule: str):
     rules = Rulebook.of(Rules(**{rule: lambda *_: None}))
     drawn = [run_type_of(seed)._draw(seed, Random(seed), rules, ()) for seed in range(1_000)]
-    switches = Counter(tuple(getattr(config, name) for name in SWITCHES) for _, config, _ in drawn)
+    switches = Counter(
+        tuple(getattr(config, name) for name in LEADER_PROTECTIONS) for _, config, _ in drawn
+    )
     sizes = Counter(size for size, _, _ in drawn)
     assert (len(switches), set(sizes)) == (8, {1, 2, 3, 4, 5, 7})
     assert min(*switches.values(), *sizes.values()) >= 15

@@ -32,8 +32,13 @@ def background_of(run: Run) -> Background:
 
 
 def fault_bars(faults: tuple[Fault, ...], window: Span, names: Span, foot: float) -> list[go.Bar]:
-    """A pale band for each fault, and its name. On the y axis, the names lie between the two values
-    of `names`, and the bands reach from the first of them to `foot`.
+    """A pale band for each fault, and its name.
+
+    Args:
+        faults: The faults to draw.
+        window: The time span to which the bands are clipped.
+        names: The two y values between which the names lie. The bands begin at the first.
+        foot: The y value at which the bands end.
     """
     begins = [max(fault.begin_ms, window[0]) for fault in faults]
     lengths = [

@@ -17,7 +17,7 @@ from widgets.palette import SERVERS
 
 SYMBOLS = ("circle", "square", "diamond", "triangle-up", "triangle-down")  # for print in grey
 POINTS = 200
-ERROR = 1.96  # standard errors on each side of a 95 % interval
+Z_95 = 1.96  # standard errors on each side of a 95 % interval
 
 
 def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = None) -> Figure:
@@ -40,14 +40,15 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
     known = table.dropna(subset=[x, y])
     if known.empty:
         return empty(f"no run has a value of {y}")
-    summary = _share if pd.api.types.is_bool_dtype(table[y]) else _spread
-    # random points are in no order, and texts in that of the campaign
-    in_order = pd.api.types.is_numeric_dtype(table[x])
-    mode = "lines+markers" if in_order else "markers"  # nothing lies between two texts
+    is_share = pd.api.types.is_bool_dtype(table[y])
+    summary = _share if is_share else _spread
+    # Numbers are sorted and joined by lines. Categories keep the campaign's order, without lines.
+    is_numeric = pd.api.types.is_numeric_dtype(table[x])
+    mode = "lines+markers" if is_numeric else "markers"
     lines = []
     groups = known.groupby(names, sort=False, dropna=False) if names else [((y,), known)]
     for symbol, (cells, runs) in zip(cycle(SYMBOLS), groups, strict=False):
-        rows = [(at, *summary(one[y])) for at, one in runs.groupby(x, sort=in_order)]
+        rows = [(at, *summary(one[y])) for at, one in runs.groupby(x, sort=is_numeric)]
         at, low, middle, high = zip(*rows, strict=True)
         bars = {
             "array": np.subtract(high, middle),
@@ -65,13 +66,14 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
                 error_y={"type": "data", **bars},
             )
         )
-    is_share = summary is _share
+    if is_share:
+        note = "Share of the runs, with its 95 % confidence interval"
+    else:
+        note = "Median, and the range of the middle 90 % of the runs"
     return canvas(
         lines,
         f"{y} by {x}",
-        "Share of the runs, with its 95 % confidence interval"
-        if is_share
-        else "Median, and the range of the middle 90 % of the runs",
+        note,
         height=360,
         showlegend=bool(names),
         legend={"title": ", ".join(map(str, names))},
@@ -105,14 +107,14 @@ def _spread(values: "pd.Series[float]") -> tuple[float, float, float]:
 
 
 def _share(values: "pd.Series[bool]") -> tuple[float, float, float]:
-    """The share of True, and the limits of Wilson's interval."""
+    """The lower limit of the Wilson interval, the share of True, and the upper limit."""
     count = len(values)
     share = float(values.mean())
-    centre = (share + ERROR**2 / (2 * count)) / (1 + ERROR**2 / count)
+    centre = (share + Z_95**2 / (2 * count)) / (1 + Z_95**2 / count)
     half = (
-        ERROR
-        / (1 + ERROR**2 / count)
-        * np.sqrt(share * (1 - share) / count + ERROR**2 / (4 * count**2))
+        Z_95
+        / (1 + Z_95**2 / count)
+        * np.sqrt(share * (1 - share) / count + Z_95**2 / (4 * count**2))
     )
     return min(centre - half, share), share, max(centre + half, share)
 

@@ -18,10 +18,14 @@ Props: TypeAlias = dict[str, Any]
 Numbers: TypeAlias = NDArray[np.float64]
 Span: TypeAlias = tuple[float, float]
 
-GREY, RED = "#77838f", "#d0453b"  # readable on light and on dark
+# These colours are readable on light and dark backgrounds. The last three are Okabe and Ito's.
+GREY = "#77838f"
+RED = "#d0453b"
 GREEN = "#23964d"
-# Okabe and Ito's; they read on light and on dark
-BLUE, ORANGE, PINK = "#56b4e9", "#e69f00", "#cc79a7"
+BLUE = "#56b4e9"
+ORANGE = "#e69f00"
+PINK = "#cc79a7"
+
 FAINT = "rgba(119, 131, 143, 0.35)"
 CLEAR = "rgba(0, 0, 0, 0)"
 _AXIS: Props = {
@@ -80,8 +84,11 @@ BAR_LABEL: Props = {
 BARS: Props = {"barmode": "overlay", "uniformtext": {"minsize": 11, "mode": "hide"}}
 """Layout settings that hide a label if it does not fit its bar."""
 
-NOTE_CHARACTERS, NOTE_PX = 78, 16
-"""A line below the title: how many characters fit beside a docked lab, and its height."""
+NOTE_CHARACTERS = 78
+"""The length of a line below the title. This many characters fit beside a docked lab."""
+
+NOTE_PX = 16
+"""The height of such a line."""
 
 LEGEND: Props = {"orientation": "h", "x": 0, "y": 0, "yref": "container", "yanchor": "bottom"}
 """A legend below the figure, which wraps in a narrow one."""
@@ -90,8 +97,11 @@ LEGEND: Props = {"orientation": "h", "x": 0, "y": 0, "yref": "container", "yanch
 def canvas(traces: list[Any], title: str, note: str = "", **layout: Any) -> Figure:
     """A figure with the lab's template, and without a legend unless `layout` asks for one.
 
-    title: a few words, since plotly cuts off what does not fit. note: plain text of any length,
-    which is wrapped below the title. The height in `layout` includes both.
+    Args:
+        traces: The plotly traces.
+        title: Only a few words, since plotly cuts off what does not fit.
+        note: Plain text of any length, which is wrapped below the title.
+        **layout: Plotly's layout properties. A height includes the title and the note.
     """
     lines = [plain(line) for part in note.splitlines() for line in wrap(part, NOTE_CHARACTERS)]
     # each line ends with a break, since plotly sets a single one too low

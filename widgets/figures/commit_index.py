@@ -70,7 +70,7 @@ def commit_index(run: Run, at_ms: float | None = None) -> Figure:
 
 
 class CommitIndexes(Lines):
-    """A line for each server, below lanes of leaders and faults. compact: the lines are lower."""
+    """A line for each server, below lanes of leaders and faults. If `compact`, it is less tall."""
 
     name = "commit_index"
     yaxis: ClassVar[Props] = {
@@ -83,23 +83,22 @@ class CommitIndexes(Lines):
         super().__init__(commit_indexes)
         self._lines_px = 80 if compact else 140
         self._folded: tuple[Trace, int, TimelineSeries] | None = None
+        """The trace, the position up to which it was read, and the bands found in it so far."""
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         sampled = self._sample(frame, zoom)
         now_ms = frame.view.at_ms
         lines = {name: _corners(line) for name, line in sampled.items()}
         from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
+        points = (point for line in sampled.values() for point in line)
         values = [
-            index
-            for line in sampled.values()
-            for at_ms, index in line
-            if from_ms <= at_ms <= to_ms and not isnan(index)
+            index for at_ms, index in points if from_ms <= at_ms <= to_ms and not isnan(index)
         ]
         low = min(values, default=0)
         high = max([low + 4, *values])
         lines_px = room.scaled(self._lines_px)
         lane_px = room.scaled(LANE_PX)
-        pixel = (high - low) / (lines_px - 2 * PADDING_PX)
+        pixel = (high - low) / (lines_px - 2 * PADDING_PX)  # in units of the y axis
         bottom = low - PADDING_PX * pixel
         top = high + PADDING_PX * pixel
         lanes = self._lanes(frame, from_ms, to_ms)
@@ -110,8 +109,9 @@ class CommitIndexes(Lines):
         ]
         restarts = restart_rings(sampled)
         title = commit_title(frame.view.known)
+        legend = "   ○ restart" if restarts.data["x"] else ""
         return PanelDrawing(
-            title=f"<b>{title}</b>" + "   ○ restart" * bool(restarts.data["x"]),
+            title=f"<b>{title}</b>{legend}",
             height_px=lines_px + lane_px * len(lanes),
             right_px=room.scaled(SERVERS_PX),
             traces=[
@@ -156,11 +156,11 @@ class CommitIndexes(Lines):
         left_out = [bar.begin_ms for bars in kinds for bar in bars[:-MOST_BANDS]]
         since_ms = max([series.since_ms, *left_out])
         leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in kinds)
-        return [
-            *(in_lanes(leaders) or [()]),
-            *in_lanes(faults),
-            *([[CommitBar(0.0, since_ms, LEFT_OUT)]] if since_ms > max(from_ms, 0) else []),
-        ]
+        leader_lanes = in_lanes(leaders) or ((),)  # one lane is reserved even without a leader
+        lanes: list[Sequence[CommitBar]] = [*leader_lanes, *in_lanes(faults)]
+        if since_ms > max(from_ms, 0):
+            lanes.append([CommitBar(0.0, since_ms, LEFT_OUT)])
+        return lanes
 
 
 def _band_traces(
@@ -172,7 +172,12 @@ def _band_traces(
 ) -> Iterator[PlotlyTrace]:
     """The bands at their heights, their labels, and a tint behind the lines while a server leads.
 
-    times: those that are shown. area: from the bottom of the lines to their top. lane: its height.
+    Args:
+        bands: Each band with its y value.
+        now_ms: The moment shown.
+        times: The time span that is shown.
+        area: The y values of the bottom and the top of the lines.
+        lane: The height of a lane, in units of the y axis.
     """
     shown = list[Rectangle]()
     symbols = list[Rectangle]()
@@ -197,9 +202,11 @@ def _band_traces(
         for count, part in enumerate(parts):
             before = f'<span style="fill-opacity:0">{"".join(parts[:count])}</span>'
             is_symbol = count == 0 and band.term is None
-            (symbols if is_symbol else labels).append(
-                Rectangle(y, left, right, before + part, ink=ink)
-            )
+            label = Rectangle(y, left, right, before + part, ink=ink)
+            if is_symbol:
+                symbols.append(label)
+            else:
+                labels.append(label)
     yield boxes("tints of terms", tints, area[1] - area[0], hoverinfo="skip")
     yield boxes("leaders and faults", shown, 0.9 * lane)
     # higher than a lane, since plotly keeps a margin around a text
@@ -221,16 +228,16 @@ def _corners(line: Line) -> Line:
 
 def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:
     """A ring where a line continues after a gap."""
-    marks = [
-        (at_ms, value, f"{name} has restarted")
-        for name, line in lines.items()
-        for (_, before), (at_ms, value) in pairwise(dropwhile(lambda point: isnan(point[1]), line))
-        if isnan(before) and not isnan(value)
-    ]
+    data: Props = {"x": [], "y": [], "hovertext": []}
+    for name, line in lines.items():
+        since_first_value = dropwhile(lambda point: isnan(point[1]), line)
+        for (_, before), (at_ms, value) in pairwise(since_first_value):
+            if isnan(before) and not isnan(value):
+                data["x"].append(at_ms)
+                data["y"].append(value)
+                data["hovertext"].append(f"{name} has restarted")
     marker = {"symbol": "circle-open", "size": 7, "color": GREY, "line": {"width": 1.5}}
     style = {"type": "scatter", "mode": "markers", "marker": marker, "hoverinfo": "text"}
-    paths = enumerate(("x", "y", "hovertext"))
-    data = {path: [mark[place] for mark in marks] for place, path in paths}
     return PlotlyTrace("restarts", {**style, "cliponaxis": False}, data)
 
 

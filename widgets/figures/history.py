@@ -1,5 +1,4 @@
-"""A client history as a figure: a row for each client, a bar for each operation, and a
-linearization, as far as there is one.
+"""A client history and its linearization: a row for each client, and a bar for each operation.
 
 A filled bar is a write, a hollow one a read or a failed write. The discs are linearization points,
 in order. The operation that contradicts the others is red, and operations without a place in the
@@ -45,18 +44,21 @@ from widgets.text.format import clip, shorten
 
 T = TypeVar("T")
 
-# white reads on slate, and slate on light and on dark
-SLATE, PAPER, INK = "#5b6770", "#ffffff", "#1f2a33"
+# White text is readable on slate, and slate is visible on light and dark backgrounds.
+SLATE = "#5b6770"
+PAPER = "#ffffff"
+INK = "#1f2a33"
 SEAM = "#dfe3e8"
 PALE = 0.35
 ROW = 38
 BOTTOM = 40
-FAULT_NAMES, BAR, OPEN_BAR, DISC = 0.7, 0.62, 0.12, 0.37
-"""Shares of a row's height.
 
-An operation without an outcome stays open while its client goes on, so its bar is thin and lies
-below.
-"""
+# These four are shares of a row's height.
+FAULT_NAMES = 0.7
+BAR = 0.62
+DISC = 0.37
+OPEN_BAR = 0.12
+"""An operation without an outcome overlaps its client's later ones, so its bar is thin."""
 
 KEY = "Filled: write. Hollow: read or failed write. Circle: linearization point."
 LONGEST_SENTENCE = 180
@@ -64,7 +66,7 @@ LONGEST_SENTENCE = 180
 MAX_OPERATIONS = 2_000
 
 SIMILAR = 5
-"""How many commands to each side, in sorted order, a shortened one is told from."""
+"""A shortened label must differ from this many neighbours on each side, in sorted order."""
 
 NUMBERED = 60
 """The maximum number of operations that get numbered discs."""
@@ -109,23 +111,24 @@ def _operations(source: Iterable[Operation]) -> tuple[Operation, ...]:
     return tuple(operations)
 
 
-def _part(
+def _shown_operations(
     operations: tuple[Operation, ...], result: LinearizabilityResult
 ) -> tuple[Operation, ...]:
     """At most MAX_OPERATIONS: those before the contradiction, or the latest."""
     if len(operations) <= MAX_OPERATIONS:
         return operations
-    last = (
-        operations.index(result.cannot_follow) + MAX_OPERATIONS // 10
-        if result.cannot_follow
-        else len(operations)
-    )
+    last = len(operations)
+    if result.cannot_follow:
+        last = operations.index(result.cannot_follow) + MAX_OPERATIONS // 10
     end = min(max(last, MAX_OPERATIONS), len(operations))
     return operations[end - MAX_OPERATIONS : end]
 
 
 class _HistoryPlot:
-    """The rows from the top: leaders, then clients in the order of their first operation."""
+    """Draws one history.
+
+    The rows from the top are the leaders, then the clients in the order of their first operation.
+    """
 
     def __init__(
         self,
@@ -135,19 +138,15 @@ class _HistoryPlot:
     ) -> None:
         self._result = result
         self._background = background
-        self._operations = shown = _part(operations, result)
-        last = max(
-            (
-                at
-                for operation in shown
-                for at in (operation.began, operation.ended)
-                if isfinite(at)
-            ),
-            default=0.0,
-        )
-        self._end = (
-            (background.end_ms or last + 1) if shown[-1:] == operations[-1:] else self._at(last)
-        )
+        shown = _shown_operations(operations, result)
+        self._operations = shown
+        positions = [at for operation in shown for at in (operation.began, operation.ended)]
+        last = max(filter(isfinite, positions), default=0.0)
+        shows_the_end = shown[-1:] == operations[-1:]
+        if shows_the_end:
+            self._end = background.end_ms or last + 1
+        else:
+            self._end = self._at(last)
         self._begin = self._at(shown[0].began) if shown else 0.0
         self._lanes = len(background.lanes)
         clients = dict.fromkeys(operation.client for operation in shown)
@@ -174,11 +173,8 @@ class _HistoryPlot:
         return figure.update_layout(height=height)
 
     def _layout(self) -> dict[str, Any]:
-        names = [
-            *["leader"] * min(self._lanes, 1),
-            *[""] * (self._lanes - 1),
-            *map(plain, self._row_of),
-        ]
+        names = ["leader" if lane == 0 else "" for lane in range(self._lanes)]
+        names += map(plain, self._row_of)
         unit = {} if self._background.end_ms else {"ticksuffix": "", "title": {"text": "line"}}
         rows = {
             "tickvals": [row + 0.5 for row in range(self._rows)],
@@ -224,15 +220,13 @@ class _HistoryPlot:
             for leadership in periods
         ]
         colours = [term_colours(leadership.term) for _, leadership in shown]
+        hovers = []
+        for _, leadership in shown:
+            when = period(leadership.begin_ms, leadership.end_ms)
+            hovers.append(f"{leadership.server} led term {leadership.term}<br>{when}")
         texts = {
             "text": [f"{leadership.server} · term {leadership.term}" for _, leadership in shown],
-            "hovertext": [
-                (
-                    f"{leadership.server} led term "
-                    f"{leadership.term}<br>{period(leadership.begin_ms, leadership.end_ms)}"
-                )
-                for _, leadership in shown
-            ],
+            "hovertext": hovers,
             "insidetextfont": {"color": [ink for _, ink in colours], "size": 11},
         }
         place = self._spans((leadership.begin_ms, leadership.end_ms) for _, leadership in shown)
@@ -265,12 +259,7 @@ class _HistoryPlot:
             for operation, empty, colour in zip(shown, hollow, colours, strict=True)
         ]
         texts = {
-            "text": [
-                ""
-                if operation.ok is None or operation == self._result.cannot_follow
-                else self._words(operation)
-                for operation in shown
-            ],
+            "text": [self._bar_label(operation) for operation in shown],
             "hovertext": [self._hover(operation) for operation in shown],
             "insidetextfont": {"size": 11, "color": [GREY if empty else PAPER for empty in hollow]},
         }
@@ -279,7 +268,7 @@ class _HistoryPlot:
                 CLEAR if empty else colour for empty, colour in zip(hollow, colours, strict=True)
             ],
             "line": {"color": outlines, "width": 1.5},
-            "opacity": [1.0 if self._counts(operation) else PALE for operation in shown],
+            "opacity": [PALE if self._is_pale(operation) else 1.0 for operation in shown],
         }
         place = self._spans(
             (self._at(operation.began), self._at(operation.ended)) for operation in shown
@@ -352,21 +341,24 @@ class _HistoryPlot:
         }
 
     def _at(self, position: float) -> float:
+        """The x value of a position in the history."""
         return self._background.time_of(position) if position < inf else self._end
 
     def _middle(self, operation: Operation) -> float:
+        """The y value of an operation's bar. One without an outcome lies below the others."""
         return self._row_of[operation.client] + (0.46 if operation.ok is not None else 0.9)
 
-    def _counts(self, operation: Operation) -> bool:
-        return operation in self._placed or operation == self._result.cannot_follow
+    def _is_pale(self, operation: Operation) -> bool:
+        return operation not in self._placed and operation != self._result.cannot_follow
+
+    def _bar_label(self, operation: Operation) -> str:
+        if operation.ok is None or operation == self._result.cannot_follow:
+            return ""
+        return self._words(operation)
 
     def _hover(self, operation: Operation) -> str:
-        notes = [
-            period(
-                self._at(operation.began),
-                self._at(operation.ended) if operation.ok is not None else inf,
-            )
-        ]
+        end = inf if operation.ok is None else self._at(operation.ended)
+        notes = [period(self._at(operation.began), end)]
         if operation.stale:
             notes.append("a stale read, which proves nothing")
         elif operation == self._result.cannot_follow:
@@ -400,8 +392,9 @@ def _around(items: Sequence[T], place: int) -> Sequence[T]:
 
 
 def moments(spans: Sequence[tuple[float, float]]) -> list[float]:
-    """A point within each span, in order: halfway between the earliest and the latest that the
-    order allows.
+    """A linearization point within each span, in the order of the spans.
+
+    Each lies halfway between the earliest and the latest time that this order allows.
 
     >>> moments([(0, 10), (4, 8), (2, 20)])
     [4.0, 6.0, 12.0]

@@ -62,7 +62,11 @@ def kv_store(run: Run, at_ms: float | None = None) -> Figure:
 
 
 class StoreCell(Struct, frozen=True):
-    """A key in a running server's store. value: None if it is absent there."""
+    """A key in a running server's store.
+
+    Attributes:
+        value: None if it is absent there.
+    """
 
     server: ServerId
     key: str
@@ -72,7 +76,7 @@ class StoreCell(Struct, frozen=True):
 class Stores(Panel):
     """A row of values for each server.
 
-    compact: the rows are lower, and there are none while all stores are empty.
+    If `compact`, the rows are less tall, and are left out while all stores are empty.
     """
 
     name = "kv_store"
@@ -90,7 +94,8 @@ class Stores(Panel):
         standing_width = max(STANDING_CHARACTERS, *(len(it.text) + 1 for it in standings))
         widths = self._keys.fit(room.characters - standing_width)
         wanted = sorted(widths, key=lambda key: (not self._keys.differs(key), key))
-        keys = self._shown = _keep_columns(self._shown, wanted)
+        keys = _keep_columns(self._shown, wanted)
+        self._shown = keys
         if self._is_compact and not keys:
             hidden = {"visible": False}
             return PanelDrawing(
@@ -134,8 +139,11 @@ def _keep_columns(before: list[str], wanted: list[str]) -> list[str]:
     ['a', 'c', 'd']
     """
     kept = before[: len(wanted)]
-    added = (key for key in wanted if key not in kept)
-    return [*(key if key in wanted else next(added) for key in kept), *added]
+    added = [key for key in wanted if key not in kept]
+    for column, key in enumerate(kept):
+        if key not in wanted:
+            kept[column] = added.pop(0)
+    return kept + added
 
 
 def _values(
@@ -157,7 +165,7 @@ def _values(
 
 
 def _standings(keys: StoreKeys, values_end: int) -> Iterator[Rectangle]:
-    """What each row says of its store, after the values."""
+    """The note at the end of each row, such as "4 behind"."""
     for row, (name, standing) in enumerate(keys.standings.items()):
         text = standing.text
         left = values_end
@@ -179,9 +187,7 @@ def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:
 
     A store is volatile, so a crashed server has none.
     """
+    running = [server for server in view.servers.values() if server.alive]
     return [
-        StoreCell(server.id, key, server.kv_store.get(key))
-        for server in view.servers.values()
-        if server.alive
-        for key in keys
+        StoreCell(server.id, key, server.kv_store.get(key)) for server in running for key in keys
     ]

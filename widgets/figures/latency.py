@@ -53,9 +53,10 @@ def latency(run: Run) -> Figure:
 
 
 def histogram(waited: Numbers) -> go.Bar:
-    edges = np.linspace(
-        waited[0], max(waited[-1], waited[0] + 1e-9), min(BINS, 2 + len(waited) // 4) + 1
-    )
+    """The histogram of sorted latencies."""
+    bins = min(BINS, 2 + len(waited) // 4)
+    highest = max(waited[-1], waited[0] + 1e-9)  # the bins need a width even if all are equal
+    edges = np.linspace(waited[0], highest, bins + 1)
     counts, _ = np.histogram(waited, edges)
     return go.Bar(
         name="histogram",
@@ -102,4 +103,4 @@ def nines(percentile: float) -> float:
     >>> round(nines(90), 6), round(nines(99.9), 6)
     (1.0, 3.0)
     """
-    return -log10(max(1 - percentile / 100, 1e-12)) + 0.0
+    return -log10(max(1 - percentile / 100, 1e-12)) + 0.0  # adding 0.0 turns -0.0 into 0.0

@@ -27,7 +27,10 @@ LABEL_PX = 13
 CHARACTER_PX = 7
 NAME_CHARACTERS = 20
 CLOCK_PX = 190  # a live plot shows its time beside the title
-SERVERS_IN_ROW, SERVERS_PX = 3, 66  # of a label that servers share
+SERVERS_IN_ROW = 3
+"""A label that several servers share has this many names in each row."""
+SERVERS_PX = 66
+"""The width of such a label."""
 
 
 class Lines(Panel):
@@ -70,7 +73,11 @@ class Lines(Panel):
             right_px = 12 + CHARACTER_PX * min(max(map(len, lines)), NAME_CHARACTERS)
         if lines.keys() & servers.keys():  # they may share a label
             right_px = max(right_px, SERVERS_PX)
-        crowded = f"Your function returns more than {MAX_LINES} names; the others are not drawn."
+        problem = failure_text(self.samples)
+        if not problem and len(self._names()) > MAX_LINES:
+            problem = (
+                f"Your function returns more than {MAX_LINES} names; the others are not drawn."
+            )
         title = clip(title, room.characters_in(room.width_px - CLOCK_PX))
         return PanelDrawing(
             title=f"<b>{plain(title)}</b>",
@@ -79,7 +86,7 @@ class Lines(Panel):
             traces=[*line_traces(lines), end_labels(lines, servers, distance, room.text_px)],
             xaxis=whole_run(frame),
             yaxis={"title.text": plain(clip(subject, 26))},
-            problem=failure_text(self.samples) or crowded * (len(self._names()) > MAX_LINES),
+            problem=problem,
         )
 
     def table(self, _view: ClusterView) -> pd.DataFrame:
@@ -94,6 +101,7 @@ class Lines(Panel):
         return self._lines()
 
     def _names(self) -> list[str]:
+        """The names of the lines; one more than MAX_LINES if there are too many."""
         names = dict.fromkeys(chain.from_iterable(sample.numbers for sample in self.samples))
         return list(islice(names, MAX_LINES + 1))
 
@@ -133,26 +141,26 @@ def end_labels(
     """
     groups: dict[tuple[float, float, str], list[str]] = {}
     for name, line in lines.items():
-        if end := next((point for point in reversed(line) if not isnan(point[1])), None):
-            groups.setdefault((*end, "" if name in servers else name), []).append(name)
+        end = next((point for point in reversed(line) if not isnan(point[1])), None)
+        if end:
+            group = "" if name in servers else name
+            groups.setdefault((*end, group), []).append(name)
     now_ms = max((line[-1][0] for line in lines.values()), default=0.0)
     painted = {
         name: f'<span style="color:{_colour(position)}">{plain(clip(name, NAME_CHARACTERS))}</span>'
         for position, name in enumerate(lines)
     }
     data: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
-    floor = inf
+    floor = inf  # the lower edge of the previous label; they are placed from the top down
     for (at_ms, value, _), names in sorted(groups.items(), key=lambda item: -item[0][1]):
-        rows = [
-            "".join(
-                f"\N{NO-BREAK SPACE}{painted[server]}" for server in names[at : at + SERVERS_IN_ROW]
-            )
-            for at in range(0, len(names), SERVERS_IN_ROW)
-        ]
-        y = value - 0.6 * distance  # of a line that has ended earlier, and others may go on
+        words = [f"\N{NO-BREAK SPACE}{painted[name]}" for name in names]
+        starts = range(0, len(words), SERVERS_IN_ROW)
+        rows = ["".join(words[start : start + SERVERS_IN_ROW]) for start in starts]
         if at_ms == now_ms:
             y = min(value, floor - distance * len(rows) / 2)
             floor = y - distance * len(rows) / 2
+        else:
+            y = value - 0.6 * distance  # below the line, since others may continue at its height
         data["x"].append(at_ms)
         data["y"].append(y)
         data["text"].append("<br>".join(rows))

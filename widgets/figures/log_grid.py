@@ -95,7 +95,8 @@ def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = No
 class LogCell(Struct, frozen=True):
     """An entry of a server.
 
-    committed: whether this server knows it to be committed; None while it is crashed.
+    Attributes:
+        committed: Whether this server knows it to be committed; None while it is crashed.
     """
 
     server: ServerId
@@ -106,7 +107,11 @@ class LogCell(Struct, frozen=True):
 
 
 class Placed(Struct, frozen=True):
-    """A cell in the row of its server. fate: None unless it is worth a mark."""
+    """A cell in the row of its server.
+
+    Attributes:
+        fate: None unless it is worth a mark.
+    """
 
     row: int
     server: ServerView
@@ -152,7 +157,8 @@ class Logs(Panel):
         ]
         legend = [f"dashed: {STATES[False]}", *(LEGENDS[fate] for fate in LEGENDS if marked[fate])]
         notes = ["; ".join(legend)]
-        if sentence := fate_sentence(view, ranked_indexes(view, self._first)):
+        sentence = fate_sentence(view, ranked_indexes(view, self._first))
+        if sentence:
             notes.append(sentence[1])
         return PanelDrawing(
             title="<b>Applied entries</b>" if is_applied else "<b>Logs</b>",
@@ -199,24 +205,26 @@ def _placed(view: ClusterView, columns: list[LogColumn]) -> Iterator[Placed]:
 
 
 def _cells(view: ClusterView, columns: list[LogColumn]) -> list[LogCell]:
-    return [
-        LogCell(
-            server.id,
-            index,
-            server.log[index].term,
-            command_text(server.log[index].command, LONGEST),
-            index <= server.commit_index if server.alive else None,
-        )
-        for server in view.servers.values()
-        for index in (column.first for column in columns if not column.is_fold)
-        if holds(server.log, index)
-    ]
+    indexes = [column.first for column in columns if not column.is_fold]
+    cells = []
+    for server in view.servers.values():
+        for index in indexes:
+            if holds(server.log, index):
+                entry = server.log[index]
+                command = command_text(entry.command, LONGEST)
+                committed = index <= server.commit_index if server.alive else None
+                cells.append(LogCell(server.id, index, entry.term, command, committed))
+    return cells
 
 
 def _heading(server: ServerView) -> str:
-    role = "leader" if server.role is Role.LEADER else ""
-    state = role if server.alive else "halted" if server.halted else "crashed"
-    return f'{server.id}<br><span style="font-size:85%">{state}</span>' if state else server.id
+    if not server.alive:
+        state = "halted" if server.halted else "crashed"
+    elif server.role is Role.LEADER:
+        state = "leader"
+    else:
+        return server.id
+    return f'{server.id}<br><span style="font-size:85%">{state}</span>'
 
 
 def _entry(placed: Placed) -> Rectangle:

@@ -8,7 +8,8 @@ from raftcore.trace.run import Run
 from widgets.figures.canvas import BLUE, Figure, Numbers, canvas, empty, plain, recorded
 
 CLIENTS = "clients"
-PALE, INK = "#eef1f4", "#1f2a33"
+PALE = "#eef1f4"
+INK = "#1f2a33"
 
 
 def message_matrix(run: Run) -> Figure:
@@ -27,12 +28,10 @@ def message_matrix(run: Run) -> Figure:
     if not len(messages):
         return empty("No message was sent in this run.")
     names = [*run.server_ids, CLIENTS]
-    ended = messages["outcome"] != "in flight"
-    dropped = messages["outcome"] == "dropped"
-    sent, arrived_or_not, lost = (
-        crossed(messages[chosen], names) for chosen in (ended | ~ended, ended, dropped)
-    )
-    share = 100 * np.nan_to_num(lost) / arrived_or_not
+    sent = count_by_link(messages, names)
+    ended = count_by_link(messages[messages["outcome"] != "in flight"], names)
+    lost = count_by_link(messages[messages["outcome"] == "dropped"], names)
+    share = 100 * np.nan_to_num(lost) / ended
     labels = list(map(plain, names))
     columns = {"showgrid": False, "ticks": "", "side": "top"}
     rows = {"showgrid": False, "ticks": "", "autorange": "reversed"}
@@ -50,7 +49,7 @@ def message_matrix(run: Run) -> Figure:
     )
 
 
-def crossed(messages: pd.DataFrame, names: list[str]) -> Numbers:
+def count_by_link(messages: pd.DataFrame, names: list[str]) -> Numbers:
     """How many of these messages went from each name to each other one; NaN for none."""
     source, target = (
         messages[end].astype("object").where(messages[end].isin(names), CLIENTS)

@@ -93,7 +93,9 @@ class Room(Struct, frozen=True):
 class PlotlyTrace(Struct, frozen=True):
     """A plotly trace.
 
-    style: set once, so that the user can change it. data: set with each update, by paths.
+    Attributes:
+        style: Set once, so that the user can change it.
+        data: Set with each update. Its keys are plotly's property paths, such as "marker.color".
     """
 
     name: str
@@ -104,9 +106,12 @@ class PlotlyTrace(Struct, frozen=True):
 class PanelDrawing(Struct, frozen=True, kw_only=True):
     """A panel at one moment.
 
-    height_px: excludes the title, the axis and the notes. right_px: the right margin. notes: plain
-    text for below the panel, each on its own line. xaxis, yaxis: updates to the axes. problem: an
-    error to show, or "".
+    Attributes:
+        height_px: Excludes the title, the axis and the notes.
+        right_px: The right margin.
+        notes: Plain text for below the panel, each on its own line.
+        xaxis, yaxis: Updates to the axes.
+        problem: An error to show, or "".
     """
 
     title: str
@@ -135,7 +140,8 @@ class Panel(ABC):
     """One part of a figure. `name` identifies its rows in the column `part`."""
 
     name: str
-    samples: Sequence[Sample] = ()  # of the latest drawing, if it has lines over time
+    samples: Sequence[Sample] = ()
+    """The samples of the latest drawing, if it has lines over time."""
     xaxis: ClassVar[Props] = STILL
     yaxis: ClassVar[Props] = STILL
 
@@ -156,11 +162,14 @@ class PanelFigure:
 
     def __init__(self, *panels: Panel) -> None:
         self._panels = panels
-        # in plotly's names of their axes; the lowest panel has plain `xaxis` and `yaxis`
         self._numbers = [*map(str, range(len(panels), 1, -1)), ""]
+        """Each panel's suffix in plotly's axis names, such as "3", "2", and "" for the lowest."""
         self._text_px: float | None = None
-        self._view = ClusterView(at_ms=0.0, servers={})  # that of the latest update
-        self._latest: dict[str, Props] = {}  # what the latest update gave the layout and each trace
+        """The font size that an update set last. Any other size in the figure is the user's."""
+        self._view = ClusterView(at_ms=0.0, servers={})
+        """The moment that the latest update showed."""
+        self._latest: dict[str, Props] = {}
+        """The properties that the latest update set: under "layout", and each trace's `meta`."""
         self.figure: Figure = go.Figure(layout=LAYOUT)
         for panel, number in zip(panels, self._numbers, strict=True):
             x = f"x{number}"
@@ -173,7 +182,7 @@ class PanelFigure:
 
     def update(self, frame: Frame, zoom: Span | None, width_px: int | None = None) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
-        room = self._room(width_px)
+        room = self._fit_text(width_px)
         drawings = [panel.draw(frame, zoom, room) for panel in self._panels]
         layout = self._arrange(drawings, room)
         self._view = frame.view
@@ -184,7 +193,7 @@ class PanelFigure:
                 layout |= {f"{axis}{number}.{path}": value for path, value in props.items()}
             for trace in drawing.traces:
                 traces[f"{OWN} {panel.name} {trace.name}"] = number, trace
-        self.figure.plotly_relayout(self._changes("layout", layout))
+        self.figure.plotly_relayout(self._record_changes("layout", layout))
         self._put_traces(traces)
         return " ".join(drawing.problem for drawing in drawings if drawing.problem)
 
@@ -208,7 +217,7 @@ class PanelFigure:
         for panel in self._panels:
             panel.forget()
 
-    def _room(self, width_px: int | None) -> Room:
+    def _fit_text(self, width_px: int | None) -> Room:
         """Give the text the size for this width. A width or a size that the user chose stays."""
         layout = self.figure.layout
         width_px = int(layout.width or width_px or DEFAULT_WIDTH_PX)
@@ -245,7 +254,9 @@ class PanelFigure:
         for number, span in zip(self._numbers, spans, strict=True):
             domain = [(last_px - edge) / (last_px - first_px) for edge in reversed(span)]
             layout[f"yaxis{number}.domain"] = domain
-        title_px = TITLE_PX + HEADING_PX * bool(self.figure.layout.title.text)
+        title_px = TITLE_PX
+        if self.figure.layout.title.text:
+            title_px += HEADING_PX
         lengths = {
             "margin.t": title_px + first_px,
             "margin.b": used_px - last_px,
@@ -258,7 +269,10 @@ class PanelFigure:
         return self.figure.layout[path] in (None, self._latest.get("layout", {}).get(path))
 
     def _put_traces(self, wanted: dict[str, tuple[str, PlotlyTrace]]) -> None:
-        """Add, remove and fill the figure's own traces, which are known by their `meta`."""
+        """Add, remove and fill the figure's own traces.
+
+        `wanted` maps each trace's `meta`, which identifies it, to its axes' suffix and the trace.
+        """
         figure = self.figure
         kept = [
             existing
@@ -277,13 +291,14 @@ class PanelFigure:
                 axes = {"xaxis": f"x{number}", "yaxis": f"y{number}"}
                 figure.add_trace({**trace.style, **axes, "name": trace.name, "meta": mark})
                 self._latest[mark] = {}
-            if changes := self._changes(mark, trace.data):
+            changes = self._record_changes(mark, trace.data)
+            if changes:
                 figure.plotly_restyle(
                     {path: [value] for path, value in changes.items()}, places[mark]
                 )
 
-    def _changes(self, owner: str, props: Props) -> Props:
-        """The properties that changed, since plotly is slow to set even an unchanged one."""
+    def _record_changes(self, owner: str, props: Props) -> Props:
+        """Remember `props`, and return the changed ones: plotly is slow to set any property."""
         before = self._latest.get(owner, {})
         self._latest[owner] = props
         return {
@@ -352,6 +367,6 @@ def cell_table(view: ClusterView, cells: Sequence[Struct], types: dict[str, str]
 
 
 def pale(colour: str, opacity: float) -> str:
-    """A colour such as "#56b4e9", through which the page shows."""
+    """A translucent version of a colour such as "#56b4e9"."""
     red, green, blue = bytes.fromhex(colour[1:])
     return f"rgba({red}, {green}, {blue}, {opacity:g})"

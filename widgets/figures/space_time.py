@@ -1,6 +1,4 @@
-"""The space-time diagram of a window of a run: a line for each server, and the messages between
-them (Lamport 1978).
-"""
+"""A space-time diagram (Lamport 1978): a line for each server, and the messages between them."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from math import isinf
@@ -12,8 +10,7 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.scalars import as_float as number_of
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import as_float, as_int
 from widgets.figures.canvas import (
     BLUE,
     FAINT,
@@ -83,9 +80,11 @@ def window_of(run: Run, from_ms: float, to_ms: float) -> Span:
     """
     require_run(run)
     for at_ms in (from_ms, to_ms):
-        run.trace.position_at(at_ms)
-    begin_ms, end_ms = (number_of(at_ms) or 0.0 for at_ms in (from_ms, to_ms))
-    end_ms = run.now_ms if isinf(end_ms) else end_ms
+        run.trace.position_at(at_ms)  # raises an error for an invalid time
+    begin_ms = as_float(from_ms) or 0.0
+    end_ms = as_float(to_ms) or 0.0
+    if isinf(end_ms):
+        end_ms = run.now_ms
     if end_ms <= begin_ms:
         raise ConfigError(f"a window from {begin_ms:g} to {end_ms:g} ms is empty; give a later end")
     return begin_ms, end_ms
@@ -112,28 +111,13 @@ def traces(scene: Scene, chosen: MessageFlight | None) -> Iterator[go.Scatter]:
         for name, begin_ms in cone.future_since.items():
             yield lane(begin_ms, scene.to_ms, row[name], ORANGE)
         related = cone.past | cone.future | {chosen.id}
-        for name, colour, width, flights in (
-            (
-                "concurrent",
-                FAINT,
-                1,
-                [flight for flight in scene.flights if flight.id not in related],
-            ),
-            (
-                "causal past",
-                BLUE,
-                1.5,
-                [flight for flight in scene.flights if flight.id in cone.past],
-            ),
-            (
-                "causal future",
-                ORANGE,
-                1.5,
-                [flight for flight in scene.flights if flight.id in cone.future],
-            ),
-            ("selected", PINK, 4, [chosen]),
-        ):
-            yield arrows(flights, row, width).update(name=name, line_color=colour)
+        concurrent = [flight for flight in scene.flights if flight.id not in related]
+        past = [flight for flight in scene.flights if flight.id in cone.past]
+        future = [flight for flight in scene.flights if flight.id in cone.future]
+        yield arrows(concurrent, row, 1).update(name="concurrent", line_color=FAINT)
+        yield arrows(past, row, 1.5).update(name="causal past", line_color=BLUE)
+        yield arrows(future, row, 1.5).update(name="causal future", line_color=ORANGE)
+        yield arrows([chosen], row, 4).update(name="selected", line_color=PINK)
     else:
         yield arrows(scene.flights, row, 1).update(name="message", line_color=GREY)
     lost = [flight for flight in scene.flights if flight.why_lost]
@@ -171,8 +155,9 @@ def lane(begin_ms: float, end_ms: float, row: int, colour: str) -> go.Scatter:
 def arrows(
     flights: Sequence[MessageFlight], row: Mapping[Address, int], width: float
 ) -> go.Scatter:
-    """The messages as one trace. Each has a hover text at both ends and in the middle, and NaN
-    after it. Only one that arrived has an arrowhead.
+    """The messages as one trace. Only those that arrived have an arrowhead.
+
+    Each has a point with a hover text at both ends and in the middle. A NaN then breaks the line.
     """
     points = [(flight, share) for flight in flights for share in (0, 0.5, 1, np.nan)]
     heads = [8 + 2 * width if flight.arrived and share == 1 else 0 for flight, share in points]
@@ -196,21 +181,15 @@ def arrows(
 
 
 def height(flight: MessageFlight, share: float, row: Mapping[Address, int]) -> float:
-    """The height of a message after this share of its flight; one that was lost ends between the
-    lanes.
-    """
+    """A message's y value after this share of its flight. A lost one ends between the lanes."""
     return row[flight.source] + share * flight.way * (row[flight.target] - row[flight.source])
 
 
 def hover_text(flight: MessageFlight) -> str:
-    how = (
-        f"lost: {flight.why_lost}"
-        if flight.why_lost
-        else ""
-        if flight.arrived
-        else "still in flight"
-    )
-    flown = f"{flight.sent_ms:,.1f} to {flight.end_ms:,.1f} ms"
-    return "<br>".join(
-        plain(text) for text in (flight.text, flown, how, f"message {flight.id}") if text
-    )
+    lines = [flight.text, f"{flight.sent_ms:,.1f} to {flight.end_ms:,.1f} ms"]
+    if flight.why_lost:
+        lines.append(f"lost: {flight.why_lost}")
+    elif not flight.arrived:
+        lines.append("still in flight")
+    lines.append(f"message {flight.id}")
+    return "<br>".join(map(plain, lines))

@@ -50,10 +50,9 @@ def throughput(run: Run) -> Figure:
     unknown = ended["outcome"] == "unknown"
     answered = np.histogram(ended["returned_at_ms"][~unknown], edges)[0] / seconds
     given_up = np.histogram(ended["returned_at_ms"][unknown], edges)[0] / seconds
-    traces = [
-        steps("answered", edges, answered, BLUE, "tozeroy"),
-        *([steps("given up", edges, answered + given_up, RED, "tonexty")] if unknown.any() else []),
-    ]
+    traces = [steps("answered", edges, answered, BLUE, "tozeroy")]
+    if unknown.any():
+        traces.append(steps("given up", edges, answered + given_up, RED, "tonexty"))
     mean = (~unknown).sum() / (run.now_ms / 1_000)
     bands = outage_bands(recording.outages, run.now_ms)
     top = max(float((answered + given_up).max()), 1.0)

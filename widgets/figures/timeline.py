@@ -41,9 +41,7 @@ MARKERS = {
 PANEL_PX = 120
 GAP_PX = 16
 STRETCH = 1.9
-"""How much taller the figure is than the lab's timeline: plotly writes no text into a bar of 13
-pixels.
-"""
+"""How much taller the bars are than the lab's, whose 13 pixels are too few for plotly's text."""
 
 NARROW = 0.2
 """A bar shorter than this share of the run gets its shortest label."""
@@ -68,10 +66,9 @@ def timeline(run: Run) -> Figure:
     # a panel replaces the lab's lane of the clients, which is too low for a busy run
     lanes_end = drawing.height - CLIENTS
     names, middles = zip(*(lane for lane in drawing.lanes if lane[1] < lanes_end), strict=True)
-    panels = [
-        commit_title(series.known).lower(),
-        *["client's wait, ms"] * bool(operations),
-    ]
+    panels = [commit_title(series.known).lower()]
+    if operations:
+        panels.append("client's wait, ms")
     height = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)
     bars = [
         replace(bar, height=height / STRETCH) if bar.look == "fault" else bar
@@ -91,7 +88,8 @@ def timeline(run: Run) -> Figure:
         showlegend=True,
         legend=LEGEND,
         xaxis={**TIME_AXIS, "nticks": 6, "range": [0, end_ms]},
-        # pixels of the lab's timeline; it lies behind the panels too, and so do the faults
+        # The unit is a pixel of the lab's timeline. This axis spans the panels too, so that the
+        # bands of faults continue behind them.
         yaxis={
             "range": [height / STRETCH, 0],
             "fixedrange": True,
@@ -209,9 +207,8 @@ def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.S
     """A line for each command, which rises while its client waits, and its outcome at the top."""
     outcomes: dict[str, list[OperationSpan]] = {}
     for operation in operations:
-        outcomes.setdefault(
-            "waiting" if operation.end_ms == inf else OUTCOMES[operation.ok], []
-        ).append(operation)
+        outcome = "waiting" if operation.end_ms == inf else OUTCOMES[operation.ok]
+        outcomes.setdefault(outcome, []).append(operation)
     for name, shown in outcomes.items():
         begins = np.array([operation.begin_ms for operation in shown])
         ends = np.minimum([operation.end_ms for operation in shown], end_ms)

@@ -124,8 +124,10 @@ interface LivePlotState {
 
 /** A step (play/story_steps.py).
 
-from_ms, speed: how the run plays to it. entry: 0 for none. link: where the whole lab opens at
-this step; "" for in place. */
+Attributes:
+    from_ms, speed: From when, and how fast, the run plays to reach this step.
+    entry: The index of the log entry that the step is about, or 0.
+    link: Where the whole lab opens at this step; "" for in place. */
 interface StepState {
   at_ms: number;
   from_ms: number;
@@ -138,9 +140,11 @@ interface StepState {
   link: string;
 }
 
-/** A story at one of its steps. mode: "" once an introduction has ended.
+/** A story at one of its steps.
 
-arrived: whether the step's moment is shown. */
+Attributes:
+    mode: "" once an introduction has ended.
+    arrived: Whether the step's moment is shown. */
 interface CaptionState {
   title: string;
   steps: StepState[];
@@ -149,7 +153,10 @@ interface CaptionState {
   arrived: boolean;
 }
 
-/** A property and its verdict. at_ms: when it will be violated, if its state is "ahead". */
+/** A property and its verdict.
+
+Attributes:
+    at_ms: When it will be violated, if its state is "ahead". */
 interface InvariantState {
   name: string;
   about: string;
@@ -215,7 +222,10 @@ interface ExampleState {
   about: string;
 }
 
-/** A client's request. details: its command and answer, with more of long values. */
+/** A client's request.
+
+Attributes:
+    details: Its command and answer, in which long values are shortened less. */
 interface RequestState {
   client: string;
   status: "waiting" | "ok" | "not-ok";
@@ -225,9 +235,11 @@ interface RequestState {
 
 /** The faults and commands on offer, and the latest requests.
 
-leader: the running leader of the latest term, which gets a command "to leader".
-free_clients: those of `clients` that are not waiting; there is at least one.
-mistake: why the latest invalid text is not a command. mistake_count: how many there have been. */
+Attributes:
+    leader: The running leader of the latest term, which gets a command "to leader".
+    free_clients: Those of `clients` that are not waiting; there is at least one.
+    mistake: Why the latest invalid text is not a command.
+    mistake_count: How many invalid texts have been submitted. */
 interface CommandBarState {
   available_commands: string[] | null;
   servers: TargetState[];
@@ -246,14 +258,19 @@ interface CommandBarState {
 /** A server's commit index, as steps: (from this moment on, the index or None while it is down).
 
 After a restart, it is None until the server learns a commit index.
-restarts: the steps with which the line then continues. */
+
+Attributes:
+    restarts: The steps with which the line then continues. */
 interface CommitLineState {
   server: string;
   commits: ([number, number | null])[];
   restarts: [number, number][];
 }
 
-/** A CommitBar. end_ms: None while it lasts. */
+/** A CommitBar.
+
+Attributes:
+    end_ms: None while it lasts. */
 interface CommitBarState {
   begin_ms: number;
   end_ms: number | null;
@@ -263,7 +280,8 @@ interface CommitBarState {
 
 /** The lines and the lanes of bars for a part of the run.
 
-span_ms: the longest time that the plot shows. */
+Attributes:
+    span_ms: The longest time that the plot shows. */
 interface CommitLinesState {
   span_ms: number;
   lines: CommitLineState[];
@@ -273,7 +291,8 @@ interface CommitLinesState {
 
 /** The moment shown, the run's end, and the running servers' commit indexes at that moment.
 
-drawing: changes with the lines. */
+Attributes:
+    drawing: A number that changes whenever new lines are sent. */
 interface CommitPlotState {
   at_ms: number;
   end_ms: number;
@@ -281,7 +300,10 @@ interface CommitPlotState {
   drawing: number;
 }
 
-/** A tab of the drawer. note: a count beside its title. */
+/** A tab of the drawer.
+
+Attributes:
+    note: A count beside its title. */
 interface TabState {
   title: string;
   note: string;
@@ -293,7 +315,11 @@ interface DrawerState {
   tabs: TabState[];
 }
 
-/** An event in the feed. position: in the trace. refused: whether it can be explained. */
+/** An event in the feed.
+
+Attributes:
+    position: The event's position in the trace.
+    refused: Whether it is a refusal or a lost message, for which the user can ask "Why?". */
 interface EventLine {
   position: number;
   at_ms: number;
@@ -336,7 +362,11 @@ interface ForkTreeState {
   first_difference: DifferenceState | null;
 }
 
-/** What the dials show. loss: a share. text: whether the timing requirement is met (§5.6). */
+/** What the dials show.
+
+Attributes:
+    loss: The share of messages that are lost, from 0 to 1.
+    text: Whether the timing requirement is met (§5.6). */
 interface TimingState {
   delay_ms: number[];
   loss: number;
@@ -349,7 +379,10 @@ interface TimingState {
 
 /** The links between servers.
 
-links: the faulty directions. leader: the latest leader. timing: the cluster's settings. */
+Attributes:
+    leader: The latest leader.
+    links: The faulty directions.
+    timing: The cluster's settings. */
 interface LinksState {
   servers: string[];
   leader: string | null;
@@ -366,13 +399,14 @@ interface SnapshotState {
 
 /** One server's log, up to index `last`.
 
-cells: for each ranked index, a position in the list of entries, or None.
-terms: the first index, last index and term of each colour in its folds.
-fates: the ranked indexes whose entries have a marked fate, each with that fate.
-overwritten_from: the index from which its entries will be overwritten.
-commit: its commit index; of a crashed server, the one that it had.
-match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
-in a word and in sentences. */
+Attributes:
+    commit: Its commit index; of a crashed server, the one that it had.
+    cells: For each ranked index, a position in the list of entries, or None.
+    terms: The first index, last index and term of each colour in its folds.
+    fates: The ranked indexes whose entries have a marked fate, each with that fate.
+    overwritten_from: The index from which its entries will be overwritten.
+    match, next: The latest leader's matchIndex and nextIndex for it.
+    sending, sent: How the leader replicates to it, in a word and in sentences. */
 interface LogRowState {
   id: string;
   alive: boolean;
@@ -396,7 +430,8 @@ interface LogRowState {
 
 /** How many of the voters have the entry with this index and term.
 
-contested: whether others have another entry there. */
+Attributes:
+    contested: Whether others have another entry there. */
 interface CopiesState {
   index: number;
   term: number;
@@ -407,12 +442,15 @@ interface CopiesState {
 
 /** All logs at the indexes `ranked`, of which the first is the most important.
 
-begin, end: the first and last index of any. is_scrolled: whether a fold is open.
-leader: the latest one, or "". fate, fate_text: the fate that matters most, and a sentence
-about it; both "" if there is none.
-copies: for each ranked index that is not known to be committed.
-is_opaque: whether the servers run an opaque node. Then the rows show what they have applied,
-or with has_saved_logs, the logs that they have saved. */
+Attributes:
+    begin, end: The first and the last index over all logs.
+    is_scrolled: Whether a fold is open.
+    leader: The latest leader, or "".
+    fate, fate_text: The fate that matters most, and a sentence about it; both "" if there is
+        none.
+    is_opaque: Whether the servers run an opaque node. Then the rows show what they have
+        applied, or with has_saved_logs, the logs that they have saved.
+    copies: The number of replicas of each ranked index that is not known to be committed. */
 interface LogState {
   begin: number;
   end: number;
@@ -433,9 +471,10 @@ interface LogState {
 
 /** A message that has not arrived yet.
 
-text: its kind and fields. deliver_ms: None while it is held.
-
-folded: why it is listed only on request, or "". */
+Attributes:
+    text: Its kind and fields.
+    deliver_ms: None while it is held.
+    folded: Why it is listed only on request, or "". */
 interface MessageState {
   id: number;
   source: string;
@@ -448,7 +487,9 @@ interface MessageState {
 
 /** The messages on their way: held ones first, then by arrival, and the folded ones last.
 
-more: how many are not listed. delay_ms: that of the slowest link. */
+Attributes:
+    more: How many are not listed.
+    delay_ms: The minimum delay of the slowest link. */
 interface MessagesState {
   now_ms: number;
   playing: boolean;
@@ -461,8 +502,10 @@ interface MessagesState {
 
 /** What has just happened, and what that is about.
 
-text: "" leaves the line to the status.
-message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none. */
+Attributes:
+    text: The sentence. If it is "", the status is shown instead.
+    message: The id of the message that it is about, or 0.
+    entry: An index in the log of `servers[0]`, 0 for none. */
 interface NarrationState {
   text: string;
   servers: string[];
@@ -486,10 +529,13 @@ interface RecipeState {
   watch: string;
 }
 
-/** The moment shown, and the run around it. frame: its number.
+/** The moment shown, and the run around it.
 
-seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
-began with, or "". workload_rate, nemesis_every_ms: 0 while none is running. */
+Attributes:
+    frame: The frame's number.
+    workload_rate, nemesis_every_ms: 0 while none is running.
+    seed: In decimal digits, or "" if it is not shown.
+    recipe: The name of the recipe that the run began with, or "". */
 interface PlaybackState {
   frame: number;
   now_ms: number;
@@ -507,7 +553,9 @@ interface PlaybackState {
 
 /** A whole run.
 
-terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text). */
+Attributes:
+    terms: (begin_ms, term, leader, led from, led until).
+    marks: (at_ms, kind, text). */
 interface OverviewState {
   terms: ([number, number, string, number | null, number | null])[];
   marks: ([number, "fault" | "violation", string])[];
@@ -538,13 +586,16 @@ interface DiskFaultsState {
 
 /** A server of the ring.
 
-node: the name of its Raft; "" for the built-in one.
-lacks_majority: it leads and can't commit. followed: how the leader sends to it.
-
-tally: how many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it
-asks for none.
-timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that
-the shortest rest is the shortest arc. */
+Attributes:
+    node: The name of its Raft; "" for the built-in one.
+    timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so
+        that the server with the least time left has the shortest arc.
+    asking: Whether it is collecting pre-votes.
+    tally: How many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it asks
+        for none.
+    lacks_majority: Whether it leads but can't commit.
+    followed: The leader's replication progress for it.
+    uncompacted: Whether its log has applied entries. */
 interface ServerState {
   id: string;
   node: string;
@@ -578,7 +629,8 @@ interface QuorumMember {
 
 /** A group of a joint configuration, which needs a majority of its own.
 
-tally: its text, in short. */
+Attributes:
+    tally: A short form of `text`. */
 interface QuorumState {
   name: "old" | "new";
   servers: QuorumMember[];
@@ -587,9 +639,11 @@ interface QuorumState {
   text: string;
 }
 
-/** groups: those of a joint configuration; empty otherwise.
+/** The cluster's membership.
 
-changing: whether a change of membership is in progress. */
+Attributes:
+    groups: The quorums of a joint configuration; empty otherwise.
+    changing: Whether a change of membership is in progress. */
 interface MembershipState {
   groups: QuorumState[];
   changing: boolean;
@@ -597,7 +651,9 @@ interface MembershipState {
 
 /** One direction of a link.
 
-loss, duplication, reordering: shares. delay_ms: [shortest, longest]. */
+Attributes:
+    loss, duplication, reordering: The share of messages affected, from 0 to 1.
+    delay_ms: [shortest, longest]. */
 interface LinkState {
   source: string;
   target: string;
@@ -611,7 +667,10 @@ interface LinkState {
 
 /** A message in flight.
 
-ok: whether a reply is positive. hollow: a heartbeat. held_ms: since when it is held. */
+Attributes:
+    ok: Whether a reply is positive.
+    hollow: Whether it is a heartbeat, which is drawn hollow.
+    held_ms: Since when it is held. */
 interface FlightState {
   id: number;
   source: string;
@@ -645,7 +704,10 @@ interface DropState {
   reason: string;
 }
 
-/** A client beside the ring. server: the one that has received the request that it waits for. */
+/** A client beside the ring.
+
+Attributes:
+    server: The server that has received its pending request, if any. */
 interface ClientState {
   id: string;
   status: "idle" | "waiting" | "done";
@@ -656,8 +718,9 @@ interface ClientState {
 
 /** Servers, clients and links, without messages.
 
-sides: the servers that links connect; one side unless there is a partition.
-chances: the servers that are marked, each with whether it can win the next election. */
+Attributes:
+    sides: The servers that links connect; one side unless there is a partition.
+    chances: The servers that are marked, each with whether it can win the next election. */
 interface ClusterState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -677,7 +740,9 @@ interface ClusterState {
 
 /** The whole ring.
 
-discontinuity: changes when time jumps. speed: simulated milliseconds per real millisecond. */
+Attributes:
+    discontinuity: Changes when time jumps.
+    speed: Simulated milliseconds per real millisecond. */
 interface RingState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -704,7 +769,11 @@ interface RingState {
   available_commands?: string[] | null;
 }
 
-/** A rule in the editor. source: Raft's own code. text: the editor's initial content. */
+/** A rule in the editor.
+
+Attributes:
+    source: Raft's own code.
+    text: The editor's initial content. */
 interface RuleText {
   name: string;
   source: string;
@@ -719,9 +788,11 @@ interface Suggestion {
   text: string;
 }
 
-/** The outcome of the latest command. line: that of an error in the text, or 0.
+/** The outcome of the latest command.
 
-hunt_step: 0 without a hunt. The browser answers each other value with ContinueHunt. */
+Attributes:
+    line: The number of the line that has an error, or 0.
+    hunt_step: 0 without a hunt. The browser answers each other value with ContinueHunt. */
 interface RuleEditorState {
   status: string;
   error: string;
@@ -738,7 +809,10 @@ interface RunTitleState {
   selected: boolean;
 }
 
-/** A client's session. differing: the servers whose copy differs from the leader's. */
+/** A client's session.
+
+Attributes:
+    differing: The servers whose copy differs from the leader's. */
 interface SessionState {
   client: string;
   number: number;
@@ -754,7 +828,10 @@ interface LeaseState {
   share: number;
 }
 
-/** Sessions, reads and the lease. more: how many sessions are not shown. */
+/** Sessions, reads and the lease.
+
+Attributes:
+    more: How many sessions are not shown. */
 interface SessionsState {
   sessions: SessionState[];
   more: number;
@@ -764,9 +841,10 @@ interface SessionsState {
 
 /** A message as a line from sent_ms to end_ms.
 
-sent_at, ended_at: positions in the trace, None if unknown or in the future.
-
-way: the share of the distance that it covers until end_ms. lost: why it never arrives, or "". */
+Attributes:
+    sent_at, ended_at: Positions in the trace, None if unknown or in the future.
+    way: The share of the distance that it covers until end_ms.
+    lost: Why it never arrives, or "". */
 interface SentMessageState {
   id: number;
   source: string;
@@ -780,7 +858,10 @@ interface SentMessageState {
   text: string;
 }
 
-/** Events of one server at one time. position: that of the first one in the trace. */
+/** Events of one server at one time.
+
+Attributes:
+    position: The first event's position in the trace. */
 interface EventPointState {
   position: number;
   at_ms: number;
@@ -788,7 +869,10 @@ interface EventPointState {
   text: string;
 }
 
-/** A window of the run around the moment shown. lanes: servers, then clients. */
+/** A window of the run around the moment shown.
+
+Attributes:
+    lanes: Servers, then clients. */
 interface SpaceTimeState {
   now_ms: number;
   end_ms: number;
@@ -807,7 +891,9 @@ interface ForkProgressState {
 
 /** Notices, and the cluster's state in words.
 
-past: whether an earlier moment is shown. unclear: whether one may ask why. */
+Attributes:
+    past: Whether an earlier moment is shown.
+    unclear: Whether the line offers "Why?". */
 interface StatusState {
   notice: string;
   confirmation: string;
@@ -819,7 +905,10 @@ interface StatusState {
   unclear: boolean;
 }
 
-/** The heading of a server's row. standing: such as "4 behind", or "". */
+/** The heading of a server's row.
+
+Attributes:
+    standing: How up to date its store is, such as "4 behind", or "". */
 interface StoreHeading {
   id: string;
   applied: number;
@@ -829,8 +918,10 @@ interface StoreHeading {
 
 /** A key's column.
 
-values: each as a label and in full (None: absent). The first is that of the reference server.
-cells: for each server, a position in `values`. */
+Attributes:
+    cells: For each server, a position in `values`.
+    values: Each as a label and in full (None: absent). The first is that of the reference
+        server. */
 interface KeyState {
   key: string;
   cells: number[];
@@ -839,10 +930,12 @@ interface KeyState {
 
 /** The most important keys, after the first `skip`.
 
-ranked: positions in `keys`, the most important first.
-total, differing: how many keys contain the filter, and how many of those differ.
-trouble: a remark on diverged or stale stores, or "". filter: absent in an exported page.
-discontinuity: counts the jumps in time and from run to run. */
+Attributes:
+    ranked: Positions in `keys`, the most important first.
+    total, differing: How many keys contain the filter, and how many of those differ.
+    trouble: A remark on diverged or stale stores, or "".
+    filter: The text that the user searches the keys for. An exported page has none.
+    discontinuity: Counts the jumps in time and from run to run. */
 interface StoresState {
   servers: StoreHeading[];
   keys: KeyState[];
@@ -857,7 +950,9 @@ interface StoresState {
 
 /** The moment shown, the run's end, and the length of time to show.
 
-drawing: changes with each new drawing. has_figure: whether a plotly figure can be opened. */
+Attributes:
+    drawing: Changes with each new drawing.
+    has_figure: Whether a plotly figure can be opened. */
 interface TimelineState {
   at_ms: number;
   end_ms: number;

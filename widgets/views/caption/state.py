@@ -6,8 +6,10 @@ from typing import Literal, TypedDict
 class StepState(TypedDict):
     """A step (play/story_steps.py).
 
-    from_ms, speed: how the run plays to it. entry: 0 for none. link: where the whole lab opens at
-    this step; "" for in place.
+    Attributes:
+        from_ms, speed: From when, and how fast, the run plays to reach this step.
+        entry: The index of the log entry that the step is about, or 0.
+        link: Where the whole lab opens at this step; "" for in place.
     """
 
     at_ms: float
@@ -22,9 +24,11 @@ class StepState(TypedDict):
 
 
 class CaptionState(TypedDict):
-    """A story at one of its steps. mode: "" once an introduction has ended.
+    """A story at one of its steps.
 
-    arrived: whether the step's moment is shown.
+    Attributes:
+        mode: "" once an introduction has ended.
+        arrived: Whether the step's moment is shown.
     """
 
     title: str

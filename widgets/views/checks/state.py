@@ -14,7 +14,11 @@ VerdictName: TypeAlias = Literal["holds", "broken", "idle", "skipped", "ahead", 
 
 
 class InvariantState(TypedDict):
-    """A property and its verdict. at_ms: when it will be violated, if its state is "ahead"."""
+    """A property and its verdict.
+
+    Attributes:
+        at_ms: When it will be violated, if its state is "ahead".
+    """
 
     name: str
     about: str

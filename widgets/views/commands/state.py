@@ -27,7 +27,11 @@ class ExampleState(TypedDict):
 
 
 class RequestState(TypedDict):
-    """A client's request. details: its command and answer, with more of long values."""
+    """A client's request.
+
+    Attributes:
+        details: Its command and answer, in which long values are shortened less.
+    """
 
     client: ClientId
     status: Literal["waiting", "ok", "not-ok"]
@@ -38,9 +42,11 @@ class RequestState(TypedDict):
 class CommandBarState(TypedDict):
     """The faults and commands on offer, and the latest requests.
 
-    leader: the running leader of the latest term, which gets a command "to leader".
-    free_clients: those of `clients` that are not waiting; there is at least one.
-    mistake: why the latest invalid text is not a command. mistake_count: how many there have been.
+    Attributes:
+        leader: The running leader of the latest term, which gets a command "to leader".
+        free_clients: Those of `clients` that are not waiting; there is at least one.
+        mistake: Why the latest invalid text is not a command.
+        mistake_count: How many invalid texts have been submitted.
     """
 
     available_commands: list[str] | None

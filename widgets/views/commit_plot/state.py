@@ -9,7 +9,9 @@ class CommitLineState(TypedDict):
     """A server's commit index, as steps: (from this moment on, the index or None while it is down).
 
     After a restart, it is None until the server learns a commit index.
-    restarts: the steps with which the line then continues.
+
+    Attributes:
+        restarts: The steps with which the line then continues.
     """
 
     server: ServerId
@@ -18,7 +20,11 @@ class CommitLineState(TypedDict):
 
 
 class CommitBarState(TypedDict):
-    """A CommitBar. end_ms: None while it lasts."""
+    """A CommitBar.
+
+    Attributes:
+        end_ms: None while it lasts.
+    """
 
     begin_ms: float
     end_ms: float | None
@@ -29,7 +35,8 @@ class CommitBarState(TypedDict):
 class CommitLinesState(TypedDict):
     """The lines and the lanes of bars for a part of the run.
 
-    span_ms: the longest time that the plot shows.
+    Attributes:
+        span_ms: The longest time that the plot shows.
     """
 
     span_ms: float
@@ -41,7 +48,8 @@ class CommitLinesState(TypedDict):
 class CommitPlotState(TypedDict):
     """The moment shown, the run's end, and the running servers' commit indexes at that moment.
 
-    drawing: changes with the lines.
+    Attributes:
+        drawing: A number that changes whenever new lines are sent.
     """
 
     at_ms: float

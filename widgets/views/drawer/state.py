@@ -4,7 +4,11 @@ from typing import TypedDict
 
 
 class TabState(TypedDict):
-    """A tab of the drawer. note: a count beside its title."""
+    """A tab of the drawer.
+
+    Attributes:
+        note: A count beside its title.
+    """
 
     title: str
     note: str

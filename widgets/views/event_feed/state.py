@@ -6,7 +6,12 @@ from raftcore.vocabulary.basic_types import ServerId
 
 
 class EventLine(TypedDict):
-    """An event in the feed. position: in the trace. refused: whether it can be explained."""
+    """An event in the feed.
+
+    Attributes:
+        position: The event's position in the trace.
+        refused: Whether it is a refusal or a lost message, for which the user can ask "Why?".
+    """
 
     position: int
     at_ms: float

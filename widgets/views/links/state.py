@@ -7,7 +7,12 @@ from widgets.views.ring.state import LinkState
 
 
 class TimingState(TypedDict):
-    """What the dials show. loss: a share. text: whether the timing requirement is met (§5.6)."""
+    """What the dials show.
+
+    Attributes:
+        loss: The share of messages that are lost, from 0 to 1.
+        text: Whether the timing requirement is met (§5.6).
+    """
 
     delay_ms: list[float]
     loss: float
@@ -21,7 +26,10 @@ class TimingState(TypedDict):
 class LinksState(TypedDict):
     """The links between servers.
 
-    links: the faulty directions. leader: the latest leader. timing: the cluster's settings.
+    Attributes:
+        leader: The latest leader.
+        links: The faulty directions.
+        timing: The cluster's settings.
     """
 
     servers: list[ServerId]

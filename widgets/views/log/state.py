@@ -23,13 +23,14 @@ class SnapshotState(TypedDict):
 class LogRowState(TypedDict):
     """One server's log, up to index `last`.
 
-    cells: for each ranked index, a position in the list of entries, or None.
-    terms: the first index, last index and term of each colour in its folds.
-    fates: the ranked indexes whose entries have a marked fate, each with that fate.
-    overwritten_from: the index from which its entries will be overwritten.
-    commit: its commit index; of a crashed server, the one that it had.
-    match, next: the latest leader's matchIndex and nextIndex for it. sending, sent: how it sends,
-    in a word and in sentences.
+    Attributes:
+        commit: Its commit index; of a crashed server, the one that it had.
+        cells: For each ranked index, a position in the list of entries, or None.
+        terms: The first index, last index and term of each colour in its folds.
+        fates: The ranked indexes whose entries have a marked fate, each with that fate.
+        overwritten_from: The index from which its entries will be overwritten.
+        match, next: The latest leader's matchIndex and nextIndex for it.
+        sending, sent: How the leader replicates to it, in a word and in sentences.
     """
 
     id: ServerId
@@ -55,7 +56,8 @@ class LogRowState(TypedDict):
 class CopiesState(TypedDict):
     """How many of the voters have the entry with this index and term.
 
-    contested: whether others have another entry there.
+    Attributes:
+        contested: Whether others have another entry there.
     """
 
     index: Index
@@ -68,12 +70,15 @@ class CopiesState(TypedDict):
 class LogState(TypedDict):
     """All logs at the indexes `ranked`, of which the first is the most important.
 
-    begin, end: the first and last index of any. is_scrolled: whether a fold is open.
-    leader: the latest one, or "". fate, fate_text: the fate that matters most, and a sentence
-    about it; both "" if there is none.
-    copies: for each ranked index that is not known to be committed.
-    is_opaque: whether the servers run an opaque node. Then the rows show what they have applied,
-    or with has_saved_logs, the logs that they have saved.
+    Attributes:
+        begin, end: The first and the last index over all logs.
+        is_scrolled: Whether a fold is open.
+        leader: The latest leader, or "".
+        fate, fate_text: The fate that matters most, and a sentence about it; both "" if there is
+            none.
+        is_opaque: Whether the servers run an opaque node. Then the rows show what they have
+            applied, or with has_saved_logs, the logs that they have saved.
+        copies: The number of replicas of each ranked index that is not known to be committed.
     """
 
     begin: Index

@@ -8,9 +8,10 @@ from raftcore.vocabulary.basic_types import Address, ServerId, Term
 class MessageState(TypedDict):
     """A message that has not arrived yet.
 
-    text: its kind and fields. deliver_ms: None while it is held.
-
-    folded: why it is listed only on request, or "".
+    Attributes:
+        text: Its kind and fields.
+        deliver_ms: None while it is held.
+        folded: Why it is listed only on request, or "".
     """
 
     id: int
@@ -25,7 +26,9 @@ class MessageState(TypedDict):
 class MessagesState(TypedDict):
     """The messages on their way: held ones first, then by arrival, and the folded ones last.
 
-    more: how many are not listed. delay_ms: that of the slowest link.
+    Attributes:
+        more: How many are not listed.
+        delay_ms: The minimum delay of the slowest link.
     """
 
     now_ms: float

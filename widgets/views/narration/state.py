@@ -6,8 +6,10 @@ from typing import TypedDict
 class NarrationState(TypedDict):
     """What has just happened, and what that is about.
 
-    text: "" leaves the line to the status.
-    message: 0 for none. entry: an index in the log of `servers[0]`, 0 for none.
+    Attributes:
+        text: The sentence. If it is "", the status is shown instead.
+        message: The id of the message that it is about, or 0.
+        entry: An index in the log of `servers[0]`, 0 for none.
     """
 
     text: str

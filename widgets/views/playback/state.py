@@ -19,10 +19,13 @@ class RecipeState(TypedDict):
 
 
 class PlaybackState(TypedDict):
-    """The moment shown, and the run around it. frame: its number.
+    """The moment shown, and the run around it.
 
-    seed: in decimal digits, or "" if it is not shown. recipe: the name of the one that the run
-    began with, or "". workload_rate, nemesis_every_ms: 0 while none is running.
+    Attributes:
+        frame: The frame's number.
+        workload_rate, nemesis_every_ms: 0 while none is running.
+        seed: In decimal digits, or "" if it is not shown.
+        recipe: The name of the recipe that the run began with, or "".
     """
 
     frame: int
@@ -42,7 +45,9 @@ class PlaybackState(TypedDict):
 class OverviewState(TypedDict):
     """A whole run.
 
-    terms: (begin_ms, term, leader, led from, led until); marks: (at_ms, kind, text).
+    Attributes:
+        terms: (begin_ms, term, leader, led from, led until).
+        marks: (at_ms, kind, text).
     """
 
     terms: list[tuple[float, int, str, float | None, float | None]]

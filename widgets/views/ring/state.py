@@ -45,14 +45,16 @@ class DiskFaultsState(TypedDict):
 class ServerState(TypedDict):
     """A server of the ring.
 
-    node: the name of its Raft; "" for the built-in one.
-    lacks_majority: it leads and can't commit. followed: how the leader sends to it.
-
-    tally: how many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it
-    asks for none.
-    timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so that
-    the server with the least time left has the shortest arc.
-    asking: whether it is collecting pre-votes. uncompacted: whether its log has applied entries.
+    Attributes:
+        node: The name of its Raft; "" for the built-in one.
+        timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so
+            that the server with the least time left has the shortest arc.
+        asking: Whether it is collecting pre-votes.
+        tally: How many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it asks
+            for none.
+        lacks_majority: Whether it leads but can't commit.
+        followed: The leader's replication progress for it.
+        uncompacted: Whether its log has applied entries.
     """
 
     id: ServerId
@@ -89,7 +91,8 @@ class QuorumMember(TypedDict):
 class QuorumState(TypedDict):
     """A group of a joint configuration, which needs a majority of its own.
 
-    tally: its text, in short.
+    Attributes:
+        tally: A short form of `text`.
     """
 
     name: QuorumName
@@ -100,9 +103,11 @@ class QuorumState(TypedDict):
 
 
 class MembershipState(TypedDict):
-    """The cluster's membership. groups: the quorums of a joint configuration; empty otherwise.
+    """The cluster's membership.
 
-    changing: whether a change of membership is in progress.
+    Attributes:
+        groups: The quorums of a joint configuration; empty otherwise.
+        changing: Whether a change of membership is in progress.
     """
 
     groups: list[QuorumState]
@@ -112,7 +117,9 @@ class MembershipState(TypedDict):
 class LinkState(TypedDict):
     """One direction of a link.
 
-    loss, duplication, reordering: shares. delay_ms: [shortest, longest].
+    Attributes:
+        loss, duplication, reordering: The share of messages affected, from 0 to 1.
+        delay_ms: [shortest, longest].
     """
 
     source: ServerId
@@ -128,7 +135,10 @@ class LinkState(TypedDict):
 class FlightState(TypedDict):
     """A message in flight.
 
-    ok: whether a reply is positive. hollow: a heartbeat. held_ms: since when it is held.
+    Attributes:
+        ok: Whether a reply is positive.
+        hollow: Whether it is a heartbeat, which is drawn hollow.
+        held_ms: Since when it is held.
     """
 
     id: int
@@ -153,7 +163,11 @@ class DropState(FlightState):
 
 
 class ClientState(TypedDict):
-    """A client beside the ring. server: the one that has received the request that it waits for."""
+    """A client beside the ring.
+
+    Attributes:
+        server: The server that has received its pending request, if any.
+    """
 
     id: ClientId
     status: Literal["idle", "waiting", "done"]
@@ -165,8 +179,9 @@ class ClientState(TypedDict):
 class ClusterState(TypedDict):
     """Servers, clients and links, without messages.
 
-    sides: the servers that links connect; one side unless there is a partition.
-    chances: the servers that are marked, each with whether it can win the next election.
+    Attributes:
+        sides: The servers that links connect; one side unless there is a partition.
+        chances: The servers that are marked, each with whether it can win the next election.
     """
 
     healthy_delay_ms: list[float]
@@ -188,7 +203,9 @@ class ClusterState(TypedDict):
 class RingState(ClusterState):
     """The whole ring.
 
-    discontinuity: changes when time jumps. speed: simulated milliseconds per real millisecond.
+    Attributes:
+        discontinuity: Changes when time jumps.
+        speed: Simulated milliseconds per real millisecond.
     """
 
     now_ms: float

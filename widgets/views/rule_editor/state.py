@@ -4,7 +4,12 @@ from typing import TypedDict
 
 
 class RuleText(TypedDict):
-    """A rule in the editor. source: Raft's own code. text: the editor's initial content."""
+    """A rule in the editor.
+
+    Attributes:
+        source: Raft's own code.
+        text: The editor's initial content.
+    """
 
     name: str
     source: str
@@ -21,9 +26,11 @@ class Suggestion(TypedDict):
 
 
 class RuleEditorState(TypedDict):
-    """The outcome of the latest command. line: that of an error in the text, or 0.
+    """The outcome of the latest command.
 
-    hunt_step: 0 without a hunt. The browser answers each other value with ContinueHunt.
+    Attributes:
+        line: The number of the line that has an error, or 0.
+        hunt_step: 0 without a hunt. The browser answers each other value with ContinueHunt.
     """
 
     status: str

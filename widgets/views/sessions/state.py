@@ -6,7 +6,11 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId
 
 
 class SessionState(TypedDict):
-    """A client's session. differing: the servers whose copy differs from the leader's."""
+    """A client's session.
+
+    Attributes:
+        differing: The servers whose copy differs from the leader's.
+    """
 
     client: ClientId
     number: int
@@ -24,7 +28,11 @@ class LeaseState(TypedDict):
 
 
 class SessionsState(TypedDict):
-    """Sessions, reads and the lease. more: how many sessions are not shown."""
+    """Sessions, reads and the lease.
+
+    Attributes:
+        more: How many sessions are not shown.
+    """
 
     sessions: list[SessionState]
     more: int

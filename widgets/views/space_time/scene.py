@@ -32,10 +32,10 @@ MAX_EVENT_POINTS = 400
 class MessageFlight(Struct, frozen=True):
     """A message.
 
-    sent_at, ended_at: positions in the trace; ended_at is None while it is in flight. why_lost: ""
-    unless it was dropped.
-
-    way: the share of the distance that it covered, 1 unless it was dropped.
+    Attributes:
+        sent_at, ended_at: Positions in the trace; ended_at is None while it is in flight.
+        why_lost: "" unless it was dropped.
+        way: The share of the distance that it covered, 1 unless it was dropped.
     """
 
     id: int
@@ -63,7 +63,11 @@ class MessageEnd(NamedTuple):
 
 
 class EventPoint(Struct, frozen=True):
-    """An event that is not about a message. position: in the trace."""
+    """An event that is not about a message.
+
+    Attributes:
+        position: In the trace.
+    """
 
     position: int
     at_ms: float

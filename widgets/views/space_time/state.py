@@ -8,9 +8,10 @@ from raftcore.vocabulary.basic_types import Address
 class SentMessageState(TypedDict):
     """A message as a line from sent_ms to end_ms.
 
-    sent_at, ended_at: positions in the trace, None if unknown or in the future.
-
-    way: the share of the distance that it covers until end_ms. lost: why it never arrives, or "".
+    Attributes:
+        sent_at, ended_at: Positions in the trace, None if unknown or in the future.
+        way: The share of the distance that it covers until end_ms.
+        lost: Why it never arrives, or "".
     """
 
     id: int
@@ -26,7 +27,11 @@ class SentMessageState(TypedDict):
 
 
 class EventPointState(TypedDict):
-    """Events of one server at one time. position: that of the first one in the trace."""
+    """Events of one server at one time.
+
+    Attributes:
+        position: The first event's position in the trace.
+    """
 
     position: int
     at_ms: float
@@ -35,7 +40,11 @@ class EventPointState(TypedDict):
 
 
 class SpaceTimeState(TypedDict):
-    """A window of the run around the moment shown. lanes: servers, then clients."""
+    """A window of the run around the moment shown.
+
+    Attributes:
+        lanes: Servers, then clients.
+    """
 
     now_ms: float
     end_ms: float

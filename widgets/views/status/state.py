@@ -15,7 +15,9 @@ class ForkProgressState(TypedDict):
 class StatusState(TypedDict):
     """Notices, and the cluster's state in words.
 
-    past: whether an earlier moment is shown. unclear: whether one may ask why.
+    Attributes:
+        past: Whether an earlier moment is shown.
+        unclear: Whether the line offers "Why?".
     """
 
     notice: str

@@ -7,7 +7,11 @@ from widgets.models.stores import Condition
 
 
 class StoreHeading(TypedDict):
-    """The heading of a server's row. standing: such as "4 behind", or ""."""
+    """The heading of a server's row.
+
+    Attributes:
+        standing: How up to date its store is, such as "4 behind", or "".
+    """
 
     id: ServerId
     applied: Index
@@ -18,8 +22,10 @@ class StoreHeading(TypedDict):
 class KeyState(TypedDict):
     """A key's column.
 
-    values: each as a label and in full (None: absent). The first is that of the reference server.
-    cells: for each server, a position in `values`.
+    Attributes:
+        cells: For each server, a position in `values`.
+        values: Each as a label and in full (None: absent). The first is that of the reference
+            server.
     """
 
     key: str
@@ -30,10 +36,12 @@ class KeyState(TypedDict):
 class StoresState(TypedDict):
     """The most important keys, after the first `skip`.
 
-    ranked: positions in `keys`, the most important first.
-    total, differing: how many keys contain the filter, and how many of those differ.
-    trouble: a remark on diverged or stale stores, or "". filter: absent in an exported page.
-    discontinuity: counts the jumps in time and from run to run.
+    Attributes:
+        ranked: Positions in `keys`, the most important first.
+        total, differing: How many keys contain the filter, and how many of those differ.
+        trouble: A remark on diverged or stale stores, or "".
+        filter: The text that the user searches the keys for. An exported page has none.
+        discontinuity: Counts the jumps in time and from run to run.
     """
 
     servers: list[StoreHeading]

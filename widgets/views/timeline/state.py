@@ -6,7 +6,9 @@ from typing import TypedDict
 class TimelineState(TypedDict):
     """The moment shown, the run's end, and the length of time to show.
 
-    drawing: changes with each new drawing. has_figure: whether a plotly figure can be opened.
+    Attributes:
+        drawing: Changes with each new drawing.
+        has_figure: Whether a plotly figure can be opened.
     """
 
     at_ms: float

@@ -148,11 +148,10 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     leads = f"{leader.id} leads term {leader.current_term}"
     if leader.paused:
         blocked = why_no_quorum(view)
-        other = (
-            f"No other leader {_is_possible_text(view)}: {blocked}."
-            if blocked
-            else election_text(view)
-        )
+        if blocked:
+            other = f"No other leader {_is_possible_text(view)}: {blocked}."
+        else:
+            other = election_text(view)
         return f"{leads}, but is paused. {other}".rstrip()
     if leader.transfer:
         return f"{leads}, and is transferring its leadership to {leader.transfer.target}."
@@ -207,11 +206,10 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
         for name in leader.configuration.all_voters
         if name in view.followers_of(leader) and name not in (leader.id, *reached)
     ]
-    return (
-        f"{text} {join_with_and(unaware)} still follow{'s' * (len(unaware) == 1)} it."
-        if unaware and Facts.ELECTIONS in view.known
-        else text
-    )
+    if not unaware or Facts.ELECTIONS not in view.known:
+        return text
+    verb = "follows" if len(unaware) == 1 else "follow"
+    return f"{text} {join_with_and(unaware)} still {verb} it."
 
 
 def _absent_text(view: ClusterView, leader: ServerView, following: Iterable[ServerId]) -> str:

@@ -31,6 +31,13 @@ def role_changed(event: events.RoleChanged) -> str:
     return f"{event.server} is a follower in term {event.term}"
 
 
+def leads_or_not(event: events.RoleChanged) -> str:
+    """The role of a server that does not report whether it is a follower or a candidate."""
+    if event.role is Role.LEADER:
+        return role_changed(event)
+    return f"{event.server} is in term {event.term}, and does not lead"
+
+
 def entries_appended(event: events.EntriesAppended) -> str:
     last = event.first_index + len(event.entries) - 1
     where = f"entry {last}" if last == event.first_index else f"entries {event.first_index}–{last}"
@@ -295,11 +302,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
 """For each type of event: its kind and its text."""
 
 OUTCOME_TEXTS: dict[type, EventText] = {
-    events.RoleChanged: lambda e: (
-        role_changed(e)
-        if e.role is Role.LEADER
-        else f"{e.server} is in term {e.term}, and does not lead"
-    ),
+    events.RoleChanged: leads_or_not,
     events.EntriesAppended: lambda e: (
         f"{e.server} gives entry {e.first_index} to its store: {command_text(e.entries[0].command)}"
     ),

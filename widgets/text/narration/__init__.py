@@ -121,17 +121,18 @@ def _done_text(action: Action) -> str:
 
 
 def _narrate_moment(moment: Moment) -> Narration | None:
+    """The first sentence in SENTENCES that applies, for the latest event to which it applies."""
     kinds = set(map(type, moment.events))
     for kind, usual in SENTENCES:
-        if kind in kinds:
-            sentence_of = usual
-            if usual in opaque.REPLACEMENTS and Facts.FIGURE_2 not in moment.after.known:
-                sentence_of = opaque.REPLACEMENTS[usual]
-            for place in range(len(moment.events) - 1, -1, -1):
-                event = moment.events[place]
-                if (
-                    type(event) is kind
-                    and (narration := sentence_of(event, EventContext(moment, place))) is not None
-                ):
+        if kind not in kinds:
+            continue
+        sentence_of = usual
+        if usual in opaque.REPLACEMENTS and Facts.FIGURE_2 not in moment.after.known:
+            sentence_of = opaque.REPLACEMENTS[usual]
+        for place in reversed(range(len(moment.events))):
+            event = moment.events[place]
+            if type(event) is kind:
+                narration = sentence_of(event, EventContext(moment, place))
+                if narration is not None:
                     return narration
     return None

@@ -1,6 +1,4 @@
-"""The sentences that differ for an opaque node, which shows only its term, whether it leads, and
-what it applies.
-"""
+"""Sentences for an opaque node, which shows only its term, whether it leads and what it applies."""
 
 from collections.abc import Callable
 from typing import Any

@@ -33,16 +33,16 @@ class ForkTree(View):
                 "branches": [],
                 "first_difference": None,
             }
+        difference = None
+        if lab.compared_run:
+            is_selected_left = lab.selected_run < lab.compared_run
+            difference = difference_state(lab.first_difference, is_selected_left, frame.view.known)
         return {
             "now_ms": frame.view.at_ms,
             "selected": lab.selected_run,
             "compared": lab.compared_run,
             "branches": [branch_state(one) for one in tree_order(lab.branches, None)],
-            "first_difference": difference_state(
-                lab.first_difference, lab.selected_run < lab.compared_run, frame.view.known
-            )
-            if lab.compared_run
-            else None,
+            "first_difference": difference,
         }
 
     def static_svg(self, view: ClusterView) -> str:

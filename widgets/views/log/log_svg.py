@@ -55,12 +55,12 @@ def _x(characters: float) -> float:
 
 
 def _name(server: ServerView, y: float) -> Iterator[str]:
-    letter = (
-        "–"
-        if role_name(server.role, server.known) == "non-leader"
-        else server.role.value[0].upper()
-    )
-    role = letter if server.alive else "crashed"
+    if not server.alive:
+        role = "crashed"
+    elif role_name(server.role, server.known) == "non-leader":
+        role = "–"
+    else:
+        role = server.role.value[0].upper()
     yield text(4, y + 16, server.id, bold=True, anchor="start")
     yield text(4, y + 29, f"{role} · t{server.current_term}", size=11, fill=SOFT, anchor="start")
 

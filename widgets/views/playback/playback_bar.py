@@ -207,23 +207,16 @@ class PlaybackBar(View, PlayerTraits):
 def overview_state(
     trace: Trace, overview: Overview, faults: Iterable[NotableEvent], checked: CheckReport
 ) -> OverviewState:
-    return {
-        "terms": [
-            (span.begin_ms, span.term, span.leader, span.led_ms, span.until_ms)
-            for span in overview.terms
-        ],
-        "marks": [
-            *(
-                (
-                    fault.at_ms,
-                    "fault",
-                    event_text(cast("AnyEvent", trace[fault.position]), checked.known),
-                )
-                for fault in faults
-            ),
-            *(
-                (broken.violation.at_ms, "violation", f"{broken.violation.property} is violated")
-                for broken in checked.first_violations
-            ),
-        ],
-    }
+    """What the scrubber shows: the terms, and a mark for each fault and violation."""
+    terms = [
+        (span.begin_ms, span.term, span.leader, span.led_ms, span.until_ms)
+        for span in overview.terms
+    ]
+    state: OverviewState = {"terms": terms, "marks": []}
+    for fault in faults:
+        text = event_text(cast("AnyEvent", trace[fault.position]), checked.known)
+        state["marks"].append((fault.at_ms, "fault", text))
+    for report in checked.first_violations:
+        text = f"{report.violation.property} is violated"
+        state["marks"].append((report.violation.at_ms, "violation", text))
+    return state

@@ -113,9 +113,12 @@ interface PredictionState {
   notice: string;
 }
 
-/** figure: plotly's JSON, or an SVG where there is no plotly.
+/** The state of a live plot.
 
-moment: the time shown, in words. problem: what went wrong in the user's function, or "". */
+Attributes:
+    figure: Plotly's JSON, or an SVG where there is no plotly.
+    moment: The time shown, in words.
+    problem: What went wrong in the user's function, or "". */
 interface LivePlotState {
   figure: string;
   moment: string;

@@ -10,4 +10,5 @@ class Clock(Protocol):
     @property
     def now_ms(self) -> float: ...
 
-    def call_at(self, at_ms: float, act: Callable[[float], None], subject: float) -> None: ...
+    def call_at(self, at_ms: float, act: Callable[[float], None], subject: float) -> None:
+        """Schedule the call `act(subject)` for the time `at_ms`."""

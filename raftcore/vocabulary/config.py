@@ -15,21 +15,21 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.reprs import changed_fields, member_name
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
-    as_bool,
     as_float,
     as_int,
+    check_bool,
     check_probability,
     check_range,
 )
 
-_TIMES = {
+_MINIMUM_TIMES_MS = {
     "heartbeat_ms": 1.0,
     "sync_ms": 0.0,
     "session_timeout_ms": 1.0,
     "client_retry_ms": 1.0,
     "client_limit_ms": 1.0,
 }
-_COUNTS = {
+_MINIMUM_COUNTS = {
     "max_entries_per_message": 1,
     "max_bytes_per_message": 1,
     "max_messages_in_flight": 1,
@@ -128,34 +128,19 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     client_limit_ms: float = 10_000.0
 
     def __post_init__(self) -> None:
-        # As with Link, a number is kept as a float, however it was typed.
+        # Each setting is stored with its declared type, so that 5 and 5.0 give the same trace.
         for name, least in (("election_timeout_ms", 1.0), ("delay_ms", 0.0)):
             force_setattr(self, name, check_range(name, getattr(self, name), minimum=least))
         force_setattr(self, "delay_quantiles", _check_quantiles(self.delay_quantiles))
         for name in ("reply_delays_ms", "late_replies_ms"):
             force_setattr(self, name, _check_delays(name, getattr(self, name)))
         force_setattr(self, "loss", check_probability("loss", self.loss))
-        for name, least in _TIMES.items():
-            value = as_float(getattr(self, name))
-            if value is None or not least <= value <= LONGEST_MS:
-                right = (
-                    f"a finite number of milliseconds, at least {least:g} and at "
-                    f"most {LONGEST_MS:g}"
-                )
-                raise ConfigError(f"{name}={short_repr(getattr(self, name))} must be {right}")
-            force_setattr(self, name, value)
-        for name, least in _COUNTS.items():
-            count = as_int(getattr(self, name))
-            if count is None or not least <= count <= MAX_COUNT:
-                raise ConfigError(
-                    f"{name}={short_repr(getattr(self, name))} must be a whole number, "
-                    f"at least {least} and at most {MAX_COUNT:,}"
-                )
-            force_setattr(self, name, count)
+        for name, least in _MINIMUM_TIMES_MS.items():
+            force_setattr(self, name, _check_duration(name, getattr(self, name), least))
+        for name, least in _MINIMUM_COUNTS.items():
+            force_setattr(self, name, _check_whole_number(name, getattr(self, name), least))
         for name in _SWITCHES:
-            if (switch := as_bool(getattr(self, name))) is None:
-                raise ConfigError(f"{name}={short_repr(getattr(self, name))} must be True or False")
-            force_setattr(self, name, switch)
+            force_setattr(self, name, check_bool(name, getattr(self, name)))
         reads: object = self.reads
         if not isinstance(reads, ReadMode):
             modes = ", ".join(map(member_name, ReadMode))
@@ -194,6 +179,26 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         )
 
 
+def _check_duration(name: str, value: object, least_ms: float) -> float:
+    duration_ms = as_float(value)
+    if duration_ms is None or not least_ms <= duration_ms <= LONGEST_MS:
+        raise ConfigError(
+            f"{name}={short_repr(value)} must be a finite number of milliseconds, "
+            f"at least {least_ms:g} and at most {LONGEST_MS:g}"
+        )
+    return duration_ms
+
+
+def _check_whole_number(name: str, value: object, least: int) -> int:
+    number = as_int(value)
+    if number is None or not least <= number <= MAX_COUNT:
+        raise ConfigError(
+            f"{name}={short_repr(value)} must be a whole number, "
+            f"at least {least} and at most {MAX_COUNT:,}"
+        )
+    return number
+
+
 def _check_quantiles(values: object) -> tuple[float, ...]:
     shares = _as_quantiles(values)
     if shares is None or (shares and (shares[0], shares[-1]) != (0.0, 1.0)):
@@ -217,10 +222,12 @@ def _check_delays(name: str, values: object) -> tuple[float, ...]:
 
 def _as_quantiles(values: object) -> tuple[float, ...] | None:
     """The values as floats; None unless they are empty, or at least two non-decreasing numbers."""
-    given = tuple(map(as_float, values)) if isinstance(values, tuple | list) else (None,)
-    numbers = tuple(number for number in given if number is not None)
-    rising = all(one <= other for one, other in pairwise(numbers))
-    return numbers if len(numbers) == len(given) != 1 and rising else None
+    if not isinstance(values, tuple | list) or len(values) == 1:
+        return None
+    numbers = tuple(number for number in map(as_float, values) if number is not None)
+    all_are_numbers = len(numbers) == len(values)
+    is_sorted = all(earlier <= later for earlier, later in pairwise(numbers))
+    return numbers if all_are_numbers and is_sorted else None
 
 
 FIGURE_2 = Config(snapshot_every=0, client_sessions=False)

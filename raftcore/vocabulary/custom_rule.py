@@ -58,7 +58,7 @@ class CustomRule(Struct, frozen=True):
     @property
     def display_name(self) -> str:
         """The function's name, shortened and made printable, so that it is safe in a comment."""
-        return "".join(sign if sign.isprintable() else " " for sign in self.function[:LONGEST_NAME])
+        return "".join(char if char.isprintable() else " " for char in self.function[:LONGEST_NAME])
 
     @property
     def module(self) -> str:

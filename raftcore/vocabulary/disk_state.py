@@ -5,7 +5,7 @@ from msgspec.structs import force_setattr
 
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.scalars import LONGEST_MS, as_bool, as_float, as_int
+from raftcore.vocabulary.scalars import LONGEST_MS, as_float, as_int, check_bool
 
 
 class DiskState(Struct, frozen=True):
@@ -35,9 +35,7 @@ class DiskState(Struct, frozen=True):
             )
         force_setattr(self, "sync_ms", sync_ms)
         for name in ("sync_fails", "loses_writes", "reads_fail"):
-            if (switch := as_bool(getattr(self, name))) is None:
-                raise ConfigError(f"{name}={short_repr(getattr(self, name))} must be True or False")
-            force_setattr(self, name, switch)
+            force_setattr(self, name, check_bool(name, getattr(self, name)))
         if self.capacity_bytes is not None:
             capacity = as_int(self.capacity_bytes)
             if capacity is None or not 0 <= capacity < 1 << 62:

@@ -85,7 +85,7 @@ class IncompleteStepError(RaftLabError, RuntimeError):
 
 
 RUNAWAY = "Endless messages"
-"""The name of this problem in hunts."""
+"""What a hunt calls the finding that servers never stop sending messages."""
 
 NEVER_RETURNS = "does not return"
 """The end of the finding for a rule or a node that was stopped after its timeout."""

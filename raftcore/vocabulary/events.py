@@ -98,9 +98,7 @@ class PreVoteStarted(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class PreVoteWithdrawn(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server stops asking for pre-votes for `term`, since `candidate` is also asking, and they
-    might split the vote.
-    """
+    """The server stops asking for pre-votes, to avoid a split vote with `candidate` in `term`."""
 
     candidate: ServerId
     term: Term
@@ -114,9 +112,7 @@ class EntriesAppended(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class LogTruncated(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server removed all entries after `last_index`, which conflict with the
-    leader's (§5.3).
-    """
+    """The server removed all entries after `last_index`, because of a conflict (§5.3)."""
 
     last_index: Index
 
@@ -165,8 +161,9 @@ class QuorumHeard(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class ConfigurationChanged(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server uses a new configuration, which is at `index` of its log; 0: the one it was
-    started with.
+    """The server uses a new configuration.
+
+    index: its place in the log, or 0 for the one with which the server was started.
     """
 
     index: Index
@@ -183,8 +180,9 @@ class MembershipChangeEnded(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class TransferStarted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The leader `server` is transferring its leadership to `target`, and refuses commands until
-    `deadline_ms` at the latest (thesis 3.10).
+    """The leader `server` is transferring its leadership to `target` (thesis 3.10).
+
+    It refuses commands until `deadline_ms` at the latest.
     """
 
     target: ServerId
@@ -246,18 +244,14 @@ class SnapshotInstalled(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class SessionExpired(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server's state machine removed the session of an inactive client, by log time
-    (thesis 6.3).
-    """
+    """The server's state machine removed the session of an inactive client (thesis 6.3)."""
 
     client: ClientId
     session_id: Index
 
 
 class Synced(ServerEvent, frozen=True, gc=False, tag=True):
-    """Everything that the server wrote is on its disk: this term and vote, and the log up to
-    `last_index`.
-    """
+    """The server's writes are on its disk: this term and vote, and the log up to `last_index`."""
 
     current_term: Term
     voted_for: ServerId | None
@@ -267,8 +261,10 @@ class Synced(ServerEvent, frozen=True, gc=False, tag=True):
 class Applied(ServerEvent, frozen=True, gc=False, tag=True):
     """The server's state machine applied the entry at `index`.
 
-    changed_key: the key that changed, now with `new_value` (None: removed); None if nothing
-    changed. repeated: the session had seen the command before, so it was not carried out again.
+    Attributes:
+        changed_key: The key that was written or removed, or None if there is none.
+        new_value: That key's new value, or None if it was removed.
+        repeated: Whether the session had seen the command before, so it was not executed again.
     """
 
     index: Index
@@ -313,7 +309,9 @@ class Printed(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class LogSaved(ServerEvent, frozen=True, gc=False, tag=True):
-    """An opaque node whose saved log the lab can read has changed it, or read it at its start.
+    """An opaque node saved its log, or loaded it when it started.
+
+    This event exists only if the lab recognises the format of the saved bytes.
 
     base_index, base_term: the end of its snapshot. entries: all from `first_index` on.
     """
@@ -525,6 +523,7 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     Attributes:
         ok: Whether the command succeeded, or None if the outcome is unknown.
         value: The key's value after a read, an append or a compare-and-set, or None.
+        index: The command's log index, or for a read outside the log, the last applied index.
         attempts: How many times the client sent the command.
         latency_ms: The time since the client started the command, excluding time in its queue.
     """

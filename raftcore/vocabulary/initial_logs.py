@@ -13,13 +13,13 @@ from raftcore.vocabulary.scalars import as_int
 EXAMPLE = '{"S1": "1 1 4", "S2": "1 1"}'
 
 LONGEST_LOG = 10_000
-"""In entries.
+"""The maximum number of entries in an initial log.
 
-Each takes two bytes in a file, which may come from anybody, and hundreds in memory.
+An entry takes two bytes in an untrusted file but hundreds in memory, hence the limit.
 """
 
 LATEST_TERM = 1_000_000_000
-"""Far below the largest number in a recording, since elections add to it."""
+"""The highest initial term. It leaves room for elections below the limit of a recording."""
 
 FIGURE_7: Mapping[ServerId, str] = {
     "S1": "1 1 1 4 4 5 5 6 6 6",
@@ -58,8 +58,9 @@ def log_of(terms: str) -> tuple[Entry, ...]:
 
 
 def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, str], Term]:
-    """The logs with normalised values, and the term that all servers have reached; 0 means the
-    latest in the logs.
+    """The logs with normalised values, and the term that all servers have reached.
+
+    A `term` of 0 stands for the latest term in the logs.
 
     Raises ConfigError if Raft can't produce these logs: terms never decrease along a log, and one
     leader appends all entries of a term. This does not check whether each of these leaders could
@@ -85,7 +86,8 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
             "no server can be behind its log (§5.1)"
         )
     _check_leaders(terms)
-    return {name: " ".join(map(str, log)) for name, log in sorted(terms.items())}, reached or latest
+    texts = {name: " ".join(map(str, log)) for name, log in sorted(terms.items())}
+    return texts, reached or latest
 
 
 def _terms_of(name: object, log: object, size: int) -> list[Term]:
@@ -101,10 +103,7 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
             f"the log of {name} is too long: a run can start with at most {LONGEST_LOG:,} "
             "entries in each log"
         )
-    if not all(
-        word.isascii() and word.isdecimal() and len(word) <= 13 and 0 < int(word) <= LATEST_TERM
-        for word in words
-    ):
+    if not all(map(_is_term, words)):
         right = f'the terms of its entries, from 1 to {LATEST_TERM:,}, for example "1 1 4"'
         raise ConfigError(f"the log of {name}, {short_repr(log)}, must be {right}")
     terms = list(map(int, words))
@@ -115,6 +114,11 @@ def _terms_of(name: object, log: object, size: int) -> list[Term]:
                 "terms never decrease along a log (§5.3)"
             )
     return terms
+
+
+def _is_term(word: str) -> bool:
+    is_short_number = word.isascii() and word.isdecimal() and len(word) <= 13
+    return is_short_number and 0 < int(word) <= LATEST_TERM
 
 
 def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:

@@ -81,7 +81,7 @@ def short_repr(
 ) -> str:
     """The value as text for an error message, at most `limit` characters.
 
-    Addresses are left out, since they differ in each run.
+    Memory addresses are left out, since they differ in each run.
 
     >>> short_repr("S1"), len(short_repr("x" * 10_000_000))
     ("'S1'", 80)
@@ -93,25 +93,27 @@ def short_repr(
 
 
 def shortened(words: object) -> str:
-    """The message of a user's or another library's error, which may repeat a whole invalid input:
-    its beginning and its end.
+    """The beginning and the end of an error's message, which may repeat a whole invalid input.
 
     >>> shortened("no such field"), len(shortened("x" * 10_000_000))
     ('no such field', 300)
     """
     text = short_repr(words, sys.maxsize, str)
-    return (
-        text
-        if len(text) <= LONGEST_REMARK
-        else f"{text[: LONGEST_REMARK - MAX_REPR_LENGTH - 1]}…{text[-MAX_REPR_LENGTH:]}"
-    )
+    if len(text) <= LONGEST_REMARK:
+        return text
+    beginning = text[: LONGEST_REMARK - MAX_REPR_LENGTH - 1]
+    return f"{beginning}…{text[-MAX_REPR_LENGTH:]}"
 
 
 def _refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> None:
     for word in given:
         if word not in known:
-            meant = get_close_matches(word, known, n=1)
-            advice = keyword_directions(name, word) or (
-                f"did you mean {meant[0]!r}?" if meant else f"the choices are {', '.join(known)}"
-            )
+            advice = keyword_directions(name, word) or _suggestion(word, known)
             raise ConfigError(f"{name} does not accept {short_repr(word)}; {advice}")
+
+
+def _suggestion(word: str, known: Collection[str]) -> str:
+    similar = get_close_matches(word, known, n=1)
+    if similar:
+        return f"did you mean {similar[0]!r}?"
+    return f"the choices are {', '.join(known)}"

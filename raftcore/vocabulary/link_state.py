@@ -30,7 +30,8 @@ class Link(Struct, frozen=True):
         force_setattr(self, "delay_ms", check_range("delay_ms", self.delay_ms, minimum=0.0))
         for name in ("loss", "duplication", "reordering"):
             force_setattr(self, name, check_probability(name, getattr(self, name)))
-        if (up := as_bool(self.up)) is None:
+        up = as_bool(self.up)
+        if up is None:
             raise ConfigError(
                 f"up={short_repr(self.up)} must be True (the link carries messages) or False (it "
                 "is cut)"

@@ -30,9 +30,7 @@ class Configuration(Struct, frozen=True, array_like=True, tag="configuration"):
 
     @property
     def voter_groups(self) -> list[tuple[ServerId, ...]]:
-        """The groups of voters that each need a majority: one, or two in a joint configuration
-        (§6).
-        """
+        """The groups that each need a majority: one, or two in a joint configuration (§6)."""
         return [voters for voters in (self.voters, self.next_voters) if voters]
 
     @property

@@ -32,8 +32,10 @@ class LogSuffix(Struct, frozen=True, gc=False, array_like=True, tag="log_suffix"
 
 
 class Session(Struct, frozen=True, gc=False, array_like=True):
-    """A client's session in the state machine (thesis 6.3): its latest command, the result, and the
-    log time of that command.
+    """A client's session in the state machine (thesis 6.3).
+
+    It has the sequence number and the result of the client's latest command, and the time in the
+    log at which the client was last active.
     """
 
     client_id: ClientId

@@ -1,5 +1,4 @@
-"""Quorum arithmetic, on which safety rests: pure functions, used by the servers, the checks and the
-views alike.
+"""Quorum arithmetic, on which safety rests. Servers, checks and views all use these functions.
 
 A joint configuration has two groups of voters, and a quorum needs a majority in each of them (§6).
 """
@@ -29,9 +28,10 @@ def has_majority(voters: Collection[ServerId], agreeing: Container[ServerId]) ->
         >>> has_majority(("S1", "S2", "S3"), {"S1", "S9"})
         False
     """
-    return not voters or len([voter for voter in voters if voter in agreeing]) >= majority(
-        len(voters)
-    )
+    if not voters:
+        return True
+    agreeing_voters = [voter for voter in voters if voter in agreeing]
+    return len(agreeing_voters) >= majority(len(voters))
 
 
 def groups_without_majority(
@@ -57,8 +57,9 @@ def is_quorum(configuration: Configuration, agreeing: Container[ServerId]) -> bo
 
 
 def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Index]) -> float:
-    """The highest index that a majority of the voters has reached (§5.3); infinity for an empty
-    group.
+    """The highest index that a majority of the voters has reached (§5.3).
+
+    It is infinity for an empty group, so that the group does not limit `quorum_index`.
 
     >>> majority_index("abc", {"a": 7, "b": 4, "c": 5})
     5

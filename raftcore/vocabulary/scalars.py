@@ -1,4 +1,8 @@
-"""Converts NumPy and pandas scalars to Python's types, so that traces have the same bytes."""
+"""Checks the numbers and booleans that users pass, and converts them to Python's own types.
+
+A NumPy or pandas scalar thus gives the same trace as a number that was typed. For an unsuitable
+value, the `as_…` functions return None, and the `check_…` functions raise ConfigError.
+"""
 
 from math import inf
 from numbers import Real
@@ -31,8 +35,7 @@ def as_int(value: object) -> int | None:
 
 
 def as_float(value: object) -> float | None:
-    """The value as a float; None if it is not a number. A number that is too large becomes
-    infinity.
+    """The value as a float; None if it is not a number. A huge number becomes infinity.
 
     >>> as_float(3), as_float(10**400), as_float(False), as_float("3")
     (3.0, inf, None, None)
@@ -56,14 +59,21 @@ def as_bool(value: object) -> bool | None:
     """
     if isinstance(value, bool):
         return value
-    return (
-        bool(value) if _dtype_kind(value) == "b" and getattr(value, "shape", None) == () else None
-    )
+    is_numpy_bool = _dtype_kind(value) == "b" and getattr(value, "shape", None) == ()
+    return bool(value) if is_numpy_bool else None
 
 
 def _dtype_kind(value: object) -> str | None:
     """NumPy's letter for the kind of a value; None for other libraries' values."""
     return getattr(getattr(value, "dtype", None), "kind", None)
+
+
+def check_bool(name: str, value: object) -> bool:
+    """The value as a bool. Raises ConfigError unless it is one."""
+    switch = as_bool(value)
+    if switch is None:
+        raise ConfigError(f"{name}={short_repr(value)} must be True or False")
+    return switch
 
 
 def check_probability(name: str, value: object) -> float:
@@ -97,19 +107,14 @@ def check_range(name: str, bounds: object, minimum: float) -> tuple[float, float
     Raises ConfigError unless they are (shortest, longest) in milliseconds, between `minimum` and
     LONGEST_MS.
     """
-    pair = (
-        tuple(map(as_float, bounds))
-        if isinstance(bounds, tuple | list) and len(bounds) == 2
-        else ()
-    )
-    match pair:
-        case (float(shortest), float(longest)):
-            pass
-        case _:
-            raise ConfigError(
-                f"{name}={short_repr(bounds)} must be a pair of numbers: (shortest, "
-                "longest) in milliseconds"
-            )
+    shortest = longest = None
+    if isinstance(bounds, tuple | list) and len(bounds) == 2:
+        shortest, longest = map(as_float, bounds)
+    if shortest is None or longest is None:
+        raise ConfigError(
+            f"{name}={short_repr(bounds)} must be a pair of numbers: (shortest, longest) "
+            "in milliseconds"
+        )
     if not all(minimum <= bound <= LONGEST_MS for bound in (shortest, longest)):
         raise ConfigError(
             f"{name}={short_repr(bounds)} must be finite and at least {minimum:g} ms, "

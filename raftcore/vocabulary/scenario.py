@@ -91,16 +91,20 @@ class Scenario(
         logs, term = check_logs(self.logs, self.term, size)
         force_setattr(self, "logs", logs)
         force_setattr(self, "term", term)
-        for field, kinds, right in _TUPLES:
-            values = getattr(self, field)
-            if not isinstance(values, tuple | list) or not set(map(type, values)) <= kinds:
-                raise ConfigError(f"{field}={short_repr(values)} must be a tuple of {right}")
-            force_setattr(self, field, tuple(values))
+        self._check_tuple("rules", frozenset({CustomRule}), "CustomRule")
+        self._check_tuple("actions", ACTION_TYPES, "actions, for example (Crash(100.0, 'S1'),)")
         if not isinstance(self.config, Config):
             raise ConfigError(
                 f"config={short_repr(self.config)} must be a Config, "
                 "for example Config(heartbeat_ms=50)"
             )
+
+    def _check_tuple(self, field: str, item_types: frozenset[type], description: str) -> None:
+        """Store a field as a tuple. Raises ConfigError if an item has another type."""
+        values = getattr(self, field)
+        if not isinstance(values, tuple | list) or not set(map(type, values)) <= item_types:
+            raise ConfigError(f"{field}={short_repr(values)} must be a tuple of {description}")
+        force_setattr(self, field, tuple(values))
 
     def __repr__(self) -> str:
         return summary(self, "size", "seed", "config", actions=len(self.actions))
@@ -126,10 +130,10 @@ class Scenario(
     @property
     def latest_config(self) -> Config:
         """The Config after all actions."""
-        changes = (
-            given_fields(action, TIMING) for action in self.actions if isinstance(action, SetConfig)
-        )
-        latest = {name: value for change in changes for name, value in change.items()}
+        latest = {}
+        for action in self.actions:
+            if isinstance(action, SetConfig):
+                latest.update(given_fields(action, TIMING))
         return replace(self.config, **latest) if latest else self.config
 
     # ---- files
@@ -141,13 +145,9 @@ class Scenario(
             ConfigError: An action is invalid, is out of order, or names an unknown server.
             CommandError: A command is invalid or too large.
         """
-        sound = replace(self, actions=check_scenario(self))
-        return (
-            msgspec.json.format(
-                msgspec.json.encode(ScenarioFile(scenario=sound)), indent=2
-            ).decode()
-            + "\n"
-        )
+        checked = replace(self, actions=check_scenario(self))
+        compact = msgspec.json.encode(ScenarioFile(scenario=checked))
+        return msgspec.json.format(compact, indent=2).decode() + "\n"
 
     @classmethod
     def from_json(cls, text: str | bytes, name: str = "this text") -> "Scenario":
@@ -167,15 +167,15 @@ class Scenario(
                 "a path to Scenario.load"
             )
         try:
-            text = (
-                text.decode("utf-8-sig").encode()
-                if isinstance(text, bytes)
-                else text.removeprefix("\ufeff").encode()
-            )
+            # some editors put a byte order mark at the beginning
+            if isinstance(text, bytes):
+                data = text.decode("utf-8-sig").encode()
+            else:
+                data = text.removeprefix("\ufeff").encode()
         except UnicodeError as error:
             raise FileError(f"{name} is not a scenario: it is not UTF-8 text ({error})") from None
         try:
-            return _read(text, name)
+            return _read(data, name)
         except RecursionError:
             raise FileError(
                 f"{name} is not a scenario: its lists or objects are nested too deeply"
@@ -228,44 +228,47 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
     """
     servers = {f"S{number}" for number in range(1, scenario.size + 1)}
     at_ms = 0.0
-    sound = []
-    # otherwise each SetConfig checks them again
+    checked = []
+    # The quantiles are left out, since each SetConfig would check these long lists again.
     config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())
     for number, asked in enumerate(scenario.actions, 1):
         try:
             action = check_action(asked)
-            config = changed_config(config, action) if isinstance(action, SetConfig) else config
+            if isinstance(action, SetConfig):
+                config = changed_config(config, action)
         except (ConfigError, CommandError) as error:
             raise type(error)(
                 f"action {number} ({type(asked).__name__} at {short_repr(asked.at_ms)} ms): {error}"
             ) from None
         if action.at_ms < at_ms:
             raise ConfigError(
-                f"{_called(number, action)} comes after one at {at_ms:g} ms; actions must be in "
-                "chronological order"
+                f"{_describe_action(number, action)} comes after one at {at_ms:g} ms; "
+                "actions must be in chronological order"
             )
         at_ms = action.at_ms
         if isinstance(action, CreateServer):
-            _create(servers, action.server, _called(number, action))
+            _add_server(servers, action.server, _describe_action(number, action))
         for kind, name in names_in_action(action):
             if not is_valid_name(kind, name) or (is_server_name(name) and name not in servers):
                 known = (
                     f"at that point the servers are {', '.join(sorted(servers))}, and clients are "
                     "named C1, C2 …"
                 )
-                raise ConfigError(f"{_called(number, action)} names {short_repr(name)}; {known}")
-        sound.append(action)
-    return tuple(sound)
+                raise ConfigError(
+                    f"{_describe_action(number, action)} names {short_repr(name)}; {known}"
+                )
+        checked.append(action)
+    return tuple(checked)
 
 
-def _called(number: int, action: Action) -> str:
+def _describe_action(number: int, action: Action) -> str:
     return f"action {number} ({type(action).__name__} at {action.at_ms:g} ms)"
 
 
-def _create(servers: set[str], name: str, called: str) -> None:
+def _add_server(servers: set[str], name: str, description: str) -> None:
     if name not in servers and len(servers) == MAX_SERVERS:
         raise ConfigError(
-            f"{called} can't create {name}: a cluster has at most {MAX_SERVERS} servers"
+            f"{description} can't create {name}: a cluster has at most {MAX_SERVERS} servers"
         )
     servers.add(name)
 
@@ -312,16 +315,13 @@ def based_on_production(scenario: Scenario, text: bytes) -> Scenario:
     return replace(scenario, config=replace(PRODUCTION, **settings))
 
 
-_TUPLES: tuple[tuple[str, frozenset[type], str], ...] = (
-    ("rules", frozenset({CustomRule}), "CustomRule"),
-    ("actions", ACTION_TYPES, "actions, for example (Crash(100.0, 'S1'),)"),
-)
-
 FORMAT = "raftlab scenario"
 VERSION = 2
 
 
 class _FileKind(Struct):
+    """The fields that files of every version have."""
+
     format: str
     version: int
 
@@ -331,6 +331,8 @@ class _GivenSettings(Struct):
 
 
 class _GivenScenario(Struct):
+    """Decodes a file only far enough to tell which settings it names."""
+
     scenario: _GivenSettings
 
 

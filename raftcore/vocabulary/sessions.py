@@ -7,8 +7,9 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def answer_repeated_command(session: Session | None, entry: Entry) -> Result | None:
-    """The result of a command that its session has seen before, or None if it is new and must be
-    applied (thesis, Figure 6.1).
+    """The result of a command that its session has seen before, or None if it is new.
+
+    A new command must be applied (thesis, Figure 6.1).
 
     session: the client's session; None if it has expired. Sequence numbers increase within a
     session, and a client waits only for its latest command, so earlier results are not kept.

@@ -26,9 +26,8 @@ PARENT_CELLS: dict[str, str] = {}
 
 def line_of(filename: str, line: int) -> str:
     """The place of a line, such as "line 3 of cell In[5]" or "line 3 of mine.py"."""
-    return (
-        f"line {line} of {PARENT_CELLS.get(filename) or notebook_cells().get(filename) or filename}"
-    )
+    cell = PARENT_CELLS.get(filename) or notebook_cells().get(filename)
+    return f"line {line} of {cell or filename}"
 
 
 def notebook_cells() -> dict[str, str]:
@@ -40,37 +39,33 @@ def notebook_cells() -> dict[str, str]:
 
 def definition_place(function: Callable[..., Any]) -> str:
     """Where a function or class is defined, or "" if it is not written in Python."""
-    classes = (
-        [
-            candidate
-            for candidate in (function, *vars(function).values())
-            if isinstance(candidate, type)
-        ]
-        if isinstance(function, type)
-        else ()
-    )
-    code = code_of(
-        next(
-            (
-                candidate
-                for kind in classes
-                for candidate in vars(kind).values()
-                if isinstance(candidate, FunctionType)
-            ),
-            function,
-        )
-    )
+    method = _first_method(function) if isinstance(function, type) else None
+    code = code_of(method or function)
     return line_of(code.co_filename, code.co_firstlineno) if code else ""
 
 
-def code_of(function: object) -> CodeType | None:
+def _first_method(owner: type) -> FunctionType | None:
+    """The first method of a class, or of a class among its attributes.
+
+    It stands for the class, since only functions record where they were defined.
+    """
+    inner_classes = [member for member in vars(owner).values() if isinstance(member, type)]
+    for kind in (owner, *inner_classes):
+        for member in vars(kind).values():
+            if isinstance(member, FunctionType):
+                return member
+    return None
+
+
+def code_of(function: Any) -> CodeType | None:
     """The code object of any callable, without its decorators, or None."""
-    # any object will do
-    while isinstance(function := inspect.unwrap(function), partial):  # type: ignore[arg-type]
-        function = function.func
-    code = getattr(function, "__code__", None) or getattr(
-        vars(type(function)).get("__call__"), "__code__", None
-    )
+    function = inspect.unwrap(function)
+    while isinstance(function, partial):
+        function = inspect.unwrap(function.func)
+    code = getattr(function, "__code__", None)
+    if code is None:
+        call_method = vars(type(function)).get("__call__")
+        code = getattr(call_method, "__code__", None)
     return code if isinstance(code, CodeType) else None
 
 
@@ -84,10 +79,10 @@ def frames_of(trace: TracebackType | None) -> Iterator[TracebackType]:
 def user_frame(trace: TracebackType) -> TracebackType:
     """The innermost frame of the user's code, or else the innermost frame."""
     frames = list(frames_of(trace))
-    return next(
-        (frame for frame in reversed(frames) if is_user_code(frame.tb_frame.f_code.co_filename)),
-        frames[-1],
-    )
+    for frame in reversed(frames):
+        if is_user_code(frame.tb_frame.f_code.co_filename):
+            return frame
+    return frames[-1]
 
 
 def is_user_code(filename: str) -> bool:

@@ -24,6 +24,5 @@ def student_seed(student: str | int, assignment: str | int) -> int:
             f"{short_repr(student)} is not a student's name; write yours as text, such as 'ada'"
         )
     name = "\n".join(str(part).strip().casefold() for part in (assignment, student))
-    return int.from_bytes(
-        sha256(normalize("NFC", name).encode(errors="surrogatepass")).digest()[:4], "big"
-    )
+    data = normalize("NFC", name).encode(errors="surrogatepass")
+    return int.from_bytes(sha256(data).digest()[:4], "big")

@@ -56,15 +56,18 @@ TIMING = act.SetConfig.__struct_fields__[1:]
 
 def check_command(command: Command) -> Command:
     """Return the command, or raise CommandError if it is invalid or not meant for clients."""
-    # most commands
+    # shortcuts for the two most frequent commands
     if (
         type(command) is Set
-        and _is_plain(command.key, MAX_KEY_BYTES)
-        and _is_plain(command.value, MAX_VALUE_BYTES)
+        and _is_short_ascii(command.key, MAX_KEY_BYTES)
+        and _is_short_ascii(command.value, MAX_VALUE_BYTES)
     ):
         return command
-    # most of the others
-    if type(command) is Get and _is_plain(command.key, MAX_KEY_BYTES) and command.mode is None:
+    if (
+        type(command) is Get
+        and _is_short_ascii(command.key, MAX_KEY_BYTES)
+        and command.mode is None
+    ):
         return command
     if isinstance(command, OpenSession):
         raise CommandError(
@@ -82,7 +85,7 @@ def check_command(command: Command) -> Command:
     return checked
 
 
-def _is_plain(text: object, limit_bytes: int) -> bool:
+def _is_short_ascii(text: object, limit_bytes: int) -> bool:
     return type(text) is str and text.isascii() and 0 < len(text) <= limit_bytes
 
 
@@ -127,7 +130,7 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
 
     at_ms: a valid time in place of the action's own.
     """
-    # most actions
+    # a shortcut for the most frequent action
     if type(action) is act.Submit and type(action.client) is str and action.through is None:
         command = check_command(action.command)
         return act.Submit(
@@ -137,7 +140,8 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
         raise ConfigError(
             f"{short_repr(action)} is not an action; give one such as raftcore.Crash(at_ms, 'S1')"
         )
-    changes = _CHECKS.get(type(action), _nothing)(action)
+    check = _CHECKS.get(type(action))
+    changes = check(action) if check else {}
     for field in _NAME_FIELDS[type(action)]:
         value = getattr(action, field)
         if type(value) is not str and value is not None:
@@ -148,7 +152,10 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
 
 
 def check_time(doing: str, ms: object) -> float:
-    """The simulated time in milliseconds. Raises ConfigError."""
+    """The simulated time in milliseconds. Raises ConfigError.
+
+    doing: the words that follow "can't" in the error, such as "act at".
+    """
     time_ms = as_float(ms)
     if time_ms is None or not 0 <= time_ms <= LONGEST_MS:
         raise ConfigError(
@@ -164,10 +171,13 @@ def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
     Raises ConfigError; for a later seed, only when the iteration reaches it.
     """
     count = as_int(seeds)
-    numbers = iter(
-        range(count) if count is not None else seeds if isinstance(seeds, Iterable) else ()
-    )
-    first = next(numbers, None)
+    if count is not None:
+        numbers = iter(range(count))
+    elif isinstance(seeds, Iterable):
+        numbers = iter(seeds)
+    else:
+        numbers = iter(())
+    first = next(numbers, None)  # without any seeds, `check` refuses the None
 
     def check(number: object) -> int:
         seed = as_int(number)
@@ -253,30 +263,32 @@ def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
 
 
 def is_valid_name(kind: str, name: object) -> bool:
-    return (kind != "client" and is_server_name(name)) or (
-        kind != "server" and is_client_name(name)
-    )
+    """Whether the name has the right form for its kind, as `names_in_action` gives it."""
+    if kind == "server":
+        return is_server_name(name)
+    if kind == "client":
+        return is_client_name(name)
+    return is_server_name(name) or is_client_name(name)
 
 
-def _nothing(_action: Any) -> dict[str, Any]:
-    return {}
+# ---- the checks of each kind of action, which return the fields that they have normalised
 
 
-def _link(action: act.SetLink) -> dict[str, Any]:
+def _check_link(action: act.SetLink) -> dict[str, Any]:
     changes = given_fields(action, Link.__struct_fields__)
     link = Link(**({"delay_ms": (0.0, 0.0)} | changes))
     return {name: getattr(link, name) for name in changes}
 
 
-def _disk(action: act.SetDisk) -> dict[str, Any]:
+def _check_disk(action: act.SetDisk) -> dict[str, Any]:
     changes = given_fields(action, DiskState.__struct_fields__)
     state = DiskState(**changes)
     return {name: getattr(state, name) for name in changes}
 
 
-def _config(action: act.SetConfig) -> dict[str, Any]:
+def _check_config(action: act.SetConfig) -> dict[str, Any]:
     changes = given_fields(action, TIMING)
-    # contradict nothing
+    # These stand in for the settings that the action leaves out, and fit any valid change.
     others: dict[str, Any] = {"election_timeout_ms": (LONGEST_MS, LONGEST_MS), "heartbeat_ms": 1.0}
     config = Config(**(others | changes))
     return {name: getattr(config, name) for name in changes}
@@ -288,10 +300,11 @@ def changed_config(config: Config, action: act.SetConfig) -> Config:
 
 
 def given_fields(action: Action, names: Iterable[str]) -> dict[str, Any]:
+    """The values of these fields of the action, without those that are unset."""
     return {name: getattr(action, name) for name in names if getattr(action, name) is not UNSET}
 
 
-def _partition(action: act.Partition) -> dict[str, Any]:
+def _check_partition(action: act.Partition) -> dict[str, Any]:
     given_groups = as_list(action.groups)
     if given_groups is None:
         raise ConfigError(
@@ -299,12 +312,7 @@ def _partition(action: act.Partition) -> dict[str, Any]:
             '"S2"), ("S3",))'
         )
     groups = tuple(map(as_group, given_groups))
-    names = Counter(
-        name
-        for members in groups
-        for name in members
-        if is_server_name(name) or is_client_name(name)
-    )
+    names = Counter(name for name in chain(*groups) if is_valid_name("address", name))
     for name, count in names.items():
         if count > 1:
             raise ConfigError(f"{name} is in two groups of the partition; name it once")
@@ -316,11 +324,11 @@ def _partition(action: act.Partition) -> dict[str, Any]:
     return {"groups": groups}
 
 
-def _membership(action: act.ChangeMembership) -> dict[str, Any]:
+def _check_membership(action: act.ChangeMembership) -> dict[str, Any]:
     return {"voters": as_group(action.voters), "learners": as_group(action.learners)}
 
 
-def _clock_rate(action: act.SetClockRate) -> dict[str, Any]:
+def _check_clock_rate(action: act.SetClockRate) -> dict[str, Any]:
     rate = as_float(action.rate)
     if rate is None or not 0.01 <= rate <= 100:
         raise ConfigError(
@@ -330,7 +338,7 @@ def _clock_rate(action: act.SetClockRate) -> dict[str, Any]:
     return {"rate": rate}
 
 
-def _crash(action: act.Crash) -> dict[str, Any]:
+def _check_crash(action: act.Crash) -> dict[str, Any]:
     power_loss = as_bool(action.power_loss)
     if power_loss is None:
         raise ConfigError(
@@ -340,7 +348,7 @@ def _crash(action: act.Crash) -> dict[str, Any]:
     return {"power_loss": power_loss}
 
 
-def _created(action: act.CreateServer) -> dict[str, Any]:
+def _check_created(action: act.CreateServer) -> dict[str, Any]:
     if not is_server_name(action.server):
         raise ConfigError(
             f"{short_repr(action.server)} can't be a server's name; servers are named S1, S2 …"
@@ -348,7 +356,7 @@ def _created(action: act.CreateServer) -> dict[str, Any]:
     return {}
 
 
-def _timers(action: act.SetTimers) -> dict[str, Any]:
+def _check_timers(action: act.SetTimers) -> dict[str, Any]:
     given: object = action.remaining_ms
     if not isinstance(given, Mapping) or not given:
         raise ConfigError(
@@ -362,7 +370,7 @@ def _timers(action: act.SetTimers) -> dict[str, Any]:
     return {"remaining_ms": dict(sorted(times.items(), key=lambda one: str(one[0])))}
 
 
-def _message(action: act.MessageAction) -> dict[str, Any]:
+def _check_message(action: act.MessageAction) -> dict[str, Any]:
     message = as_int(action.message)
     if message is None or not 1 <= message <= MAX_COUNT:
         raise ConfigError(
@@ -372,7 +380,7 @@ def _message(action: act.MessageAction) -> dict[str, Any]:
     return {"message": message}
 
 
-def _swapped_rules(action: act.SwapRules) -> dict[str, Any]:
+def _check_swapped_rules(action: act.SwapRules) -> dict[str, Any]:
     given: object = action.rules
     if not isinstance(given, tuple) or not all(isinstance(rule, CustomRule) for rule in given):
         raise ConfigError(
@@ -388,25 +396,25 @@ def _swapped_rules(action: act.SwapRules) -> dict[str, Any]:
     return {}
 
 
-def _within(name: str, value: object, least: float, most: float, unit: str) -> float:
+def _check_within(name: str, value: object, least: float, most: float, unit: str) -> float:
     number = as_float(value)
     if number is None or not least <= number <= most:
         raise ConfigError(f"{name}={short_repr(value)} must be from {least:g} to {most:g} {unit}")
     return number
 
 
-def _workload(action: act.StartWorkload) -> dict[str, Any]:
-    _within("clients", action.clients, 1, act.MAX_WORKLOAD_CLIENTS, "clients")
-    _within("keys", action.keys, 1, 1e9, "keys")
+def _check_workload(action: act.StartWorkload) -> dict[str, Any]:
+    _check_within("clients", action.clients, 1, act.MAX_WORKLOAD_CLIENTS, "clients")
+    _check_within("keys", action.keys, 1, 1e9, "keys")
     return {
         "clients": check_count("clients", action.clients),
-        "rate": _within("rate", action.rate, 0.001, 100_000, "commands a second"),
+        "rate": _check_within("rate", action.rate, 0.001, 100_000, "commands a second"),
         "read_share": check_probability("read_share", action.read_share),
         "keys": check_count("keys", action.keys),
     }
 
 
-def _nemesis(action: act.StartNemesis) -> dict[str, Any]:
+def _check_nemesis(action: act.StartNemesis) -> dict[str, Any]:
     kinds: list[object] = as_list(action.kinds) or [action.kinds]
     for kind in kinds:
         if not isinstance(kind, str) or kind not in act.FAULT_KINDS:
@@ -414,10 +422,12 @@ def _nemesis(action: act.StartNemesis) -> dict[str, Any]:
                 f"{short_repr(kind)} is not a kind of fault; kinds must be one or more of "
                 f"{', '.join(map(repr, act.FAULT_KINDS))}"
             )
-    every_ms = _within("every_ms", action.every_ms, 1, LONGEST_MS, "ms")
+    every_ms = _check_within("every_ms", action.every_ms, 1, LONGEST_MS, "ms")
     duration_ms = action.duration_ms
     if duration_ms is not None:
-        duration_ms = _within("duration_ms", duration_ms, 1, every_ms, "ms, which is every_ms")
+        duration_ms = _check_within(
+            "duration_ms", duration_ms, 1, every_ms, "ms, which is every_ms"
+        )
     return {
         "kinds": tuple(kind for kind in act.FAULT_KINDS if kind in kinds),
         "every_ms": every_ms,
@@ -427,24 +437,24 @@ def _nemesis(action: act.StartNemesis) -> dict[str, Any]:
 
 
 _CHECKS: Mapping[type, Callable[[Any], dict[str, Any]]] = {
-    act.StartWorkload: _workload,
-    act.StartNemesis: _nemesis,
-    act.Crash: _crash,
-    act.SetLink: _link,
-    act.SetDisk: _disk,
-    act.SetConfig: _config,
-    act.Partition: _partition,
-    act.ChangeMembership: _membership,
-    act.SetClockRate: _clock_rate,
-    act.CreateServer: _created,
-    act.SwapRules: _swapped_rules,
-    act.SetTimers: _timers,
-    act.DropMessage: _message,
-    act.DuplicateMessage: _message,
-    act.HoldMessage: _message,
-    act.ReleaseMessage: _message,
+    act.StartWorkload: _check_workload,
+    act.StartNemesis: _check_nemesis,
+    act.Crash: _check_crash,
+    act.SetLink: _check_link,
+    act.SetDisk: _check_disk,
+    act.SetConfig: _check_config,
+    act.Partition: _check_partition,
+    act.ChangeMembership: _check_membership,
+    act.SetClockRate: _check_clock_rate,
+    act.CreateServer: _check_created,
+    act.SwapRules: _check_swapped_rules,
+    act.SetTimers: _check_timers,
+    act.DropMessage: _check_message,
+    act.DuplicateMessage: _check_message,
+    act.HoldMessage: _check_message,
+    act.ReleaseMessage: _check_message,
     act.DelayMessage: lambda action: (
-        _message(action) | {"by_ms": check_time("delay a message by", action.by_ms)}
+        _check_message(action) | {"by_ms": check_time("delay a message by", action.by_ms)}
     ),
     act.Submit: lambda action: {"command": check_command(action.command)},
 }
@@ -455,6 +465,7 @@ _NAME_FIELDS = {
     kind: [field.name for field in fields(kind) if field.type in (str, str | None)]
     for kind in ACTION_TYPES
 }
+"""For each kind of action, the fields that hold the name of a server or a client."""
 
 
 # ---- paths

@@ -35,10 +35,10 @@ class Disk(Protocol):
         """
 
     def rewrite(self, name: str, offset: int, data: bytes) -> None:
-        """Rewrite the bytes that were read from `offset` to the end of the file, so that the next
-        sync covers them and the file's name.
+        """Write again the bytes that were read from `offset` to the end of the file.
 
-        Since they are the same, a power failure loses nothing that it would have kept otherwise.
+        The next sync then covers them and the file's name. Since the bytes are the same, a power
+        failure loses nothing that it would have kept otherwise.
         """
 
     def truncate(self, name: str, length: int) -> None:
@@ -48,8 +48,7 @@ class Disk(Protocol):
         """Remove the file, if it exists. Until a sync, a power failure may bring it back."""
 
     def sync(self, done: Callable[[bool], None]) -> None:
-        """Call `done(True)` once everything so far is on the disk, in every file and in the
-        directory; possibly before this returns.
+        """Call `done(True)` once all changes so far are on the disk, possibly before returning.
 
         On a file system this means fsync for each written file and for the directory. `done(False)`
         means that some data is lost, even if it can still be read: the operating system considers

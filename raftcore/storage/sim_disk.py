@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from random import Random
 
+from msgspec import Struct
+
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ControlError, DiskFullError, DiskReadError
 
@@ -28,13 +30,45 @@ Older ones are kept, because a file system writes its journal after some time.
 """
 
 
-class _File:
-    """One file.
+class _Append(Struct, gc=False):
+    """An append that made its file `end` bytes long. change: its number, from `SimDisk.changes`."""
 
-    synced_end: a sync has covered everything before it.
-    lost: the parts of that which are lost anyway.
-    unsynced: number and end of each later append.
-    rewritten: number and offset of a rewrite that no sync has covered yet.
+    change: int
+    end: int
+
+
+class _Rewrite(Struct, gc=False):
+    """A rewrite of a file from `offset` to its end."""
+
+    change: int
+    offset: int
+
+
+class _NameChange(Struct):
+    """The creation or removal of a file. removed: the file, or None for a creation."""
+
+    change: int
+    name: str
+    removed: "_File | None"
+
+
+class _Sync(Struct):
+    """A sync in progress, with the disk's counts of changes and of failed syncs when it began."""
+
+    changes: int
+    failures: int
+    done: Callable[[bool], None]
+
+
+class _File:
+    """One file, and which parts of it would survive a power failure.
+
+    Attributes:
+        content: What a read returns, whether synced or not.
+        synced_end: A sync has covered all bytes before this offset.
+        lost: The ranges of those bytes that a failed or lying sync did not store.
+        unsynced: The appends after `synced_end`, oldest first.
+        rewritten: The latest rewrite, until a sync covers it.
     """
 
     __slots__ = ("content", "lost", "rewritten", "synced_end", "unsynced")
@@ -43,18 +77,18 @@ class _File:
         self.content = bytearray()
         self.synced_end = 0
         self.lost: list[tuple[int, int]] = []  # begin and end, in order, never adjacent
-        self.unsynced: deque[tuple[int, int]] = deque()
-        self.rewritten: tuple[int, int] | None = None
+        self.unsynced: deque[_Append] = deque()
+        self.rewritten: _Rewrite | None = None
 
-    def mark_synced(self, number: int, kept: bool) -> None:
-        """Record that a sync covered all appends up to this one, and whether it kept them."""
-        if self.rewritten and self.rewritten[0] <= number:
+    def mark_synced(self, last_change: int, kept: bool) -> None:
+        """Record that a sync covered all changes up to this one, and whether it kept them."""
+        if self.rewritten and self.rewritten.change <= last_change:
             if kept:
-                self._forget_lost_from(self.rewritten[1])
+                self._forget_lost_from(self.rewritten.offset)
             self.rewritten = None
         begin = self.synced_end
-        while self.unsynced and self.unsynced[0][0] <= number:
-            self.synced_end = self.unsynced.popleft()[1]
+        while self.unsynced and self.unsynced[0].change <= last_change:
+            self.synced_end = self.unsynced.popleft().end
         if not kept and self.synced_end > begin:
             if self.lost and self.lost[-1][1] == begin:
                 begin, _ = self.lost.pop()
@@ -67,37 +101,38 @@ class _File:
         del self.content[length:]
         self.synced_end = min(self.synced_end, length)
         self._forget_lost_from(length)
-        self.unsynced = deque(
-            (number, min(end, length)) for number, end in self.unsynced if self.synced_end < length
-        )
+        if self.synced_end == length:
+            self.unsynced.clear()
+        for append in self.unsynced:
+            append.end = min(append.end, length)
 
     def lose_power(self, random: Random) -> None:
         """Remove what faults have lost, and a random part of what was not synced."""
         for begin, end in self.lost:
             self.content[begin:end] = bytes(end - begin)
-        survived = self._survivors(random) if self.unsynced else self.synced_end
-        if survived == self.synced_end and self.lost and self.lost[-1][1] == self.synced_end:
-            survived, _ = self.lost[-1]
-        del self.content[survived:]
-        self.synced_end = survived
+        new_length = self._tear_unsynced(random) if self.unsynced else self.synced_end
+        if new_length == self.synced_end and self.lost and self.lost[-1][1] == self.synced_end:
+            new_length, _ = self.lost[-1]
+        del self.content[new_length:]
+        self.synced_end = new_length
         self.lost.clear()
         self.unsynced.clear()
         self.rewritten = None
 
-    def _survivors(self, random: Random) -> int:
+    def _tear_unsynced(self, random: Random) -> int:
         """Zero a random subset of the unsynced sectors, and return a random new file length."""
         end = random.choice(
             [self.synced_end, len(self.content), random.randint(self.synced_end, len(self.content))]
         )
         if random.random() < 0.5:  # written in order
             return end
-        survived = self.synced_end
+        new_length = self.synced_end
         for begin, sector_end in _sectors(self.synced_end, end):
             if random.random() < 0.5:
-                survived = sector_end
+                new_length = sector_end
             else:
                 self.content[begin:sector_end] = bytes(sector_end - begin)
-        return random.choice([survived, end])
+        return random.choice([new_length, end])
 
     def kept(self) -> Iterator[range]:
         """The ranges of bytes that would survive a power failure unchanged."""
@@ -116,8 +151,7 @@ def _sectors(begin: int, end: int) -> Iterator[tuple[int, int]]:
 
 
 class SimDisk:
-    """A Disk whose syncs take `state.sync_ms` simulated milliseconds; with 0 they complete
-    immediately.
+    """A Disk whose syncs take `state.sync_ms` simulated milliseconds, or no time if that is 0.
 
     call_after(delay_ms, function): calls the function after that simulated time.
 
@@ -136,15 +170,15 @@ class SimDisk:
         self.call_after = call_after
         self.state = state
         self.files: dict[str, _File] = {}
-        # Directory changes since the last sync: number of the change, name, and the file that had
-        # this name before, if any.
-        self.unsynced_names: list[tuple[int, str, _File | None]] = []
-        self.changes = 0  # writes and removals so far
-        # Syncs in progress by their number: the changes and the failures before each, and whom it
-        # reports to.
-        self._syncs: dict[int, tuple[int, int, Callable[[bool], None]]] = {}
-        self._sync_count = 0
+        self.unsynced_names: list[_NameChange] = []
+        """The directory changes that a power failure may still undo, oldest first."""
+        self.changes = 0
+        """The number of writes and removals so far. Each is known by its number in this count."""
         self.failures = 0
+        """The number of syncs that have failed."""
+        self._syncs: dict[int, _Sync] = {}
+        """The syncs in progress, by their number from `_sync_count`."""
+        self._sync_count = 0
 
     def set_state(self, state: DiskState) -> None:
         """Change the disk's behaviour. Files keep their size even above a new capacity.
@@ -154,8 +188,9 @@ class SimDisk:
         """
         is_faster = state.sync_ms < self.state.sync_ms
         self.state = state
-        for number in self._syncs if is_faster else ():
-            self.call_after(state.sync_ms, partial(self._finish_sync, number))
+        if is_faster:
+            for number in self._syncs:
+                self.call_after(state.sync_ms, partial(self._finish_sync, number))
 
     @property
     def keeps_all(self) -> bool:
@@ -189,7 +224,7 @@ class SimDisk:
             self._change_names(name, None)
             file = self.files[name] = _File()
         file.content += data
-        file.unsynced.append((self.changes, len(file.content)))
+        file.unsynced.append(_Append(self.changes, len(file.content)))
 
     def _check_room(self, name: str, more_bytes: int, capacity_bytes: int) -> None:
         used_bytes = sum(len(file.content) for file in self.files.values())
@@ -204,7 +239,7 @@ class SimDisk:
         file = self.files[name]
         assert file.content[offset:] == data
         self.changes += 1
-        file.rewritten = self.changes, offset
+        file.rewritten = _Rewrite(self.changes, offset)
 
     def truncate(self, name: str, length: int) -> None:
         """Shorten the file permanently."""
@@ -217,14 +252,15 @@ class SimDisk:
             self.changes += 1
             self._change_names(name, file)
 
-    def _change_names(self, name: str, before: _File | None) -> None:
-        self.unsynced_names.append((self.changes, name, before))
+    def _change_names(self, name: str, removed: _File | None) -> None:
+        self.unsynced_names.append(_NameChange(self.changes, name, removed))
         del self.unsynced_names[:-MOST_UNSYNCED_NAMES]
 
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done` with whether the data was kept, unless the server crashes first."""
-        self._sync_count = number = self._sync_count + 1
-        self._syncs[number] = self.changes, self.failures, done
+        self._sync_count += 1
+        number = self._sync_count
+        self._syncs[number] = _Sync(self.changes, self.failures, done)
         if self.state.sync_ms == 0:
             self._finish_sync(number)
         else:
@@ -233,19 +269,17 @@ class SimDisk:
     def _finish_sync(self, number: int) -> None:
         if number not in self._syncs:  # it has ended earlier, or the server has crashed
             return
-        last_change, failures, done = self._syncs.pop(number)
+        sync = self._syncs.pop(number)
         # A sync that failed in the meantime has lost data that this one covers too.
-        succeeds = failures == self.failures and not self.state.sync_fails
+        succeeds = sync.failures == self.failures and not self.state.sync_fails
         if not succeeds:
             self.failures += 1
         kept = succeeds and not self.state.loses_writes
         for file in self.files.values():
-            file.mark_synced(last_change, kept)
+            file.mark_synced(sync.changes, kept)
         if succeeds and self.unsynced_names:
-            self.unsynced_names = [
-                change for change in self.unsynced_names if change[0] > last_change
-            ]
-        done(succeeds)
+            self.unsynced_names = [it for it in self.unsynced_names if it.change > sync.changes]
+        sync.done(succeeds)
 
     def process_crash(self) -> None:
         """Cancel the reports of syncs in progress. Everything written can still be read."""
@@ -262,11 +296,11 @@ class SimDisk:
     def _undo_names(self, kept: int) -> None:
         """Undo directory changes, latest first, except for the first `kept`."""
         while len(self.unsynced_names) > kept:
-            _, name, before = self.unsynced_names.pop()
-            if before:
-                self.files[name] = before
+            undone = self.unsynced_names.pop()
+            if undone.removed:
+                self.files[undone.name] = undone.removed
             else:
-                del self.files[name]
+                del self.files[undone.name]
         self.unsynced_names.clear()
 
     def flip_bit(self, random: Random) -> str:

@@ -1,5 +1,6 @@
-"""The write-ahead log: a server's persistent state (Figure 2) as checksummed records in files
-`wal.1`, `wal.2`, …
+"""The write-ahead log: a server's persistent state (Figure 2) as checksummed records.
+
+The files are `wal.1`, `wal.2`, …, and the number in a file's name is its generation.
 
 - Each file starts with a checkpoint of everything before it, so only the newest file is needed.
   Older files are removed once a sync has confirmed that checkpoint.
@@ -37,11 +38,16 @@ class WriteAheadLog:
 
     def __init__(self, disk: Disk) -> None:
         self.disk = disk
-        self._generation = 1  # of the current file
-        self._oldest = 1  # generation on the disk
-        self._end = 0  # length of the current file; 0: it does not exist yet
+        self._generation = 1
+        """The generation of the current file, to which records are appended."""
         self._name = file_name(1)
-        self._synced_bytes = 0  # how much of the current file is synced
+        """The name of the current file."""
+        self._end = 0
+        """The length of the current file, or 0 if it does not exist yet."""
+        self._synced_bytes = 0
+        """How much of the current file a sync has confirmed."""
+        self._oldest = 1
+        """The oldest generation that has not been removed."""
 
     def append(self, record: HardState | LogSuffix) -> None:
         """Append a record.
@@ -61,17 +67,13 @@ class WriteAheadLog:
         Older files are removed after the next successful `sync`. Raises DiskFullError if the
         checkpoint does not fit beside them; the log then continues in the current file.
         """
-        self._begin(self._generation + 1 if self._end else self._generation, checkpoint)
-
-    def _begin(self, generation: int, checkpoint: Checkpoint) -> None:
+        generation = self._generation + 1 if self._end else self._generation
         data = encode_record(checkpoint, generation, owner=self.disk.owner)
         self.disk.append(file_name(generation), data)
-        self._generation, self._name, self._end, self._synced_bytes = (
-            generation,
-            file_name(generation),
-            len(data),
-            0,
-        )
+        self._generation = generation
+        self._name = file_name(generation)
+        self._end = len(data)
+        self._synced_bytes = 0
 
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done(True)` once all records so far would survive a power failure.
@@ -94,7 +96,7 @@ class WriteAheadLog:
         self.disk.sync(finish)
 
     def _remove_before(self, generation: int) -> None:
-        """Remove older files, newest first, so no recovery goes behind a confirmed checkpoint."""
+        """Remove older files, newest first, so that recovery can never fall back to one of them."""
         for older in range(generation - 1, self._oldest - 1, -1):
             self.disk.remove(file_name(older))
         self._oldest = generation
@@ -111,21 +113,23 @@ class WriteAheadLog:
         present = generations(self.disk.names())
         if not present:
             return Recovered(HardState(), None, [])
-        generation, reading = newest_complete_file(present, self._content, self.disk.owner)
-        damage = reading.damage
-        recovered = reading.recovered
+        generation, contents = newest_complete_file(present, self._content, self.disk.owner)
+        damage = contents.damage
+        recovered = contents.recovered
         if damage and not damage.torn:
             raise CorruptLogError(describe_damage(file_name(generation), damage))
-        self._oldest, self._generation, self._name = present[0], generation, file_name(generation)
-        self._synced_bytes = reading.synced_bytes
-        self._end = reading.synced_bytes + len(reading.unproven)
+        self._oldest = present[0]
+        self._generation = generation
+        self._name = file_name(generation)
+        self._synced_bytes = contents.synced_bytes
+        self._end = contents.synced_bytes + len(contents.unproven)
         # New records will take the places of torn ones, whose fragments would be valid there.
         for newer in range(present[-1], generation, -1):
             self.disk.truncate(file_name(newer), 0)
             self.disk.remove(file_name(newer))
         if damage:
             self.disk.truncate(self._name, self._end)
-        self.disk.rewrite(self._name, reading.synced_bytes, reading.unproven)
+        self.disk.rewrite(self._name, contents.synced_bytes, contents.unproven)
         return recovered
 
     def _content(self, generation: int) -> bytes:

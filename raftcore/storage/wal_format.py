@@ -121,9 +121,9 @@ class Damage(Struct, frozen=True):
 
 
 class FileContents(Struct):
-    """The state that a file describes, as far as it can be read, and the damage that ended it
-    early.
+    """The state that a file describes, as far as it can be read.
 
+    damage: why the rest can't be read, or None if the whole file was read.
     synced_bytes: how much of the file a sync had covered, as its records prove.
     unproven: the bytes from there to the end of the last complete record.
     """
@@ -135,6 +135,7 @@ class FileContents(Struct):
 
     @property
     def is_empty(self) -> bool:
+        """Whether a power failure tore the first record, so that the file holds nothing."""
         return self.damage is not None and self.damage.torn and self.damage.record_number == 1
 
 
@@ -186,7 +187,7 @@ def encode_record(
     """
     payload = _ENCODER.encode(record)
     seed = _seed(generation)
-    # as most records: one fragment, no padding
+    # A shortcut for most records, which need only one fragment and no padding.
     if offset and len(payload) < SECTOR_BYTES - offset % SECTOR_BYTES - 2 * _FRAGMENT_BYTES:
         place_crc = crc32(_PLACE.pack(offset, synced_bytes, len(payload), _WHOLE), seed)
         return (
@@ -195,16 +196,19 @@ def encode_record(
             )
             + payload
         )
-    parts = [] if offset else [_file_header(owner.encode())]
-    offset = offset or len(parts[0])
+    parts = []
+    if offset == 0:
+        header = _file_header(owner.encode())
+        parts.append(header)
+        offset = len(header)
     assert _room(offset) > 0, "an owner leaves room for a fragment in the first sector"
     begin = 0
     end = len(payload)
     while begin < end:
         room = SECTOR_BYTES - offset % SECTOR_BYTES - _FRAGMENT_BYTES
-        body = payload[begin : begin + room] if begin or room < end else payload
+        body = payload[begin : begin + room]
         length = len(body)
-        kind = (0 if begin else _FIRST) | (_LAST if begin + length == end else 0)
+        kind = (_FIRST if begin == 0 else 0) | (_LAST if begin + length == end else 0)
         place_crc = crc32(_PLACE.pack(offset, synced_bytes, length, kind), seed)
         if room <= length + _FRAGMENT_BYTES:  # what is left is too little for another fragment
             body = body.ljust(room, b"\0")
@@ -219,12 +223,12 @@ def encode_record(
 
 def _room(offset: int) -> int:
     """The longest payload of a fragment that begins at `offset`."""
-    return SECTOR_BYTES - offset % SECTOR_BYTES - _FRAGMENT.size
+    return SECTOR_BYTES - offset % SECTOR_BYTES - _FRAGMENT_BYTES
 
 
 def _padded_bytes(length: int, room: int) -> int:
     """The payload's length, padded to the end of the sector if no further fragment fits."""
-    return room if room - length <= _FRAGMENT.size else length
+    return room if room - length <= _FRAGMENT_BYTES else length
 
 
 # ---- reading
@@ -241,25 +245,25 @@ def newest_complete_file(
     """
     generation = max(generations)
     while True:
-        reading = read_records(content(generation), generation, owner)
-        if not reading.is_empty or generation == 1:
-            return generation, reading
+        contents = read_records(content(generation), generation, owner)
+        if not contents.is_empty or generation == 1:
+            return generation, contents
         if generation - 1 not in generations:
-            assert reading.damage
-            reading.damage = msgspec.structs.replace(reading.damage, torn=False)
-            return generation, reading
+            assert contents.damage
+            contents.damage = msgspec.structs.replace(contents.damage, torn=False)
+            return generation, contents
         generation -= 1
 
 
 def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
     """The contents of a file with this generation. A file with another owner counts as damaged."""
-    reading = FileContents(Recovered(HardState(), None, []))
+    contents = FileContents(Recovered(HardState(), None, []))
     if not data:
         if generation > 1:
-            reading.damage = Damage(
+            contents.damage = Damage(
                 0, 1, torn=True, reason="it should begin with a checkpoint, and is empty"
             )
-        return reading
+        return contents
     seed = _seed(generation)
     number = 1
     flaw = _header_flaw(data, owner)
@@ -269,23 +273,24 @@ def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
         if isinstance(found, _Flaw):
             flaw = found
             break
-        payload, end, reading.synced_bytes = found
-        reason = _apply_record(reading.recovered, payload, number, generation)
+        payload, end, contents.synced_bytes = found
+        reason = _apply_record(contents.recovered, payload, number, generation)
         if reason:
-            flaw = _Flaw(offset, True, reason)
+            flaw = _Flaw(offset, was_written=True, reason=reason)
             break
         offset = end
-        number = number + 1
-    if not flaw or flaw.offset:  # the header is intact
-        reading.unproven = data[reading.synced_bytes : offset]
+        number += 1
+    is_header_intact = flaw is None or flaw.offset > 0
+    if is_header_intact:
+        contents.unproven = data[contents.synced_bytes : offset]
     if flaw:
-        torn = not flaw.was_written and not _is_proven(data, flaw.offset, seed)
-        reading.damage = Damage(flaw.offset, number, torn, flaw.reason)
+        torn = not flaw.was_written and not _is_proven_synced(data, flaw.offset, seed)
+        contents.damage = Damage(flaw.offset, number, torn, flaw.reason)
     elif number == 1 and generation > 1:
-        reading.damage = Damage(
+        contents.damage = Damage(
             offset, 1, torn=True, reason="it should begin with a checkpoint, and ends before it"
         )
-    return reading
+    return contents
 
 
 def _header_flaw(data: bytes, owner: str) -> _Flaw | None:
@@ -298,14 +303,15 @@ def _header_flaw(data: bytes, owner: str) -> _Flaw | None:
     if data.startswith(_file_header(writer, version)):
         if version != VERSION:
             reason = f"it is in version {version} of the format"
-            return _Flaw(0, True, f"{reason}, and this program reads version {VERSION}")
-        found, own = (
-            who or "an unnamed server" for who in (writer.decode(errors="replace"), owner)
-        )
-        return _Flaw(0, True, f"it is the log of {found}, and not that of {own}")
+            return _Flaw(
+                0, was_written=True, reason=f"{reason}, and this program reads version {VERSION}"
+            )
+        found = writer.decode(errors="replace") or "an unnamed server"
+        own = owner or "an unnamed server"
+        return _Flaw(0, was_written=True, reason=f"it is the log of {found}, and not that of {own}")
     if len(data) < len(right):
         reason = f"a file's header takes {len(right)} bytes, and there are {len(data)}"
-        return _Flaw(0, False, reason)
+        return _Flaw(0, was_written=False, reason=reason)
     flipped = _flipped_bits(int.from_bytes(name, "little"), int.from_bytes(_NAME, "little"))
     reason = f"the file's header should be {right.hex()}, and is {data[: len(right)].hex()}"
     return _Flaw(0, flipped <= MOST_FLIPPED_BITS, reason)
@@ -318,8 +324,14 @@ def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int, int] | _Fl
         fragment = _fragment(data, offset, seed)
         if isinstance(fragment, _Flaw):
             return fragment
-        if bool(fragment.kind & _FIRST) is bool(parts):
-            return _Flaw(offset, True, "a part of another record is where this one should continue")
+        is_first = bool(fragment.kind & _FIRST)
+        should_be_first = not parts
+        if is_first != should_be_first:
+            return _Flaw(
+                offset,
+                was_written=True,
+                reason="a part of another record is where this one should continue",
+            )
         parts.append(fragment.payload)
         offset = fragment.end
         if fragment.kind & _LAST:
@@ -327,12 +339,13 @@ def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int, int] | _Fl
 
 
 def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
-    begin = offset + _FRAGMENT.size
+    begin = offset + _FRAGMENT_BYTES
     if begin > len(data):
         return _Flaw(
             offset,
-            False,
-            f"the head of a record takes {_FRAGMENT.size} bytes, and {len(data) - offset} are left",
+            was_written=False,
+            reason=f"the head of a record takes {_FRAGMENT_BYTES} bytes, "
+            f"and {len(data) - offset} are left",
         )
     tag, place_crc, synced_bytes, length, kind, payload_crc = _FRAGMENT.unpack_from(data, offset)
     if tag != TAG:
@@ -348,20 +361,25 @@ def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
             f"the head of the record should have the checksum {place_crc:#010x}, "
             f"and has {found_crc:#010x}"
         )
-        return _Flaw(offset, True, f"{flaw}, or it does not belong to this place in the file")
+        return _Flaw(
+            offset,
+            was_written=True,
+            reason=f"{flaw}, or it does not belong to this place in the file",
+        )
     end = begin + _padded_bytes(length, _room(offset))
     if end > len(data):
         return _Flaw(
             offset,
-            False,
-            f"the payload takes {end - begin} bytes, and {len(data) - begin} are left",
+            was_written=False,
+            reason=f"the payload takes {end - begin} bytes, and {len(data) - begin} are left",
         )
     found_crc = crc32(memoryview(data)[begin:end], place_crc)
     if found_crc != payload_crc:
         return _Flaw(
             offset,
-            True,
-            f"the payload should have the checksum {payload_crc:#010x}, and has {found_crc:#010x}",
+            was_written=True,
+            reason=f"the payload should have the checksum {payload_crc:#010x}, "
+            f"and has {found_crc:#010x}",
         )
     return _Fragment(data[begin : begin + length], end, synced_bytes, kind)
 
@@ -370,7 +388,7 @@ def _flipped_bits(one: int, other: int) -> int:
     return (one ^ other).bit_count()
 
 
-def _is_proven(data: bytes, offset: int, seed: int) -> bool:
+def _is_proven_synced(data: bytes, offset: int, seed: int) -> bool:
     """Whether a fragment after `offset` shows that a sync had covered the bytes there."""
     return any(fragment.synced_bytes > offset for fragment in _fragments_behind(data, offset, seed))
 

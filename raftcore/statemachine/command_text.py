@@ -1,5 +1,6 @@
-"""Parses and formats commands as text: SET x 1, GET x, DELETE x, APPEND x abc, CAS x 1 2; GET x
-STALE selects a read mode, and CAS x ABSENT 1 expects that x has no value.
+"""Parses and formats commands as text: a verb and its arguments, such as SET x 1.
+
+GET x STALE selects a read mode, and CAS x ABSENT 1 expects that x has no value.
 
 A word needs quotes only if it contains spaces, is empty or begins with a quote: "…" with escapes as
 in JSON, or '…' without escapes. Curly quotes, which word processors and phones put in their place,
@@ -37,14 +38,14 @@ _ABBREVIATIONS = {"DEL": "DELETE"}
 # An apostrophe opens a quotation only if another one closes it at the end of a word: 'tis is a word
 # like any other.
 _JSON = r"""(?P<json> "(?:[^"\\]|\\.)*" )"""
-_PLAIN = r"""'(?P<plain> .*? )'"""
+_SINGLE = r"""'(?P<single> .*? )'"""
 _CURLY = r"""[“„](?P<curly> [^“”„]* )[”“] | ‘(?P<single_curly> [^‘]*? )’"""
 _BARE = r"""(?P<bare> [^\s"“„]\S* )"""
-_WORD, _NOT_PLAIN = (
-    re.compile(rf"(?: {' | '.join(forms)} ) (?!\S) \s*", re.DOTALL | re.VERBOSE)
-    for forms in ((_JSON, _PLAIN, _CURLY, _BARE), (_JSON, _CURLY, _BARE))
-)
-_CLOSES = re.compile(r"'(?!\S)")
+_END = r"(?!\S) \s*"
+_FLAGS = re.DOTALL | re.VERBOSE
+_WORD = re.compile(f"(?: {_JSON} | {_SINGLE} | {_CURLY} | {_BARE} ) {_END}", _FLAGS)
+_WORD_WITHOUT_SINGLE_QUOTES = re.compile(f"(?: {_JSON} | {_CURLY} | {_BARE} ) {_END}", _FLAGS)
+_CLOSING_QUOTE = re.compile(r"'(?!\S)")
 _TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
 _NEEDS_NO_QUOTES = re.compile(r"""[^\s"'“„‘]\S*""")
 
@@ -132,9 +133,10 @@ def _words(text: str) -> Iterator[re.Match[str]]:
     Takes linear time: the search for a closing apostrophe stops at the last one.
     """
     at = 0
-    last_closing = max((found.start() for found in _CLOSES.finditer(text)), default=-1)
+    last_closing = max((found.start() for found in _CLOSING_QUOTE.finditer(text)), default=-1)
     while at < len(text):
-        match = (_WORD if at < last_closing else _NOT_PLAIN).match(text, at)
+        pattern = _WORD if at < last_closing else _WORD_WITHOUT_SINGLE_QUOTES
+        match = pattern.match(text, at)
         if match is None:
             raise CommandError(
                 f"the quotes must close at the end of a word: {text[at : at + 30]}; "

@@ -1,6 +1,6 @@
-"""The state machine: the key-value store and the client sessions, which prevent a retried command
-from being applied twice.
+"""The state machine: the key-value store and the client sessions.
 
+Sessions prevent a retried command from being applied twice.
 Every server applies the same committed entries and gets the same state and results. Time comes only
 from the entries (thesis 6.3).
 """
@@ -49,9 +49,8 @@ class StateMachine:
         """Apply entries in order, starting at `first_index`, and return their results."""
         results = []
         for index, entry in enumerate(entries, first_index):
-            expired = (
-                self._expire(entry.at_ms) if entry.at_ms > self._none_expires_before_ms else ()
-            )
+            may_expire = entry.at_ms > self._none_expires_before_ms
+            expired = self._expire(entry.at_ms) if may_expire else ()
             command = entry.command
             if type(command) is OpenSession:
                 result = self._open_session(index, entry)
@@ -59,7 +58,9 @@ class StateMachine:
                 result = self._apply_once(entry, command)
             else:
                 result = execute(self.kv_store, command)
-            results.append(msgspec.structs.replace(result, expired=expired) if expired else result)
+            if expired:
+                result = msgspec.structs.replace(result, expired=expired)
+            results.append(result)
         return results
 
     def read(self, key: str) -> str | None:
@@ -69,7 +70,8 @@ class StateMachine:
     # ---- one entry
 
     def _open_session(self, index: Index, entry: Entry) -> Result:
-        at_ms = self._latest_ms = max(entry.at_ms, self._latest_ms)
+        at_ms = max(entry.at_ms, self._latest_ms)
+        self._latest_ms = at_ms
         self.sessions[index] = Session(entry.client_id, 0, True, None, at_ms)
         self._none_expires_before_ms = min(
             self._none_expires_before_ms, at_ms + self._session_timeout_ms
@@ -81,38 +83,37 @@ class StateMachine:
 
         Sequence numbers increase within a session.
         """
-        number = entry.session_id
+        session_id = entry.session_id
         sessions = self.sessions
-        answer_repeated = self.answer_repeated
-        session = sessions.get(number)
-        result = answer_repeated(session, entry)
-        if session is None:
+        session = sessions.get(session_id)
+        result = self.answer_repeated(session, entry)
+        if session is None:  # it has expired; only a custom rule lets the command through
             return result or execute(self.kv_store, command)
         if entry.at_ms > self._latest_ms:  # noqa: PLR1730  max() is slower
             self._latest_ms = entry.at_ms
         if result is None:
             result = execute(self.kv_store, command)
-            sessions[number] = Session(
+            sessions[session_id] = Session(
                 session.client_id, entry.sequence_num, result.ok, result.value, self._latest_ms
             )
         else:
-            if not result.ok and result.reason is None:
+            if not result.ok and result.reason is None:  # a session does not store the reason
                 result = msgspec.structs.replace(result, reason=failure_reason(command))
-            sessions[number] = msgspec.structs.replace(session, active_at_ms=self._latest_ms)
-        sessions.move_to_end(number)
+            sessions[session_id] = msgspec.structs.replace(session, active_at_ms=self._latest_ms)
+        sessions.move_to_end(session_id)
         return result
 
     def _expire(self, at_ms: float) -> tuple[tuple[ClientId, Index], ...]:
         """Remove the sessions that were inactive for too long. They are in chronological order."""
         expired: list[tuple[ClientId, Index]] = []
         while self.sessions:
-            number, session = next(iter(self.sessions.items()))
+            session_id, session = next(iter(self.sessions.items()))
             self._none_expires_before_ms = session.active_at_ms + self._session_timeout_ms
             if at_ms <= self._none_expires_before_ms:
                 return tuple(expired)
-            del self.sessions[number]
-            expired.append((session.client_id, number))
-        # as on a server that restores this state
+            del self.sessions[session_id]
+            expired.append((session.client_id, session_id))
+        # No session is left. A server that restores this state has the same two values.
         self._none_expires_before_ms = inf
         self._latest_ms = -inf
         return tuple(expired)

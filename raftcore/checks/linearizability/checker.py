@@ -8,7 +8,7 @@ as one key has no legal order, the history is refuted, however hard the others a
 from collections import deque
 from collections.abc import Iterable
 from enum import StrEnum
-from itertools import accumulate, chain
+from itertools import accumulate
 
 from msgspec import Struct
 
@@ -140,16 +140,16 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
 def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     """Advance the searches in turn until one fails, all succeed, or steps or memory run out."""
     undecided = deque(searches)
-    left = budget
+    steps_left = budget
     held_bytes = 0
     out_of_memory = False
-    while undecided and left:
+    while undecided and steps_left:
         search = undecided.popleft()
         before_bytes = search.held_bytes
-        left -= search.advance(min(STEPS_PER_TURN, left), MEMORY_BYTES - held_bytes)
+        steps_left -= search.advance(min(STEPS_PER_TURN, steps_left), MEMORY_BYTES - held_bytes)
         if search.refuted:
             return LinearizabilityResult(
-                Verdict.NOT_LINEARIZABLE, search.prefix(), search.cannot_follow, budget - left
+                Verdict.NOT_LINEARIZABLE, search.prefix(), search.cannot_follow, budget - steps_left
             )
         if search.found:
             search.release()
@@ -167,7 +167,7 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
         verdict,
         _merge([search.prefix() for search in searches]),
         None,
-        budget - left,
+        budget - steps_left,
         out_of_memory,
     )
 
@@ -204,8 +204,8 @@ def _earliest_moments(order: Iterable[Operation]) -> list[float]:
 
 def _merge(orders: list[tuple[Operation, ...]]) -> tuple[Operation, ...]:
     """One legal order of all keys' operations, by their earliest possible moments."""
-    moments = list(chain.from_iterable(map(_earliest_moments, orders)))
-    operations = list(chain.from_iterable(orders))
-    return tuple(
-        operations[place] for place in sorted(range(len(operations)), key=moments.__getitem__)
-    )
+    timed: list[tuple[float, Operation]] = []
+    for order in orders:
+        timed.extend(zip(_earliest_moments(order), order, strict=True))
+    timed.sort(key=lambda pair: pair[0])  # stable, so each key keeps its order
+    return tuple(operation for _, operation in timed)

@@ -44,15 +44,13 @@ class Operation(Struct, frozen=True):
     stale: bool = False
 
     def __str__(self) -> str:
-        value = (
-            "" if self.value is UNSET else " → absent" if self.value is None else f" → {self.value}"
-        )
-        answer = {
-            True: value,
-            False: f" → failed{value.replace(' →', ', holds')}",
-            None: " → no answer",
-        }[self.ok]
-        return f"{self.client} {format_command(self.command)}{answer}"
+        call = f"{self.client} {format_command(self.command)}"
+        if self.ok is None:
+            return f"{call} → no answer"
+        if self.value is UNSET:
+            return call if self.ok else f"{call} → failed"
+        value = "absent" if self.value is None else self.value
+        return f"{call} → {value}" if self.ok else f"{call} → failed, holds {value}"
 
 
 def history(run: Run) -> tuple[Operation, ...]:
@@ -76,8 +74,10 @@ def history(run: Run) -> tuple[Operation, ...]:
 class ExemptRead(Struct, frozen=True):
     """A lease read that is not checked.
 
-    number: of the operation, from 0 in the order of calls. ended: the position of its answer. why:
-    leases were not guaranteed.
+    Attributes:
+        number: The operation's place in the order of calls, from 0.
+        ended: The position of its answer in the trace.
+        why: The reason why leases were not safe at that time.
     """
 
     number: int
@@ -102,9 +102,12 @@ class ClientHistory:
         self._reads = config.reads
         self._leases = LeasePolicy(server_ids, config)
         self._position = 0
+        """The position in the trace of the next event."""
         self._operations: list[Operation] = []
-        self._earlier: set[tuple[Index, Term]] = set()  # the entries with which the run started
+        self._initial_entries: set[tuple[Index, Term]] = set()
+        """The entries of the initial logs that have an operation. Several logs may share one."""
         self._open: dict[tuple[ClientId, int], tuple[int, float]] = {}
+        """By client and sequence number, each unanswered call's place in `_operations` and time."""
 
     def __len__(self) -> int:
         return len(self._operations)
@@ -121,36 +124,34 @@ class ClientHistory:
         return tuple(self._operations[:count])
 
     def absorb(self, events: Iterable[Event]) -> None:
+        """Read the next events of the trace."""
         position = self._position - 1
         relevant = frozenset(self.EVENT_TYPES)
         for position, event in enumerate(events, self._position):
             if type(event) not in relevant:
                 continue
             if type(event) is Invoked:
-                assert not isinstance(event.command, OpenSession)  # clients report no sessions
-                self._open[event.client, event.sequence_num] = len(self._operations), event.at_ms
-                self._operations.append(
-                    Operation(
-                        event.client,
-                        event.command,
-                        position,
-                        stale=is_read(event.command, ReadMode.STALE, self._reads),
-                    )
-                )
+                self._begin(position, event)
             elif type(event) is Started:
-                self._add_earlier(position, event)
+                self._add_initial_log(position, event)
             elif type(event) is Completed and event.ok is not None:
                 self._end(position, event)
             elif isinstance(event, LEASE_EVENTS):
                 self._leases.absorb(event)
         self._position = position + 1
 
-    def _add_earlier(self, position: int, event: Started) -> None:
-        for place in enumerate((entry.term for entry in event.entries), 1):
-            if place not in self._earlier:
-                self._earlier.add(place)
-                command: Any = event.entries[place[0] - 1].command
+    def _add_initial_log(self, position: int, event: Started) -> None:
+        for index, entry in enumerate(event.entries, 1):
+            if (index, entry.term) not in self._initial_entries:
+                self._initial_entries.add((index, entry.term))
+                command: Any = entry.command
                 self._operations.append(Operation(EARLIER_CLIENTS, command, position))
+
+    def _begin(self, position: int, call: Invoked) -> None:
+        assert not isinstance(call.command, OpenSession)  # opening a session has no Invoked event
+        self._open[call.client, call.sequence_num] = len(self._operations), call.at_ms
+        is_stale = is_read(call.command, ReadMode.STALE, self._reads)
+        self._operations.append(Operation(call.client, call.command, position, stale=is_stale))
 
     def _end(self, position: int, answer: Completed) -> None:
         number, sent_ms = self._open.pop((answer.client, answer.sequence_num))

@@ -21,8 +21,14 @@ from raftcore.checks.reference_kv import KeyState
 from raftcore.vocabulary.commands import Command, Get
 
 HEAD = 0
+"""The entry before the first one in the list of answered calls."""
+
 OPEN = 0
+"""In `_EntryList.answer`: this entry is an open call, which means that it was never answered."""
+
 IS_ANSWER = -1
+"""In `_EntryList.answer`: this entry is itself an answer."""
+
 NO_STATE = -1
 """Used in place of a state's number: the operation is impossible here, or unnecessary."""
 
@@ -36,15 +42,21 @@ CODE_BITS = 128
 
 
 class _EntryList:
-    """Two doubly linked lists of entries: calls with their answers, and calls without one.
+    """Two circular, doubly linked lists: one of calls and their answers, and one of open calls.
 
-    Entries are numbered in chronological order, from 1.
+    An entry is a call or an answer. Entries are numbered in chronological order, from 1, and that
+    number is the index into the attributes that are Python lists.
 
-    HEAD is the head of the first list; `open_head`, higher than every entry, is that of the second.
-    These are indexed by entry: operation; answer, the entry of a call's answer, OPEN if there is
-    none, IS_ANSWER for an answer itself; code, of a call; same_command, the previous open call with
-    the same command, or HEAD; is_lifted, whether a call was removed, and true for HEAD. unanswered:
-    the number of answers in the list.
+    Attributes:
+        operation: The operation to which the entry belongs.
+        after: The next entry in its list.
+        before: The previous entry in its list.
+        answer: The entry of a call's answer, or OPEN, or IS_ANSWER.
+        code: The random code of a call.
+        same_command: For an open call, the previous open call with an equal command; else HEAD.
+        is_removed: Whether a call is linearized, and so removed from its list. True for HEAD.
+        open_head: The head of the list of open calls. It is higher than every entry.
+        answers_left: The number of answers that are still in the list.
     """
 
     def __init__(self, operations: Sequence[Operation]) -> None:
@@ -56,7 +68,7 @@ class _EntryList:
         ]
         moments = sorted(calls + answers)
         size = len(moments) + 1
-        # entries begin at 1
+        # entries begin at 1, so the first operation also serves as a placeholder at 0
         self.operation = [operations[number] for _, _, number in [*moments[:1], *moments]]
         self.open_head = size
         self.after = [HEAD] * (size + 1)
@@ -64,8 +76,8 @@ class _EntryList:
         self.answer = [OPEN] * size
         self.code = [0] * size
         self.same_command = [HEAD] * size
-        self.is_lifted = [entry == HEAD for entry in range(size)]
-        self.unanswered = len(answers)
+        self.is_removed = [entry == HEAD for entry in range(size)]
+        self.answers_left = len(answers)
         draw_code = Random(0).getrandbits
         call_of: dict[int, int] = {}
         previous: dict[Command, int] = {}
@@ -79,34 +91,35 @@ class _EntryList:
             if operations[number].ok is None:
                 self.same_command[entry] = previous.get(operations[number].command, HEAD)
                 previous[operations[number].command] = entry
-        is_open = [operations[number].ok is None for _, _, number in moments]
-        self._join(HEAD, [entry for entry, alone in enumerate(is_open, 1) if not alone])
-        self._join(size, [entry for entry, alone in enumerate(is_open, 1) if alone])
+        entries = range(1, size)
+        self._join(HEAD, [entry for entry in entries if self.answer[entry] != OPEN])
+        self._join(self.open_head, [entry for entry in entries if self.answer[entry] == OPEN])
 
     def _join(self, head: int, entries: list[int]) -> None:
         for left, right in zip([head, *entries], [*entries, head], strict=True):
             self._link(left, right)
 
-    def lift(self, call: int) -> None:
+    def remove(self, call: int) -> None:
         answer = self.answer[call]
-        self.is_lifted[call] = True
+        self.is_removed[call] = True
         self._link(self.before[call], self.after[call])
         if answer != OPEN:
             self._link(self.before[answer], self.after[answer])
-            self.unanswered -= 1
+            self.answers_left -= 1
 
-    def unlift(self, call: int) -> None:
+    def put_back(self, call: int) -> None:
         answer = self.answer[call]
-        self.is_lifted[call] = False
+        self.is_removed[call] = False
         if answer != OPEN:
             self._link(self.before[answer], answer)
             self._link(answer, self.after[answer])
-            self.unanswered += 1
+            self.answers_left += 1
         self._link(self.before[call], call)
         self._link(call, self.after[call])
 
     def _link(self, left: int, right: int) -> None:
-        self.after[left], self.before[right] = right, left
+        self.after[left] = right
+        self.before[right] = left
 
 
 class Search:
@@ -118,32 +131,46 @@ class Search:
     """
 
     def __init__(self, operations: Sequence[Operation]) -> None:
-        self._list = _EntryList(
-            [
-                operation
-                for operation in operations
-                if operation.ok is not None or not isinstance(operation.command, Get)
-            ]
-        )
+        # A read without an answer neither changes nor reveals the value.
+        relevant = [it for it in operations if it.ok is not None or not isinstance(it.command, Get)]
+        self._list = _EntryList(relevant)
+
+        # ---- what was computed before
         self._states: list[KeyState] = [None]
+        """The values of the key that have occurred. A state is an index into this list."""
         self._number_of: dict[KeyState, int] = {None: 0}
-        # by entry: the state after it, by the state before it
+        """The state of each value."""
         self._next_state: list[dict[int, int]] = [{} for _ in self._list.after]
-        # Of each linearized operation: its call, the state before it, and the first answer then
-        # (`open_head` if not reached yet).
-        self._order: list[tuple[int, int, int]] = []
-        self._linearized = 0
-        self._state = 0
-        # (linearized, state) that was reached before (Lowe)
-        self._seen: set[tuple[int, int]] = set()
-        self._entry, self._next_answer = self._list.after[HEAD], self._list.open_head
+        """`_next_state[call][state]` is the state after that call, or NO_STATE."""
         self._states_bytes = 0
-        # the latest answer that no order got past, and the order that reached it
+        """The approximate memory of the three fields above."""
+        self._seen: set[tuple[int, int]] = set()
+        """The pairs of `_linearized` and `_state` that were reached. None is explored twice."""
+
+        # ---- where the search is
+        self._order: list[tuple[int, int, int]] = []
+        """Each linearized call, with the values of `_state` and `_barrier` before it."""
+        self._linearized = 0
+        """The XOR of the codes of the calls in `_order`."""
+        self._state = 0
+        """The state after the calls in `_order`."""
+        self._entry = self._list.after[HEAD]
+        """The entry to try next."""
+        self._barrier = self._list.open_head
+        """The first answer in the list, or `open_head` until the scan has reached it.
+
+        A call after the barrier can't be linearized next.
+        """
+
+        # ---- the best attempt, which is the evidence if there is no legal order
         self._furthest = HEAD
+        """The latest answer at which the search had to backtrack."""
         self._furthest_order: list[int] = []
-        # this many operations at the beginning of that order are still those of `_order`
+        """The calls that were linearized at that point."""
         self._shared = 0
-        self.found = not self._list.unanswered
+        """How many calls at the start of `_furthest_order` are still those of `_order`."""
+
+        self.found = not self._list.answers_left
         self.refuted = False
 
     @property
@@ -151,11 +178,11 @@ class Search:
         return self._states_bytes + len(self._seen) * BYTES_PER_STEP
 
     def advance(self, limit: int, free_bytes: int) -> int:
-        """Continue for at most `limit` steps, each of which tries one operation, and return their
-        number.
+        """Try at most `limit` operations, and return how many were tried.
 
         Stops as soon as new states take more than `free_bytes`.
         """
+        # The loop runs millions of times, and local variables are faster than attributes.
         entries = self._list
         next_state = self._next_state
         seen = self._seen
@@ -164,42 +191,43 @@ class Search:
         code = entries.code
         open_head = entries.open_head
         same_command = entries.same_command
-        is_lifted = entries.is_lifted
+        is_removed = entries.is_removed
         entry = self._entry
-        barrier = self._next_answer
+        barrier = self._barrier
         linearized = self._linearized
         state = self._state
         steps = 0
         most_bytes = self._states_bytes + free_bytes
-        while entries.unanswered and steps < limit and self._states_bytes <= most_bytes:
+        while entries.answers_left and steps < limit and self._states_bytes <= most_bytes:
             if entry > barrier:
                 entry, barrier, linearized, state = self._backtrack(barrier, linearized, state)
                 if self.refuted:
                     return steps
                 continue
-            if answer[entry] == IS_ANSWER:
-                entry, barrier = after[open_head], entry
+            if answer[entry] == IS_ANSWER:  # continue with the open calls before this answer
+                barrier = entry
+                entry = after[open_head]
                 continue
             steps += 1
             following = next_state[entry].get(state)
             if following is None:
                 following = self._step(entry, state)
             reached = linearized ^ code[entry], following
-            # of equal open calls, the first goes first
-            if following == NO_STATE or not is_lifted[same_command[entry]] or reached in seen:
+            # Equal open calls are interchangeable, so only the earliest remaining one is tried.
+            if following == NO_STATE or not is_removed[same_command[entry]] or reached in seen:
                 entry = after[entry]
                 continue
             seen.add(reached)
             self._order.append((entry, state, barrier))
-            entries.lift(entry)
+            entries.remove(entry)
             linearized, state = reached
             entry = after[HEAD]
             barrier = open_head
         self._entry = entry
-        self._next_answer = barrier
+        self._barrier = barrier
         self._linearized = linearized
         self._state = state
-        self.found = not entries.unanswered
+        self.found = not entries.answers_left
         return steps
 
     def release(self) -> None:
@@ -214,8 +242,9 @@ class Search:
         self._states_bytes = 0
 
     def _step(self, call: int, state: int) -> int:
-        """The number of the state after this operation; NO_STATE if its answer is impossible, or if
-        it is open and changes nothing.
+        """Compute and cache the state after this call.
+
+        It is NO_STATE if the call's answer is impossible, or if it is open and changes nothing.
         """
         held = self._states[state]
         answer = self._list.answer[call]
@@ -241,12 +270,13 @@ class Search:
             self._furthest_order[self._shared :] = [
                 call for call, _, _ in self._order[self._shared :]
             ]
-            self._furthest, self._shared = answer, len(self._order)
+            self._furthest = answer
+            self._shared = len(self._order)
         while self._order:
             call, state, barrier = self._order.pop()
             self._shared = min(self._shared, len(self._order))
             linearized ^= entries.code[call]
-            entries.unlift(call)
+            entries.put_back(call)
             if not _is_read_only(entries.operation[call]):
                 return entries.after[call], barrier, linearized, state
         self.refuted = True

@@ -230,10 +230,11 @@ class Player:
         """
         wanted = PlayState.PLAYING if visible else PlayState.SUSPENDED
         # This is called for each frame that a browser confirms, which must not wait for the lock.
-        if self._state in (PlayState.PAUSED, wanted):
+        nothing_to_do = self._state in (PlayState.PAUSED, wanted)
+        if nothing_to_do:
             return
         with self._lock:
-            if self._state is not PlayState.PAUSED:
+            if self._state is not PlayState.PAUSED:  # another thread may have paused meanwhile
                 self._state = wanted
         self._pacer.wake()
 

@@ -214,36 +214,38 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         return None
     events = trace[: trace.position_at(at_ms)]
     group = _largest_group(view)
+    # Each branch finds `step`, the departure to blame, and `traffic`, what the messages show.
     can_read_messages = Facts.MESSAGES in view.known
     if not can_read_messages:  # the lab can still count them
         recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
         among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
-        seen = repeated_exchange(recent, among) if kind != DEPOSED else ""
+        traffic = repeated_exchange(recent, among) if kind != DEPOSED else ""
         why = "" if view.has_saved_logs else ", since the node is opaque"
-        if seen:
-            seen = f"unknown{why}. Lately {seen}"
+        if traffic:
+            traffic = f"unknown{why}. Lately {traffic}"
         step = _first_departure(events, view, RECOGNISED, group) if kind in STUCK else None
     elif kind == DEPOSED:
         step = _why_deposed(trace, events)
-        seen = ""
+        traffic = ""
     elif kind in STUCK:
         step = _why_stuck(events, view, group)
-        seen = _recent_stall(trace, events, view, group)
+        traffic = _recent_stall(trace, events, view, group)
     else:
         # messages that multiply end a run within a few round trips
         grace_ms = GRACE_MS / 3 if kind == RUNAWAY else GRACE_MS
         step = _first_departure(events, view, REPLICATING, group, grace_ms)
         entry = repeated_entry(events, view.servers) if kind == TOO_MANY_BYTES else ""
-        seen = entry or repeated_exchange(events, view.servers)
+        traffic = entry or repeated_exchange(events, view.servers)
     if step:
         step = _kept_match_index(step, view) or step
-        sentence = f"{step.sentence}. {seen}" if seen and kind not in STUCK else step.sentence
+        sentence = f"{step.sentence}. {traffic}" if traffic and kind not in STUCK else step.sentence
         return Cause(step.at_ms, sentence, (step.server,), str(step.rule))
-    if kind in STUCK and (progress := _last_progress(events, view, group, kind)):
-        return replace(progress, sentence=_joined(seen or "unknown", progress.sentence))
+    progress = _last_progress(events, view, group, kind) if kind in STUCK else None
+    if progress:
+        return replace(progress, sentence=_joined(traffic or "unknown", progress.sentence))
     if kind == RUNAWAY and can_read_messages:  # its own sentence names the timer or the message
         return None
-    return Cause(at_ms, seen) if seen else None
+    return Cause(at_ms, traffic) if traffic else None
 
 
 def _last_progress(

@@ -38,6 +38,11 @@ def on(
     `@on(RequestVote)`, with a message type, receives each MessageSent in which a server sends such
     a message. `@on(MessageSent)` receives only the duplicates that the network makes, possibly long
     after their originals.
+
+    Args:
+        *event_types: Types of events or of messages.
+        needs: The handler is used only if these facts are known.
+        unless: The handler is a fallback, used only if these facts are not known.
     """
 
     def mark(method: Method) -> Method:

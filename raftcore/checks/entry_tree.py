@@ -96,10 +96,9 @@ class EntryTree:
             return found
         index = parent.index + 1
         command = entry.command
+        latest_configuration = parent.latest_configuration
         if type(command) is Configuration:
             latest_configuration = (index, command)
-        else:
-            latest_configuration = parent.latest_configuration
         sibling = self._latest.get(index)
         node = EntryNode(index, entry, parent, at, server, latest_configuration, sibling)
         self._latest[index] = node

@@ -24,25 +24,29 @@ DEFAULTS = Config()
 
 
 class Monitor:
-    """Checks a run event by event, from the first one on. server_ids: the initial servers.
+    """Checks a run event by event, from its start with the servers `server_ids`.
 
-    violations: in order of detection, the first few of each property; the list only grows.
-    coverage: the situations that have occurred.
+    Attributes:
+        violations: The first few of each property, in order of detection. The list only grows.
+        coverage: The situations that have occurred.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config = DEFAULTS) -> None:
-        self._state = state = RunState(server_ids, config)
+        state = RunState(server_ids, config)
+        self._state = state
         self.violations: list[Violation] = []
         self.coverage = CoverageTracker(state)
         self.position = 0
         """The number of events so far."""
         self._counts: dict[str, int] = {}
+        """How often each property was violated."""
         self._dispatch: dict[type, Handler] = {}
+        """For each event type, its only handler, or `_check_all` if it has several."""
         self._invariants = [invariant(state) for invariant in (*INVARIANTS, OpaqueVoteOnce)]
         self._select_handlers()
 
     def _select_handlers(self) -> None:
-        """Use the invariants and handlers whose needs are known."""
+        """Collect the handlers that can work with the facts that are known about the servers."""
         state = self._state
         invariants = [one for one in self._invariants if one.needs in state.known]
         self._handlers: dict[type, list[Handler]] = {
@@ -62,6 +66,7 @@ class Monitor:
         }
 
     def _node_started(self, position: int, event: ev.NodeStarted) -> None:
+        """Drop the checks that need facts which this server's Raft does not report."""
         known = self._state.known & event.known
         if known != self._state.known:
             self._state.known = known
@@ -69,13 +74,14 @@ class Monitor:
             self.coverage.restrict_to(known)
 
     def absorb(self, events: Iterable[Event]) -> None:
+        """Check the next events of the run."""
         dispatch = self._dispatch
         position = self.position - 1
         coverage = self.coverage
         pending = self.coverage.pending
         for position, event in enumerate(events, self.position):
             event_type: type = type(event)
-            # by its type
+            # a message is dispatched by its own type, unless it is a duplicate (see `dispatch.on`)
             if event_type is MessageSent and not event.copy_of:  # type: ignore[attr-defined]
                 event_type = type(event.message)  # type: ignore[attr-defined]  # by the line above
             if event_type in pending:
@@ -91,17 +97,17 @@ class Monitor:
 
     def _check_all(self, position: int, event: Event) -> None:
         """Pass an event to all invariants that handle it, and then to the run state."""
-        for handle in self._handlers[
-            type(event.message) if isinstance(event, MessageSent) else type(event)
-        ]:
+        event_type = type(event.message) if isinstance(event, MessageSent) else type(event)
+        for handle in self._handlers[event_type]:
             violation = handle(position, event)
             if violation is not None:
                 self.add_violation(violation)
 
     def add_violation(self, violation: Violation) -> None:
         """Append a violation, unless there are already enough of its property."""
-        found = self._counts[violation.property] = self._counts.get(violation.property, 0) + 1
-        if found <= MAX_VIOLATIONS_PER_PROPERTY:
+        count = self._counts.get(violation.property, 0) + 1
+        self._counts[violation.property] = count
+        if count <= MAX_VIOLATIONS_PER_PROPERTY:
             self.violations.append(violation)
 
 
@@ -113,6 +119,7 @@ def _violation_of_step(position: int, step: ev.UnsafeStep) -> Violation:
 
 
 def check_trace(trace: Trace, config: Config = DEFAULTS) -> tuple[Violation, ...]:
+    """The violations in a recorded trace: the first few of each property."""
     monitor = Monitor(trace.server_ids, config)
     monitor.absorb(trace)
     return tuple(monitor.violations)

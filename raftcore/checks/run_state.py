@@ -62,7 +62,7 @@ class RunState:
     """What the invariants know about a run so far.
 
     Attributes:
-        is_opaque: Whether the servers run an opaque node.
+        known: The facts that the trace shows about every server.
         event_nodes: The log entries of the latest event that had any.
         event_parent: The entry that they follow in the server's log.
         new_nodes: Those of `event_nodes` that no log had before.

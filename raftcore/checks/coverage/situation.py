@@ -54,6 +54,7 @@ class Situation(Struct, frozen=True, eq=False):
         event_types: The events that can bring it about, given as for `dispatch.on`.
         occurs: Called with each such event. It may take notes in the CoverageState.
         requires: Another situation that must have occurred before.
+        needs: The facts without which the lab can't recognise it.
     """
 
     name: str

@@ -13,13 +13,16 @@ from raftcore.vocabulary.facts import Facts
 class Invariant:
     """A property that holds at every event.
 
-    Handlers (checks/dispatch.py) return a Violation, or None.
+    A subclass marks its handlers with `@on` (checks/dispatch.py). A handler sees the run state as
+    it was before the event, and returns a Violation or None. Users see the subclass's docstring in
+    the lab's list of checks.
 
-    A handler sees the run state as it was before the event.
-
-    name, section: in the paper or the thesis. premise: the situation without which a run can't
-    violate the property; until it has occurred, the property is not exercised (checks/vacuity.py).
-    needs: the facts without which it is not checked. A single handler may need more.
+    Attributes:
+        name: The property's name.
+        section: Where the paper or the thesis states it.
+        premise: The situation without which a run can't violate the property. Until it has
+            occurred, the property is not exercised (checks/vacuity.py).
+        needs: The facts without which it is not checked. A single handler may need more.
     """
 
     name: ClassVar[str]

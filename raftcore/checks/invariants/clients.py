@@ -50,7 +50,8 @@ class ClientIntegrity(Invariant):
                     how = "applied"
                 entry = describe_entry(node.entry)
                 instead = ""
-                if request := self.state.request(node.entry.client_id, node.entry.sequence_num):
+                request = self.state.request(node.entry.client_id, node.entry.sequence_num)
+                if request:
                     entry, sent = contrast_entries(node.entry, Entry(node.term, request.command))
                     instead = f"; {node.entry.client_id} sent {sent}"
                 sentence = (
@@ -87,11 +88,11 @@ class ClientIntegrity(Invariant):
             )
         node = self.servers[event.server].node_at(index)
         reference = state.reference_kv
-        if (
-            node is None
-            or index != len(reference.applied)
-            or reference.is_right_change(node.entry.command, event)
-        ):
+        # State Machine Safety compares the other servers with the first
+        is_first_to_apply = index == len(reference.applied)
+        if node is None or not is_first_to_apply:
+            return None
+        if reference.is_right_change(node.entry.command, event):
             return None
         sentence = (
             f"{event.server} applied {describe_entry(node.entry)} at index {index}, "
@@ -182,9 +183,8 @@ class ClientIntegrity(Invariant):
             return self._wrong_answer(position, event, request.at, problem)
         if index >= request.answered_index:
             return None
-        if is_read(read, ReadMode.STALE, state.config.reads) or state.leases.is_exempt(
-            read, request.at_ms
-        ):
+        allows_stale = is_read(read, ReadMode.STALE, state.config.reads)
+        if allows_stale or state.leases.is_exempt(read, request.at_ms):
             return None
         problem = (
             f" from index {index}, but index {request.answered_index} had been answered before "

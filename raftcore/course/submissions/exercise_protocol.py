@@ -87,7 +87,7 @@ class RuleErrorData(Struct, frozen=True):
     place: str = ""
 
 
-class Answer(Struct, Generic[Returned], frozen=True):
+class SandboxAnswer(Struct, Generic[Returned], frozen=True):
     """The sandbox's response to one request.
 
     state: after a call of the rule; None if it has none, or has left one that can't be sent.
@@ -120,6 +120,6 @@ encode = msgpack.Encoder(enc_hook=_plain).encode
 
 
 @cache
-def decoder(returned: Any) -> "msgpack.Decoder[Answer[Any]]":
+def decoder(returned: Any) -> "msgpack.Decoder[SandboxAnswer[Any]]":
     """A decoder for answers whose value has the type `returned`."""
-    return msgpack.Decoder(Answer[returned], dec_hook=_rich)
+    return msgpack.Decoder(SandboxAnswer[returned], dec_hook=_rich)

@@ -18,7 +18,7 @@ from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.solution import Solution, Ungradable
 from raftcore.course.submissions.definitions import Statement
-from raftcore.course.submissions.exercise_protocol import Answer, decoder
+from raftcore.course.submissions.exercise_protocol import SandboxAnswer, decoder
 from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup, SandboxProcess
@@ -48,7 +48,7 @@ class Connection:
         except RuleError:
             raise GraderError(attempt.failure) from None
 
-    def ask(self, returned: Any, name: str, *arguments: Any) -> Answer[Any]:
+    def ask(self, returned: Any, name: str, *arguments: Any) -> SandboxAnswer[Any]:
         """Call a method of the Worker, which returns this type. Raises Ungradable."""
         if self.broken:
             raise Ungradable(self.broken)

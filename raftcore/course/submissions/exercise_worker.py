@@ -20,8 +20,8 @@ from raftcore.course.grading.solution import Solution, Ungradable
 from raftcore.course.submissions.definitions import NotFound, find_function
 from raftcore.course.submissions.exercise_protocol import (
     DRAWN,
-    Answer,
     RuleErrorData,
+    SandboxAnswer,
     WritableState,
     decoder,
     encode,
@@ -40,17 +40,17 @@ class ExerciseWorker:
     _solution: Solution
     _title: str
 
-    def load(self, cells: list[SourceCell], exercise: Exercise) -> Answer[None]:
+    def load(self, cells: list[SourceCell], exercise: Exercise) -> SandboxAnswer[None]:
         """Execute what defines the function."""
         try:
             function = timeout.limited(find_function, LOAD_S, "The submission")(cells, exercise)
             self._solution = Solution(exercise, function)
         except (NotFound, ConfigError, RuleError) as error:
-            return Answer(failure=RuleErrorData(str(error)))
+            return SandboxAnswer(failure=RuleErrorData(str(error)))
         self._title = f"the rule {exercise.rule}"
-        return Answer()
+        return SandboxAnswer()
 
-    def call(self, *arguments: Any) -> Answer[Any]:
+    def call(self, *arguments: Any) -> SandboxAnswer[Any]:
         me = arguments[0]
         draws = count()
         if isinstance(me, NodeState):
@@ -65,22 +65,22 @@ class ExerciseWorker:
                 sentence.encode(errors="replace").decode(), error.finding, error.place
             )
         if not isinstance(me, NodeState):
-            return Answer(returned, None, failure)
+            return SandboxAnswer(returned, None, failure)
         if failure:
-            return Answer(None, _valid_state(me, next(draws)), failure)
-        return Answer(returned, WritableState.of(me, next(draws)))
+            return SandboxAnswer(None, _valid_state(me, next(draws)), failure)
+        return SandboxAnswer(returned, WritableState.of(me, next(draws)))
 
-    def uses_own_rule(self, call: RecordedCall) -> Answer[bool]:
-        return Answer(self._solution.uses_own_rule(call))
+    def uses_own_rule(self, call: RecordedCall) -> SandboxAnswer[bool]:
+        return SandboxAnswer(self._solution.uses_own_rule(call))
 
-    def deciding_line(self, call: RecordedCall, effect: str) -> Answer[str]:
-        return Answer(self._solution.deciding_line(call, effect))
+    def deciding_line(self, call: RecordedCall, effect: str) -> SandboxAnswer[str]:
+        return SandboxAnswer(self._solution.deciding_line(call, effect))
 
 
 def _valid_state(me: NodeState, draws: int) -> WritableState | None:
     """What a function has done before its error; None if it has written values of other types."""
     try:
-        return decoder(None).decode(encode(Answer(state=WritableState.of(me, draws)))).state
+        return decoder(None).decode(encode(SandboxAnswer(state=WritableState.of(me, draws)))).state
     except Exception:  # noqa: BLE001  the error that is sent names the mistake
         return None
 
@@ -104,7 +104,7 @@ def main() -> None:
         try:
             answer = getattr(worker, name)(*arguments)
         except Ungradable as error:
-            answer = Answer(failure=RuleErrorData(str(error)))
+            answer = SandboxAnswer(failure=RuleErrorData(str(error)))
         used_s += processor_seconds() - began_s
         answers.write(b64encode(encode(replace(answer, used_s=used_s))) + b"\n")
         answers.flush()

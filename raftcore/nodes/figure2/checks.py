@@ -7,7 +7,7 @@ from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.steps.check import StepCheck
 from raftcore.nodes.steps.findings import Findings
 from raftcore.nodes.steps.follower import FollowerCheck
-from raftcore.nodes.steps.step import Step
+from raftcore.nodes.steps.step import CheckedStep
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import (
@@ -24,7 +24,7 @@ from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 VISIBLE_DEPARTURES = ProgressRule.LEAD, ProgressRule.ACCEPT_ENTRIES, ProgressRule.INSTALL_SNAPSHOT
 
 
-class ObservedStep(Step):
+class ObservedStep(CheckedStep):
     """Quotes messages with the fields that the Raft's author gave them."""
 
     @property

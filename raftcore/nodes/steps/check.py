@@ -7,7 +7,7 @@ from raftcore.nodes.steps.elections import ElectionCheck
 from raftcore.nodes.steps.findings import Findings
 from raftcore.nodes.steps.follower import FollowerCheck
 from raftcore.nodes.steps.leader import LeaderCheck
-from raftcore.nodes.steps.step import LEADER_REQUESTS, Before, Step, end_of
+from raftcore.nodes.steps.step import LEADER_REQUESTS, Before, CheckedStep, end_of
 from raftcore.nodes.steps.timers import TimerCheck
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, PreVote
@@ -39,7 +39,7 @@ class StepCheck:
     """
 
     # figure2/checks.py replaces these
-    step_type = Step
+    step_type = CheckedStep
     findings_type = Findings
     follower_type = FollowerCheck
 

@@ -1,7 +1,7 @@
 """Checks how a node grants and counts votes (§5.2, §5.4.1)."""
 
 from raftcore.nodes.steps.findings import Findings
-from raftcore.nodes.steps.step import Step
+from raftcore.nodes.steps.step import CheckedStep
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
 from raftcore.vocabulary.messages import (
     Message,
@@ -15,7 +15,7 @@ from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 class ElectionCheck:
     """Follows the votes that one node has given and received."""
 
-    def __init__(self, step: Step, findings: Findings) -> None:
+    def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
         self.peers = step.peers
         self.step = step

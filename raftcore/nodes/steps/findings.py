@@ -1,6 +1,6 @@
 """Turns what the checks of a step find into events, without repeating them too often."""
 
-from raftcore.nodes.steps.step import Step
+from raftcore.nodes.steps.step import CheckedStep
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
@@ -12,7 +12,7 @@ REPEAT_MS = 1_000.0
 class Findings:
     """The findings about one node. Each `text` is a sentence without the server's name."""
 
-    def __init__(self, step: Step) -> None:
+    def __init__(self, step: CheckedStep) -> None:
         self.me = step.me
         self.step = step
         self._found: list[ev.Event] = []

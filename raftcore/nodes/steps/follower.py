@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 from raftcore.nodes.protocol import ELECTION
 from raftcore.nodes.steps.findings import Findings
-from raftcore.nodes.steps.step import Step, end_of
+from raftcore.nodes.steps.step import CheckedStep, end_of
 from raftcore.vocabulary.basic_types import FOLLOWER, Index, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.messages import (
@@ -25,7 +25,7 @@ MAX_WAITING = 64
 class FollowerCheck:
     """Follows what one node has learned from its leaders."""
 
-    def __init__(self, step: Step, findings: Findings) -> None:
+    def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
         self.step = step
         self.findings = findings

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from raftcore.nodes import protocol
 from raftcore.nodes.steps.findings import Findings
-from raftcore.nodes.steps.step import LEADER_REQUESTS, Step
+from raftcore.nodes.steps.step import LEADER_REQUESTS, CheckedStep
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply
 from raftcore.vocabulary.messages import (
@@ -18,7 +18,7 @@ _REPLIES = AppendEntriesReply, InstallSnapshotReply
 class LeaderCheck:
     """Follows what one node has learned about each follower in its term."""
 
-    def __init__(self, step: Step, findings: Findings) -> None:
+    def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
         self.peers = step.peers
         self.step = step

@@ -37,7 +37,7 @@ class Before(Struct, gc=False):
     sent_count: int
 
 
-class Step:
+class CheckedStep:
     """The current step of a node. StepCheck sets the fields for each step; all checks read them."""
 
     given: Input

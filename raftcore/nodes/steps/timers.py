@@ -2,7 +2,7 @@
 
 from raftcore.nodes.protocol import ELECTION, HEARTBEAT
 from raftcore.nodes.steps.findings import Findings
-from raftcore.nodes.steps.step import Step
+from raftcore.nodes.steps.step import CheckedStep
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import (
@@ -14,7 +14,7 @@ from raftcore.vocabulary.step_rules import ProgressRule
 class TimerCheck:
     """Follows one node's election and heartbeat timers."""
 
-    def __init__(self, step: Step, findings: Findings) -> None:
+    def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
         self.peers = step.peers
         self.step = step

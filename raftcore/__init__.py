@@ -5,10 +5,10 @@ commands of clients, the actions of a scenario, and the errors. Its packages for
 
 - Raft (core): vocabulary, consensus, storage, statemachine, server
 - Simulation and data (core): cluster, trace, recording, recipes, staging
-- Checking (core): checks, fuzz, bugs
-- Your own Raft (supported): custom_rules, nodes, conformance
-- Course (supported): course
-- Extras (fixes only): live, study, modelcheck
+- Checking (core): checks, fuzz, bugs, custom_rules
+- Your own Raft (optional): nodes, conformance
+- Course (optional): course
+- Extras (optional, fixes only): live, study, modelcheck
 - Support (private): cli, workers, _support, _version
 
 Examples:

@@ -8,7 +8,7 @@ from helpers.paths import ROOT
 import raftcore
 
 TEXT = (ROOT / "ARCHITECTURE.md").read_text(encoding="utf-8").replace("`", "")
-GROUPS = re.findall(r"(?m)^\| \[(.+)\]\(#.+\) \| (.+) \| (.+) \|$", TEXT)
+GROUPS = re.findall(r"(?m)^\| (.+) \| (.+) \| (core|optional.*|private) \|$", TEXT)
 
 
 def test_each_package_is_in_one_group():

@@ -1,4 +1,4 @@
-"""The modules of the public interface, as ARCHITECTURE.md lists them."""
+"""The modules of the public interface, as docs/develop/packages.md lists them."""
 
 PACKAGES = (
     "consensus",

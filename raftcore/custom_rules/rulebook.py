@@ -1,8 +1,11 @@
-"""The rules of a cluster's servers, and the class of those servers."""
+"""Which code each server of a cluster runs: Raft's own rules, custom rules, or another Raft.
 
-from collections.abc import Callable, Iterable, Mapping
-from itertools import chain, count
-from typing import Any, TypeAlias
+A table is one `Rules` object, with a function for each rule. A rulebook assigns tables and nodes to
+servers, wraps custom rules in their checks, and converts them to and from the names in a scenario.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any, TypeAlias, TypeGuard
 
 from msgspec import Struct
 from msgspec.structs import asdict, replace
@@ -46,36 +49,31 @@ AnyNode: TypeAlias = NodeType | Mapping[ServerId, NodeType] | None
 """Another Raft for all servers, or for some by name; None for the built-in one."""
 
 
-def _is_mapping_of(is_valid: Callable[[object], bool]) -> Callable[[object], bool]:
-    return lambda value: isinstance(value, Mapping) and all(map(is_valid, value.values()))
+def _is_table_by_server(value: object) -> TypeGuard[Mapping[ServerId, Rules]]:
+    return isinstance(value, Mapping) and all(isinstance(table, Rules) for table in value.values())
 
 
 def _is_table(value: object) -> bool:
     return isinstance(value, Rules)
 
 
+def _is_server_class(value: object) -> bool:
+    return isinstance(value, type) and issubclass(value, Server)
+
+
+def _is_positive_number(value: object) -> bool:
+    number = as_float(value)
+    return number is not None and number > 0
+
+
+def _is_function_by_name(value: object) -> bool:
+    return isinstance(value, Mapping) and all(map(callable, value.values()))
+
+
 def _is_any_node(value: object) -> bool:
     if isinstance(value, Mapping):
         return all(map(is_server_name, value)) and all(map(is_node_type, value.values()))
     return value is None or is_node_type(value)
-
-
-_FIELDS: dict[str, tuple[Callable[[Any], bool], str]] = {
-    "by_server": (_is_mapping_of(_is_table), 'a table for each server: {"S1": Rules(…)}'),
-    "everywhere": (_is_table, "one table: Rules(…)"),
-    "server": (
-        lambda value: isinstance(value, type) and issubclass(value, Server),
-        "a subclass of Server",
-    ),
-    "timeout_s": (lambda value: (as_float(value) or 0) > 0, "a number of seconds above 0"),
-    "functions": (_is_mapping_of(callable), "functions by name"),
-    "reference": (lambda value: value is None or _is_table(value), "one table: Rules(…)"),
-    "node": (
-        _is_any_node,
-        'a subclass of raftcore.nodes.Node, a Program(["./raft"]), or one per server: {"S1": …}',
-    ),
-}
-"""For each field of a Rulebook: whether a value is valid, and a description of valid values."""
 
 
 class Rulebook(Struct, frozen=True):
@@ -110,12 +108,20 @@ class Rulebook(Struct, frozen=True):
     node_filter: Callable[..., Any] | None = None
 
     def __post_init__(self) -> None:
-        for name, (is_valid, wanted) in _FIELDS.items():
-            value = getattr(self, name)
-            if not is_valid(value):
-                raise ConfigError(f"{name}={short_repr(value)} must be {wanted}")
-        ruled = {*self.by_server, *([None] if self.everywhere != RAFT else [])}
-        if self.nodes and (ruled if None in self.nodes else ruled & self.nodes.keys()):
+        self._require("by_server", _is_table_by_server, 'a table for each server: {"S1": Rules(…)}')
+        self._require("everywhere", _is_table, "one table: Rules(…)")
+        self._require("server", _is_server_class, "a subclass of Server")
+        self._require("timeout_s", _is_positive_number, "a number of seconds above 0")
+        self._require("functions", _is_function_by_name, "functions by name")
+        if self.reference is not None:
+            self._require("reference", _is_table, "one table: Rules(…)")
+        self._require(
+            "node",
+            _is_any_node,
+            'a subclass of raftcore.nodes.Node, a Program(["./raft"]), '
+            'or one per server: {"S1": …}',
+        )
+        if self._gives_rules_to_a_node():
             raise ConfigError(
                 "rules are part of the built-in Raft, so a server can't have both rules and a "
                 'node; give each its own servers: node={"S1": MyRaft}, rules={"S2": Rules(…)}'
@@ -126,6 +132,18 @@ class Rulebook(Struct, frozen=True):
                 "without a dictionary: node=MyRaft"
             )
 
+    def _require(self, field: str, is_valid: Callable[[object], bool], wanted: str) -> None:
+        value = getattr(self, field)
+        if not is_valid(value):
+            raise ConfigError(f"{field}={short_repr(value)} must be {wanted}")
+
+    def _gives_rules_to_a_node(self) -> bool:
+        if self.node is None:
+            return False
+        if isinstance(self.node, Mapping):
+            return any(server in self.by_server for server in self.node)
+        return bool(self.by_server) or self.everywhere != RAFT
+
     def __repr__(self) -> str:
         return changed_fields(self)
 
@@ -133,16 +151,16 @@ class Rulebook(Struct, frozen=True):
     def of(cls, rules: object, node: AnyNode = None) -> "Rulebook":
         """Combine the `rules` and `node` arguments of `Cluster` into a rulebook."""
         if node is not None:
-            return cls(**asdict(cls.of(rules)) | {"node": node})
+            fields = asdict(cls.of(rules))
+            fields["node"] = node
+            return cls(**fields)
         if rules is None:
             return CORRECT
         if isinstance(rules, Rulebook):
             return rules
         if isinstance(rules, Rules):
             return cls(everywhere=rules)
-        if not isinstance(rules, Mapping) or not all(
-            isinstance(table, Rules) for table in rules.values()
-        ):
+        if not _is_table_by_server(rules):
             raise ConfigError(
                 f"rules={short_repr(rules)} must be one table, Rules(…), or a table for each "
                 'server: {"S1": Rules(…)}'
@@ -151,27 +169,27 @@ class Rulebook(Struct, frozen=True):
 
     @classmethod
     def named(cls, names: Iterable[CustomRule]) -> "Rulebook":
-        """Import rules by name.
+        """Build the rulebook of a scenario by importing the rules that it names.
 
         Raises:
-            UnknownRulesError: A rule is not part of raftcore.
+            UnknownRulesError: A name stands for a node, or for a rule outside raftcore.
         """
         names = tuple(names)
         refuse_nodes(names)
         refuse_foreign(names)
-        tables: dict[ServerId | None, Rules] = {}
-        server: type[Server] = Server
+        by_server: dict[ServerId, Rules] = {}
+        everywhere = RAFT
+        server_class = Server
         for name in names:
+            imported = import_rule(name)
             if name.rule == SERVER_CLASS:
-                server = import_rule(name)
+                server_class = imported
+            elif name.server is None:
+                everywhere = replace(everywhere, **{name.rule: imported})
             else:
-                tables[name.server] = replace(
-                    tables.get(name.server, RAFT), **{name.rule: import_rule(name)}
-                )
-        everywhere = tables.pop(None, RAFT)
-        return cls(
-            {name: table for name, table in tables.items() if name is not None}, everywhere, server
-        )
+                table = by_server.get(name.server, RAFT)
+                by_server[name.server] = replace(table, **{name.rule: imported})
+        return cls(by_server, everywhere, server_class)
 
     # ---- other Rafts
 
@@ -229,62 +247,55 @@ class Rulebook(Struct, frozen=True):
         """The reference rules, with the same validation and timeout."""
         return self._supervised(self.reference) if self.reference else None
 
-    def reference_names(self) -> tuple[CustomRule, ...] | None:
-        """The names of the custom rules among the reference rules, or None without a reference."""
-        reference = self.reference
-        return (
-            tuple(name_rule(None, rule, getattr(reference, rule)) for rule in reference.custom)
-            if reference
-            else None
-        )
-
     def _supervised(self, rules: Rules) -> Rules:
         return with_timeout(with_timer_check(guarded(rules)), self.timeout_s)
 
+    def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
+        """Wrap `act` with the rules' timeout if the server class is custom."""
+        return act if self.server is Server else limited(act, self.timeout_s, self.server_title)
+
+    def _custom_rules(self) -> Iterator[tuple[str, Callable[..., Any]]]:
+        """Each custom rule of each table: its name in the table, and its function."""
+        for table in (self.everywhere, *self.by_server.values()):
+            for rule in table.custom:
+                yield rule, getattr(table, rule)
+
+    # ---- names, for scenarios and error messages
+
     def names(self) -> tuple[CustomRule, ...]:
         """The names of all custom rules and nodes, and of a custom server class."""
-        tables: list[tuple[ServerId | None, Rules]] = [
-            (None, self.everywhere),
-            *sorted(self.by_server.items()),
-        ]
-        kind = () if self.server is Server else (name_rule(None, SERVER_CLASS, self.server),)
-        listed = [
-            (server, rule, getattr(table, rule))
-            for server, table in tables
-            for rule in self._listed(server, table)
-        ]
-        nodes = [plugin_of(node).name_in_scenario(server) for server, node in self.nodes.items()]
-        return kind + tuple(name_rule(*rule) for rule in listed) + tuple(nodes)
+        names = []
+        if self.server is not Server:
+            names.append(name_rule(None, SERVER_CLASS, self.server))
+        names += _custom_names(None, self.everywhere)
+        for server, table in sorted(self.by_server.items()):
+            names += _custom_names(server, table)
+            if not table.custom and self.everywhere != RAFT:
+                # A replay gives `everywhere` to a server that is not named, so name any one rule.
+                rule = Rules.__struct_fields__[0]
+                names.append(name_rule(server, rule, getattr(table, rule)))
+        names += [plugin_of(node).name_in_scenario(server) for server, node in self.nodes.items()]
+        return tuple(names)
 
-    def _listed(self, server: ServerId | None, table: Rules) -> list[str]:
-        """The custom rules of a table.
-
-        If only this server has Raft's own rules, one of those is listed, so that a scenario records
-        it.
-        """
-        alone = server is not None and self.everywhere != RAFT
-        return table.custom or list(Rules.__struct_fields__[:1]) * alone
+    def reference_names(self) -> tuple[CustomRule, ...] | None:
+        """The names of the custom rules among the reference rules, or None without a reference."""
+        if self.reference is None:
+            return None
+        return tuple(_custom_names(None, self.reference))
 
     def custom_code(self) -> dict[str, Callable[..., Any]]:
-        """All custom rules and nodes, and a custom server class, by their names in error
-        messages.
-        """
-        tables = (self.everywhere, *self.by_server.values())
-        rules = {
-            rule_title(name, getattr(table, name)): getattr(table, name)
-            for table in tables
-            for name in table.custom
-        } | {plugin_of(node).title: node for node in self.nodes.values()}
-        return rules if self.server is Server else rules | {self.server_title: self.server}
+        """The custom rules, nodes and server class, by their names in error messages."""
+        code = {rule_title(rule, function): function for rule, function in self._custom_rules()}
+        for node in self.nodes.values():
+            code[plugin_of(node).title] = node
+        if self.server is not Server:
+            code[self.server_title] = self.server
+        return code
 
     @property
     def server_title(self) -> str:
         """The name of the server class in error messages."""
         return f"the server class {self.server.__qualname__.rpartition('<locals>.')[2]}"
-
-    def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
-        """Wrap `act` with the rules' timeout if the server class is custom."""
-        return act if self.server is Server else limited(act, self.timeout_s, self.server_title)
 
     # ---- rules that are swapped while the cluster runs
 
@@ -303,13 +314,10 @@ class Rulebook(Struct, frozen=True):
         Raises:
             ConfigError: A rule has no name.
         """
-        tables = (self.everywhere, *self.by_server.values())
-        known = {
-            name_rule(None, rule, getattr(table, rule)).function: getattr(table, rule)
-            for table in tables
-            for rule in table.custom
-        }
-        functions = known | dict(self.functions)
+        functions = {}
+        for rule, function in self._custom_rules():
+            functions[name_rule(None, rule, function).function] = function
+        functions.update(self.functions)
         names = []
         for rule in rules.custom:
             function = getattr(rules, rule)
@@ -319,19 +327,11 @@ class Rulebook(Struct, frozen=True):
                     f"rule by name; define it as a function: def my_{rule}(…)"
                 )
             name = name_rule(None, rule, function)
-            versions = chain(
-                [name.function], (f"{name.function} ({number})" for number in count(2))
-            )
-            called = next(
-                version
-                for version in versions
-                if functions.setdefault(version, function) is function
-            )
-            names.append(
-                name
-                if called == name.function
-                else replace(name, function=called, importable=False)
-            )
+            key = _unique_key(name.function, function, functions)
+            functions[key] = function
+            if key != name.function:
+                name = replace(name, function=key, importable=False)
+            names.append(name)
         return replace(self, functions=functions), tuple(names)
 
     def table(self, names: Iterable[CustomRule]) -> Rules:
@@ -351,23 +351,41 @@ class Rulebook(Struct, frozen=True):
         )
 
     def as_taken(self, actions: Iterable[Action]) -> tuple[Action, ...]:
-        """Mark replaced functions in these actions, so that generated code does not import them."""
+        """These actions, corrected for the functions that `SwapRules` really used.
+
+        If `functions` maps a name to a function with another name, it is marked as not importable.
+        Otherwise generated code would import the wrong function.
+        """
         if not self.functions:
             return tuple(actions)
-        return tuple(
-            replace(action, rules=tuple(map(self._as_used, action.rules)))
-            if type(action) is SwapRules
-            else action
-            for action in actions
-        )
+        taken: list[Action] = []
+        for action in actions:
+            if type(action) is SwapRules:
+                names = tuple(self._as_used(name) for name in action.rules)
+                taken.append(replace(action, rules=names))
+            else:
+                taken.append(action)
+        return tuple(taken)
 
     def _as_used(self, name: CustomRule) -> CustomRule:
         used = self.functions.get(name.function)
-        return (
-            name
-            if used is None or name_rule(None, name.rule, used).function == name.function
-            else replace(name, importable=False)
-        )
+        if used is None or name_rule(None, name.rule, used).function == name.function:
+            return name
+        return replace(name, importable=False)
+
+
+def _custom_names(server: ServerId | None, table: Rules) -> list[CustomRule]:
+    return [name_rule(server, rule, getattr(table, rule)) for rule in table.custom]
+
+
+def _unique_key(name: str, function: object, functions: Mapping[str, object]) -> str:
+    """The first of "name", "name (2)", "name (3)" … that no other function has."""
+    key = name
+    number = 1
+    while key in functions and functions[key] is not function:
+        number += 1
+        key = f"{name} ({number})"
+    return key
 
 
 CORRECT = Rulebook()

@@ -1,5 +1,4 @@
-"""Compares custom rules with reference rules while a cluster runs, call by call, up to the first
-difference.
+"""Compares each call of a custom rule with a reference rule, up to the first difference.
 
 The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as
 without it. The comparison covers what the rule returns, the state of Figure 2, the log, and the
@@ -21,7 +20,13 @@ from msgspec.structs import replace
 from raftcore.checks.violation import Violation
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.difference_text import DECREASED, LOWERED, difference_text, value_text
+from raftcore.custom_rules.difference_text import (
+    DECREASED,
+    LOWERED,
+    TIMER,
+    difference_text,
+    value_text,
+)
 from raftcore.custom_rules.errors import rule_title, rule_wrapper, safe_repr
 from raftcore.custom_rules.state_copy import copy_state
 from raftcore.trace.trace import Trace
@@ -51,13 +56,10 @@ class RuleComparison:
 
     def watch(self, rules: Rules, server: ServerId, clock: Clock) -> Rules:
         """Wrap this server's custom rules, to compare each call until one differs."""
-        return replace(
-            rules,
-            **{
-                name: self._compared(name, getattr(rules, name), server, clock)
-                for name in rules.custom
-            },
-        )
+        compared = {
+            name: self._compared(name, getattr(rules, name), server, clock) for name in rules.custom
+        }
+        return replace(rules, **compared)
 
     def _compared(
         self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock
@@ -115,20 +117,19 @@ class RuleCall:
 
     def __init__(self, arguments: tuple[Any, ...]) -> None:
         self._arguments = arguments
-        self._me = me = arguments[0] if isinstance(arguments[0], NodeState) else None
-        if me:
-            self._start = _Start.of(me, arguments[-1])
+        self._me = arguments[0] if isinstance(arguments[0], NodeState) else None
+        """The server's state, or None for a rule that only computes a result."""
+        self._start = _Start.of(self._me, arguments[-1]) if self._me else None
 
     @property
     def request(self) -> str:
-        """The rule's arguments other than the state, as text that is the same in every process."""
+        """A clause that quotes the rule's last argument, or "" if it has only one."""
         if len(self._arguments) == 1:
             return ""
         request = self._arguments[-1]
-        return (
-            "; it was given "
-            f"{value_text(sorted(request) if isinstance(request, AbstractSet) else request)}"
-        )
+        if isinstance(request, AbstractSet):
+            request = sorted(request)  # the order of a set differs between processes
+        return f"; it was given {value_text(request)}"
 
     def try_on_copy(self, rule: Callable[..., Any]) -> dict[str, Any]:
         """The effects that this rule would have. The state stays as it is."""
@@ -139,49 +140,59 @@ class RuleCall:
         except Exception as error:  # noqa: BLE001
             # a custom rule may have left a state that the reference can't work with
             return {"raised": error}
-        start = self._start._replace(sent=0, emitted=0, written_from=0) if me else None
+        start = self._start._replace(sent=0, emitted=0, written_from=0) if self._start else None
         return dict(_effects(answer, me, start))
 
     def effects(self, answer: Any) -> dict[str, Any]:
         """The effects of the rule that was called, by description."""
-        return dict(_effects(answer, self._me, self._start if self._me else None))
+        return dict(_effects(answer, self._me, self._start))
 
 
 class _Start(NamedTuple):
-    """The state before a call.
-
-    new_index: the first index that the rule may write; entries: how many of them are compared.
-    refused: see _refused_next_index. is_stale: whether it is given a reply of an earlier term.
-    """
+    """What must be known of the state before a call, to find the call's effects."""
 
     sent: int
+    """The length of the outbox."""
     emitted: int
+    """The number of events."""
     deadline_ms: float
     written_from: Index
+    """The first index that this step had already written, or 0."""
     new_index: Index
-    entries: int
+    """The first index that the rule may write."""
+    entry_count: int
+    """How many entries from `new_index` on are compared."""
     refused: tuple[ServerId, Index] | None
+    """A follower whose nextIndex the rule must lower, and that nextIndex."""
     indexes: dict[str, Index]
+    """The indexes that must not decrease."""
     is_stale: bool
+    """Whether the rule is given an AppendEntriesReply of an earlier term."""
 
     @classmethod
     def of(cls, me: NodeState, request: Any) -> "_Start":
-        has_entries = isinstance(request, AppendEntries)
-        new_index, count = (
-            (request.prev_log_index + 1, len(request.entries))
-            if has_entries
-            else (me.log.last_index + 1, 1)
+        if isinstance(request, AppendEntries):
+            new_index = request.prev_log_index + 1
+            entry_count = len(request.entries)
+        else:
+            new_index = me.log.last_index + 1
+            entry_count = 1
+        is_reply = isinstance(request, AppendEntriesReply)
+        return cls(
+            sent=len(me.outbox),
+            emitted=len(me.events),
+            deadline_ms=me.deadline_ms,
+            written_from=me.log.changed_from,
+            new_index=new_index,
+            entry_count=entry_count,
+            refused=_refused_next_index(me, request) if is_reply else None,
+            indexes=monotonic_indexes(me),
+            is_stale=is_reply and request.term < me.current_term,
         )
-        refused = (
-            _refused_next_index(me, request) if isinstance(request, AppendEntriesReply) else None
-        )
-        before = len(me.outbox), len(me.events), me.deadline_ms, me.log.changed_from
-        is_stale = isinstance(request, AppendEntriesReply) and request.term < me.current_term
-        return cls(*before, new_index, count, refused, monotonic_indexes(me), is_stale)
 
 
 def monotonic_indexes(me: NodeState) -> dict[str, Index]:
-    """The indexes that "increase monotonically" (Figure 2), by how a rule writes them."""
+    """The indexes that "increase monotonically" (Figure 2), by their expression in Python."""
     matched = {
         f"me.progress[{to!r}].match_index": progress.match_index
         for to, progress in me.progress.items()
@@ -191,8 +202,10 @@ def monotonic_indexes(me: NodeState) -> dict[str, Index]:
 
 def _first_decrease(before: dict[str, Index], now: dict[str, Index]) -> str:
     """The first index that has decreased, such as "me.commit_index from 3 to 2"; otherwise ""."""
-    lowered = (name for name, index in now.items() if index < before.get(name, 0))
-    return next((f"{name} from {before[name]} to {now[name]}" for name in lowered), "")
+    for name, index in now.items():
+        if index < before.get(name, 0):
+            return f"{name} from {before[name]} to {index}"
+    return ""
 
 
 def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[ServerId, Index] | None:
@@ -209,14 +222,18 @@ def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[Serve
 
 
 def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterator[tuple[str, Any]]:
-    yield ("objected:", bool(answer)) if isinstance(answer, str) else ("returned", answer)
+    """Each effect of a call: a description, which difference_text.py words, and a value."""
+    if isinstance(answer, str):  # a reason to object, which two correct rules may word differently
+        yield "objected:", bool(answer)
+    else:
+        yield "returned", answer
     if me is None or start is None:
         return
     yield DECREASED, _first_decrease(start.indexes, monotonic_indexes(me))
     for name, value in _state(me):
         yield f"left me.{name} =", value
     if me.role is not LEADER:
-        yield "reset the election timer:", me.deadline_ms != start.deadline_ms
+        yield TIMER, me.deadline_ms != start.deadline_ms
     log = me.log
     rewritten = (
         log.changed_from
@@ -225,8 +242,8 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
     )
     yield "wrote the log from index", log.changed_from if rewritten else start.new_index
     yield (
-        f"left me.log.after({start.new_index - 1}, {start.entries}) =",
-        log.after(max(start.new_index - 1, log.base_index), start.entries),
+        f"left me.log.after({start.new_index - 1}, {start.entry_count}) =",
+        log.after(max(start.new_index - 1, log.base_index), start.entry_count),
     )
     if start.refused:
         follower, next_index = start.refused
@@ -237,16 +254,8 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
             {peer: progress.next_index for peer, progress in me.progress.items()},
         )
     yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
-    yield (
-        "emitted",
-        sorted(
-            {
-                type(event).__name__
-                for event in me.events[start.emitted :]
-                if not isinstance(event, _STATE_EVENTS)
-            }
-        ),
-    )
+    events = (event for event in me.events[start.emitted :] if not isinstance(event, _STATE_EVENTS))
+    yield "emitted", sorted({type(event).__name__ for event in events})
 
 
 def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
@@ -318,11 +327,8 @@ def is_same(expected: Any, actual: Any) -> bool:
 
 
 def _compared_fields(reply: Struct) -> list[str]:
-    is_stale = getattr(reply, "reason", None) is STALE_TERM
-    # the leader sends no more chunks
+    if getattr(reply, "reason", None) is STALE_TERM:
+        return [name for name in reply.__struct_fields__ if name in _VERDICT]
+    # once a snapshot is installed, the leader sends no more chunks and ignores the offset
     ignored = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS
-    return [
-        name
-        for name in reply.__struct_fields__
-        if (name in _VERDICT if is_stale else name not in ignored)
-    ]
+    return [name for name in reply.__struct_fields__ if name not in ignored]

@@ -28,26 +28,26 @@ from raftcore.vocabulary.reasons import STALE_TERM, Reason
 def complete(
     me: NodeState,
     name: str,
-    about: tuple[Any, ...],
+    arguments: tuple[Any, ...],
     answer: Any,
     before: ReportedState,
 ) -> Any:
-    """Fill in the state and the answer after a rule was called with the arguments `about`."""
+    """Fill in the state and the answer after the call `name(me, *arguments)`."""
     match name:
         case "start_election" if me.role is CANDIDATE:
             me.leader_id = None
             me.pre_votes = set()  # otherwise a late pre-vote would start the next election
         case "answer_request_vote":
-            return _complete_vote(me, about[0], answer, before.voted_for)
+            return _complete_vote(me, arguments[0], answer, before.voted_for)
         case "answer_append_entries":
-            _hear_leader(me, about[0], before.leader_id)
-            return _complete_append_reply(me, about[0], answer)
+            _hear_leader(me, arguments[0], before.leader_id)
+            return _complete_append_reply(me, arguments[0], answer)
         case "handle_append_entries_reply":
-            _count_answer(me, about[0], before)
+            _count_answer(me, arguments[0], before)
         case "answer_read":
             return _complete_refusal(me, answer)
         case "answer_install_snapshot":
-            return _complete_snapshot_reply(me, about[0], answer)
+            return _complete_snapshot_reply(me, arguments[0], answer)
     return answer
 
 
@@ -84,11 +84,13 @@ def _complete_append_reply(
     """Fill in the fields other than Figure 2's "term" and "success"."""
     if request.term < me.current_term:
         return reply if reply.success or reply.reason else replace(reply, reason=STALE_TERM)
-    answered = reply.round or request.round
+    heartbeat_round = reply.round or request.round
     tried = request.prev_log_index
     if reply.success:
         return replace(
-            reply, match_index=reply.match_index or tried + len(request.entries), round=answered
+            reply,
+            match_index=reply.match_index or tried + len(request.entries),
+            round=heartbeat_round,
         )
     reason = reply.reason or (Reason.LOG_GAP if tried > me.log.last_index else Reason.LOG_CONFLICT)
     return replace(
@@ -96,7 +98,7 @@ def _complete_append_reply(
         prev_log_index=reply.prev_log_index or tried,
         conflict_index=reply.conflict_index or tried,
         reason=reason,
-        round=answered,
+        round=heartbeat_round,
     )
 
 
@@ -110,11 +112,9 @@ def _complete_snapshot_reply(
 
 
 def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply | None:
-    """A server that is not the leader rejects a request (§8), and so does a leader during a
-    transfer (thesis 3.10).
+    """Add why a read is refused: the server does not lead (§8), or hands over (thesis 3.10).
 
-    A reply without a reason is the result of the command. From any other leader it stays one, and
-    the checks report it.
+    Any other refusal keeps no reason. It then counts as the read's result, which the checks report.
     """
     if reply is None or reply.ok or reply.reason:
         return reply
@@ -133,8 +133,6 @@ def _complete_vote(
         return replace(reply, reason=STALE_TERM)
     if voted_for not in (None, request.candidate_id):
         return replace(reply, reason=Reason.ALREADY_VOTED)
-    return (
-        replace(reply, reason=Reason.LOG_BEHIND)
-        if me.log.is_ahead_of(request.last_log_index, request.last_log_term)
-        else reply
-    )
+    if me.log.is_ahead_of(request.last_log_index, request.last_log_term):
+        return replace(reply, reason=Reason.LOG_BEHIND)
+    return reply

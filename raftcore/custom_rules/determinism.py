@@ -54,22 +54,27 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
         return steps
 
     first = recorded_steps() if rules.nodes else []
-    for _ in range(REPETITIONS if first else 0):
+    if not first:
+        return ""
+    for _ in range(REPETITIONS):
         for one, other in zip(first, recorded_steps(), strict=False):
             if one.given != other.given:  # a custom rule has caused that
                 break
             if one.output != other.output:
-                at = next(
-                    n for n, (a, b) in enumerate(zip_longest(one.output, other.output)) if a != b
-                )
-                was, now = (step.output[max(at - 80, 0) : at + 40] for step in (one, other))
-                return (
-                    f"{one.server}: {one.title} answered `…{now}…` in a replay, where `…{was}…` "
-                    "was expected; a node must be deterministic: it may use only the lab's time "
-                    "and random numbers, and must not use threads or unordered sets and maps. "
-                    f"Its input was {short_repr(one.given, MAX_QUOTED, str)}"
-                )
+                return _different_output_message(one, other)
     return ""
+
+
+def _different_output_message(original: NodeStep, replayed: NodeStep) -> str:
+    pairs = enumerate(zip_longest(original.output, replayed.output))
+    first_difference = next(position for position, (one, other) in pairs if one != other)
+    excerpt = slice(max(first_difference - 80, 0), first_difference + 40)
+    return (
+        f"{original.server}: {original.title} answered `…{replayed.output[excerpt]}…` in a replay, "
+        f"where `…{original.output[excerpt]}…` was expected; a node must be deterministic: it may "
+        "use only the lab's time and random numbers, and must not use threads or unordered sets "
+        f"and maps. Its input was {short_repr(original.given, MAX_QUOTED, str)}"
+    )
 
 
 def nondeterminism_message(suspects: Suspects) -> str:
@@ -100,25 +105,25 @@ def _with_places(sentence: str, suspects: Suspects) -> str:
 
 
 def _recorded_calls(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> list[RuleCall]:
-    answers: list[RuleCall] = []
+    calls: list[RuleCall] = []
     by_server = {
-        server: _recording_rules(table, answers) for server, table in rules.by_server.items()
+        server: _recording_rules(table, calls) for server, table in rules.by_server.items()
     }
     repeat(
-        replace(rules, by_server=by_server, everywhere=_recording_rules(rules.everywhere, answers))
+        replace(rules, by_server=by_server, everywhere=_recording_rules(rules.everywhere, calls))
     )
-    return answers
+    return calls
 
 
-def _recording_rules(rules: Rules, answers: list[RuleCall]) -> Rules:
+def _recording_rules(rules: Rules, calls: list[RuleCall]) -> Rules:
     return replace(
         rules,
-        **{name: _recording_rule(name, getattr(rules, name), answers) for name in rules.custom},
+        **{name: _recording_rule(name, getattr(rules, name), calls) for name in rules.custom},
     )
 
 
 def _recording_rule(
-    name: str, rule: Callable[..., Any], answers: list[RuleCall]
+    name: str, rule: Callable[..., Any], calls: list[RuleCall]
 ) -> Callable[..., Any]:
     title = rule_title(name, rule)
 
@@ -126,9 +131,9 @@ def _recording_rule(
     def call_rule(*arguments: Any) -> Any:
         answer = rule(*arguments)
         me = arguments[0]
-        answers.append(
-            (title, hash(repr((answer, _effects(me) if isinstance(me, NodeState) else ()))))
-        )
+        effects = _effects(me) if isinstance(me, NodeState) else ()
+        result_hash = hash(repr((answer, effects)))
+        calls.append((title, result_hash))
         return answer
 
     return call_rule

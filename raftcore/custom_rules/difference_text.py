@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from enum import Enum
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import asdict, fields
@@ -18,9 +18,7 @@ from raftcore.vocabulary.messages import (
 )
 
 Effects: TypeAlias = Mapping[str, Any]
-"""The effects of a call, by description (comparison.py), such as "returned" or "left me.voted_for
-=".
-"""
+"""The effects of a call, by descriptions such as "returned". comparison.py lists them."""
 
 MAX_VALUES = 10
 """How many entries of a message are shown. More would not fit in a sentence."""
@@ -38,21 +36,18 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
     if effect == "returned":
         return _answers(request, right, wrong)
     if effect == TIMER:
-        return (
-            "restarted the election timer; Raft does not"
-            if wrong
-            else "did not restart the election timer; Raft does"
-        )
+        if wrong:
+            return "restarted the election timer; Raft does not"
+        return "did not restart the election timer; Raft does"
     if effect == LOWERED:
         return "did not lower nextIndex; Raft does"
     if effect == DECREASED:
         return f"lowered {wrong}; Raft does not" if wrong else f"did not lower {right}; Raft does"
     if effect == "sent":
         return _sent(right, wrong)
-    if effect in READS:
+    if effect in _READ_QUEUES:
         return (
-            f"{_DID[_place_of_read(request, actual)]}; Raft "
-            f"{_DOES[_place_of_read(request, expected)]}"
+            f"{_read_handling(request, actual).did}; Raft {_read_handling(request, expected).does}"
         )
     if effect == "wrote the log from index":
         return f"wrote the log from index {wrong} on; Raft writes it from index {right} on"
@@ -61,44 +56,40 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
         show = value_text if _terms(wrong) == _terms(right) else _terms
         return f"left {show(wrong)} after index {place} of the log; Raft leaves {show(right)}"
     if isinstance(right, dict) and isinstance(wrong, dict):
-        other = [name for name in right if wrong.get(name) != right[name]]
-        right, wrong = (
-            {name: value[name] for name in other if name in value} for value in (right, wrong)
-        )
+        differing = [name for name in right if wrong.get(name) != right[name]]
+        right = {name: right[name] for name in differing}
+        wrong = {name: wrong[name] for name in differing if name in wrong}
     if effect == NEXT_ABOVE_MATCH:
         names = ", ".join(sorted(set(right) ^ set(wrong)))
         return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
-    return (
-        f"{effect} {value_text(wrong)}; Raft "
-        f"{'leaves ' * effect.startswith('left')}{value_text(right)}"
-    )
+    verb = "leaves " if effect.startswith("left") else ""
+    return f"{effect} {value_text(wrong)}; Raft {verb}{value_text(right)}"
 
 
-READS = ("left me.reads =", "left me.leader_state.reads =", "left me.leader_state.early_reads =")
-_DID = (
-    "answered the read immediately",
-    "made the read wait for a heartbeat",
-    "made the read wait for a commit",
-    "forgot the read",
-)
-_DOES = (
-    "answers it immediately",
-    "makes it wait for a new heartbeat",
-    "makes it wait for a commit",
-    "refuses it",
-)
+class _ReadHandling(NamedTuple):
+    """One way to handle a read, worded as what the custom rule did and as what Raft does."""
+
+    did: str
+    does: str
 
 
-def _place_of_read(request: ClientRequest, effects: Effects) -> int:
-    """Which of READS has the read, or 3 if none has it."""
-    return next(
-        (
-            place
-            for place, effect in enumerate(READS)
-            if request in map(_request_of, effects.get(effect, ()))
-        ),
-        3,
-    )
+_READ_QUEUES = {
+    "left me.reads =": _ReadHandling("answered the read immediately", "answers it immediately"),
+    "left me.leader_state.reads =": _ReadHandling(
+        "made the read wait for a heartbeat", "makes it wait for a new heartbeat"
+    ),
+    "left me.leader_state.early_reads =": _ReadHandling(
+        "made the read wait for a commit", "makes it wait for a commit"
+    ),
+}
+
+
+def _read_handling(request: ClientRequest, effects: Effects) -> _ReadHandling:
+    """How a rule handled this read, judging by the queue in which it left it."""
+    for queue, handling in _READ_QUEUES.items():
+        if request in map(_request_of, effects.get(queue, ())):
+            return handling
+    return _ReadHandling("forgot the read", "refuses it")
 
 
 def _request_of(read: ClientRequest | PendingRead) -> ClientRequest:
@@ -106,8 +97,7 @@ def _request_of(read: ClientRequest | PendingRead) -> ClientRequest:
 
 
 def value_text(value: Any) -> str:
-    """A value of a rule as a student would write it: a message without the fields that have their
-    usual values, and without the times of entries.
+    """A value as a student would write it, without default fields and the times of entries.
 
     >>> value_text((RequestVoteReply(2, "S1", True), Entry(3, at_ms=12.5)))
     "(RequestVoteReply(term=2, voter_id='S1', vote_granted=True), Entry(term=3))"
@@ -124,10 +114,10 @@ def value_text(value: Any) -> str:
             if name != "at_ms" and part != usual[name]
         )
         return safe_repr(f"{type(value).__name__}({', '.join(shown)})", show=str)
-    if isinstance(value, tuple) and any(isinstance(part, Struct) for part in value[:1]):
-        return safe_repr(
-            f"({', '.join(map(value_text, value[:MAX_VALUES]))}{',' * (len(value) == 1)})", show=str
-        )
+    if isinstance(value, tuple) and value and isinstance(value[0], Struct):
+        items = ", ".join(map(value_text, value[:MAX_VALUES]))
+        comma = "," if len(value) == 1 else ""
+        return safe_repr(f"({items}{comma})", show=str)
     return safe_repr(value)
 
 
@@ -137,21 +127,15 @@ def _answers(request: Any, right: Any, wrong: Any) -> str:
         return f"{did} {request.candidate_id} a vote in term {request.term}; Raft {does} it"
     if isinstance(right, AppendEntriesReply) and right.success != wrong.success:
         did, does = ("accepted", "refuses") if wrong.success else ("refused", "accepts")
-        what = (
-            f"the entries after index {request.prev_log_index}"
-            if request.entries
-            else "a heartbeat"
-        )
-        return (
-            f"{did} {what} from {request.leader_id}; Raft {does} "
-            f"{'them' if request.entries else 'it'}"
-        )
+        if request.entries:
+            entries = f"the entries after index {request.prev_log_index}"
+            return f"{did} {entries} from {request.leader_id}; Raft {does} them"
+        return f"{did} a heartbeat from {request.leader_id}; Raft {does} it"
     return f"answered {_fields(wrong, right)}; Raft answers {_fields(right, wrong)}"
 
 
 def _fields(one: Any, other: Any) -> str:
-    """The fields in which a message differs from a similar one; without one, those with unusual
-    values.
+    """The fields in which `one` differs from `other`, or all of it if their types differ.
 
     >>> _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True))
     'term=2'
@@ -172,11 +156,9 @@ def _terms(entries: Sequence[Entry]) -> str:
     >>> _terms((Entry(1), Entry(3))), _terms(())
     ('entries with terms 1 3', 'nothing')
     """
-    return (
-        f"entries with terms {' '.join(str(entry.term) for entry in entries)}"
-        if entries
-        else "nothing"
-    )
+    if not entries:
+        return "nothing"
+    return f"entries with terms {' '.join(str(entry.term) for entry in entries)}"
 
 
 def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
@@ -192,8 +174,6 @@ def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
                 f"Raft sends {_fields(message, actual[target])}"
             )
     extra = next((target for target, _ in wrong if target not in expected), None)
-    return (
-        f"sent a message to {extra}; Raft sends none"
-        if extra
-        else "sent a message twice; Raft sends it once"
-    )
+    if extra:
+        return f"sent a message to {extra}; Raft sends none"
+    return "sent a message twice; Raft sends it once"

@@ -1,5 +1,4 @@
-"""Error messages for custom rules: one sentence with the line it concerns, and a traceback of a few
-frames.
+"""Error messages for custom rules: one sentence that names the line, and a short traceback.
 
 Exceptions and values that a rule created may fail even when they are converted to text.
 """
@@ -74,21 +73,21 @@ def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
     """
     # without the code that has called the rule
     own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))
-    rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)] or [
-        frame for frame in own if frame.f_code is code
-    ]
-    if rule:
-        running = rule[0].f_code  # the jump at the end of a loop may have no line
-        return line_of(running.co_filename, rule[0].f_lineno or running.co_firstlineno)
-    return (
-        line_of(code.co_filename, code.co_firstlineno)
-        if code and is_user_code(code.co_filename)
-        else ""
-    )
+    in_rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)]
+    if not in_rule:  # the rule may be part of raftcore, as a planted bug is
+        in_rule = [frame for frame in own if frame.f_code is code]
+    if in_rule:
+        running = in_rule[0].f_code
+        # the jump at the end of a loop may have no line
+        line = in_rule[0].f_lineno or running.co_firstlineno
+        return line_of(running.co_filename, line)
+    if code and is_user_code(code.co_filename):
+        return line_of(code.co_filename, code.co_firstlineno)
+    return ""
 
 
-FROZEN, QUOTE = "immutable type: ", "'"
-"""What msgspec says when a message or an entry is changed."""
+FROZEN = "immutable type: "
+"""How msgspec's error begins when a message or an entry is changed."""
 
 RECURSIVE_CALLS = 10
 """A line of an endless recursion is on the stack at least this many times.
@@ -97,7 +96,7 @@ A decorator's wrapper may be there a few times without one.
 """
 
 MAX_CALLS = 8
-"""The lines that the error of a node names."""
+"""The maximum number of lines that the error of a node names."""
 
 
 class ForwardedError(RuleError):
@@ -116,15 +115,17 @@ def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> R
     inner = rule_frames(trace) or trace
     frame = _recursive_call(inner) if isinstance(error, RecursionError) else user_frame(inner)
     code = frame.tb_frame.f_code
-    kind, text = type(error).__name__, " ".join(safe_repr(error, show=str).split())  # on one line
-    raised = f"raised {kind}{f': {text}' if text else ''}"
+    kind = type(error).__name__
+    text = " ".join(safe_repr(error, show=str).split())  # on one line
+    raised = f"raised {kind}: {text}" if text else f"raised {kind}"
     if isinstance(error, AttributeError) and text.startswith(FROZEN):
-        raised = f"changed a field of {text.removeprefix(FROZEN).strip(QUOTE)}, which is read-only"
+        class_name = text.removeprefix(FROZEN).strip("'")
+        raised = f"changed a field of {class_name}, which is read-only"
     place = _calls(inner, frame) if is_node else line_of(code.co_filename, frame.tb_lineno)
     failure = error_at(f"{name} {raised}", place)
     failure.finding = f"{kind} in {code.co_name}"
-    # such as a timeout
-    if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):
+    was_stopped = not isinstance(error, Exception)  # by a timeout, for example
+    if isinstance(error, MemoryError | RecursionError) or was_stopped:
         clear_frames(trace)  # their variables may hold what filled the memory
     return failure.with_traceback(shortened_traceback(inner))
 
@@ -158,8 +159,10 @@ def _recursive_call(trace: TracebackType) -> TracebackType:
         frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)
     ]
     lines = [(frame.tb_frame.f_code, frame.tb_lineno) for frame in frames]
-    line = next((line for line, calls in Counter(lines).items() if calls >= RECURSIVE_CALLS), None)
-    return frames[lines.index(line)] if line else user_frame(trace)
+    for line, calls in Counter(lines).items():
+        if calls >= RECURSIVE_CALLS:
+            return frames[lines.index(line)]
+    return user_frame(trace)
 
 
 def rule_frames(trace: TracebackType | None) -> TracebackType | None:

@@ -2,6 +2,8 @@
 
 A violation raises a RuleError that names the rule and the line (errors.py). Fields that the rule
 assigned directly produce the same events as the state's methods (inferred_events.py).
+
+In this package, a flaw is a clause that says what is wrong, or "" if nothing is.
 """
 
 from collections.abc import Callable, Iterator
@@ -37,22 +39,18 @@ from raftcore.vocabulary.reprs import member_name
 
 def guarded(rules: Rules) -> Rules:
     """Wrap each custom rule, so that an invalid result raises RuleError."""
-    custom = rules.custom
-    return (
-        replace(rules, **{name: _guarded(name, getattr(rules, name)) for name in custom})
-        if custom
-        else rules
-    )
+    wrapped = {name: _guarded(name, getattr(rules, name)) for name in rules.custom}
+    return replace(rules, **wrapped) if wrapped else rules
 
 
 def _guarded(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
-    given, _ = rule_types(name)
-    guard = _guard_state_rule if given[0] is NodeState else _guard_pure_rule
+    argument_types, _ = rule_types(name)
+    guard = _guard_state_rule if argument_types[0] is NodeState else _guard_pure_rule
     return guard(name, rule)
 
 
 def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
-    """Wrap a rule that only computes a result. It gets copies of sets, which it may modify."""
+    """Wrap a rule that only computes a result. It gets frozen copies of the state's sets."""
     check_result = _return_type_check(name, rule)
 
     @rule_wrapper
@@ -61,17 +59,13 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
         failure = None
         answer = None
         try:
-            answer = rule(
-                *[
-                    frozenset(argument) if isinstance(argument, set) else argument
-                    for argument in arguments
-                ]
-            )
+            copies = [frozenset(it) if isinstance(it, set) else it for it in arguments]
+            answer = rule(*copies)
         except KeyboardInterrupt:
             raise
         except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
             failure = raised_error(rule_title(name, rule), error)
-        if failure:
+        if failure:  # raised out here, so that it does not keep the original as its context
             raise failure
         check_result(answer)
         return answer
@@ -104,11 +98,11 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
             failure = raised_error(rule_title(name, rule), error)
         finally:
             writes.stop()
-        if failure:
+        if failure:  # raised out here, so that it does not keep the original as its context
             raise failure
         check_result(answer)
         known = arguments[0].entries if name == "answer_append_entries" else ()
-        flaw = writes.flaw(me, known) or _flaw_of_role_change(me, applied)
+        flaw = writes.flaw(me, known) or _flaw_of_reserved_fields(me, applied)
         if me.events is not events or len(events) < emitted:
             flaw = flaw or "removed events from me.events; add events with me.emit(event)"
         if flaw:
@@ -116,7 +110,8 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         answer = complete(me, name, arguments, answer, before)
         emit_lost_votes(me, before, emitted, votes)
         emit_inferred_events(me, before, emitted)
-        sent = sent if me.outbox is outbox else 0
+        if me.outbox is not outbox:  # the rule replaced the list, so check all of it
+            sent = 0
         for flaw in _flaws_emitted(me, emitted, sent):
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
         return answer
@@ -130,29 +125,27 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
 
     def check_result(answer: Any) -> None:
         flaw = check(answer)
-        if flaw:
-            wanted = (
-                "it must return nothing and write its decision to the state"
-                if kind is NoneType
-                else flaw
-            )
-            sentence = (
-                f"{rule_title(name, rule)} returned {safe_repr(answer)}; "
-                f"{wanted.replace('it must be', 'it must return', 1)}"
-            )
-            raise rule_error(sentence, rule)
+        if not flaw:
+            return
+        if kind is NoneType:
+            wanted = "it must return nothing and write its decision to the state"
+        else:
+            wanted = flaw.replace("it must be", "it must return", 1)
+        raise rule_error(f"{rule_title(name, rule)} returned {safe_repr(answer)}; {wanted}", rule)
 
     return check_result
 
 
-def _flaw_of_role_change(me: NodeState, applied: Index) -> str:
-    """Whether the rule assigned a field that only the state's methods or the server may change."""
-    if (me.role is LEADER) is (me.leader_state is None):  # a leader also needs a LeaderState
-        moves = (
+def _flaw_of_reserved_fields(me: NodeState, applied: Index) -> str:
+    """The flaw if the rule assigned what only the state's methods or the server may change."""
+    is_leader = me.role is LEADER
+    has_leader_state = me.leader_state is not None
+    if is_leader != has_leader_state:
+        advice = (
             "leadership begins with me.become_leader(), and ends with me.step_down() or "
             "me.become_follower(term)"
         )
-        return f"wrote me.role = {member_name(me.role)}; {moves}"
+        return f"wrote me.role = {member_name(me.role)}; {advice}"
     if me.last_applied != applied and me.installed_snapshot is None:
         return (
             "wrote me.last_applied; set me.commit_index instead, and the server will apply the "
@@ -164,31 +157,33 @@ def _flaw_of_role_change(me: NodeState, applied: Index) -> str:
 def _flaws_emitted(me: NodeState, emitted: int, sent: int) -> Iterator[str]:
     """What is wrong with the events and messages of this rule."""
     for event in me.events[emitted:]:
-        if flaw := _EVENT(event) or (
-            "" if event.at_ms == me.now_ms else "its at_ms must be me.now_ms"
-        ):
+        flaw = _check_event(event)
+        if not flaw and event.at_ms != me.now_ms:
+            flaw = "its at_ms must be me.now_ms"
+        if flaw:
             yield f"produced {safe_repr(event)}; {flaw}"
     for envelope in me.outbox[sent:]:
         if type(envelope) is not tuple or len(envelope) != 2:
             yield f"put {safe_repr(envelope)} into me.outbox; use me.send(target, message)"
             return
         target, message = envelope
-        if flaw := _ADDRESS(target) or _flaw_of_message(me, target, message):
+        if flaw := _check_address(target) or _flaw_of_message(me, target, message):
             yield f"produced {safe_repr(message)} to {safe_repr(target)}; {flaw}"
 
 
 def _flaw_of_message(me: NodeState, target: Address, message: Any) -> str:
-    if type(message) is AppendEntries and type(message.entries) is tuple:
-        own = (
-            me.log.after(message.prev_log_index, len(message.entries))
-            if type(message.prev_log_index) is int
-            else ()
-        )
-        if own == message.entries:  # checked when they were written
-            message = replace(message, entries=())
-    return _MESSAGE(message) or (
-        _flaw_of_chunk(me, target, message) if type(message) is InstallSnapshot else ""
+    is_from_own_log = (
+        type(message) is AppendEntries
+        and type(message.entries) is tuple
+        and type(message.prev_log_index) is int
+        and me.log.after(message.prev_log_index, len(message.entries)) == message.entries
     )
+    if is_from_own_log:  # these entries were checked when they were written
+        message = replace(message, entries=())
+    flaw = _check_message(message)
+    if not flaw and type(message) is InstallSnapshot:
+        return _flaw_of_chunk(me, target, message)
+    return flaw
 
 
 def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> str:
@@ -197,16 +192,16 @@ def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> st
     A follower must not install a state that never existed.
     """
     end = chunk.offset + len(chunk.data)
-    for held in (me.snapshot, me.progress[target].snapshot if target in me.progress else None):
-        if (
-            held
-            and held.data[chunk.offset : end] == chunk.data
-            and (end == len(held.data) or not chunk.done)
-        ):
+    being_sent = me.progress[target].snapshot if target in me.progress else None
+    for snapshot in (me.snapshot, being_sent):
+        if snapshot is None:
+            continue
+        is_done_too_early = chunk.done and end != len(snapshot.data)
+        if snapshot.data[chunk.offset : end] == chunk.data and not is_done_too_early:
             return ""
     return "it must be a chunk of me.snapshot, with done set only in the last chunk"
 
 
-_EVENT = type_check(AnyEvent)
-_ADDRESS = type_check(Address)
-_MESSAGE = type_check(Message)
+_check_event = type_check(AnyEvent)
+_check_address = type_check(Address)
+_check_message = type_check(Message)

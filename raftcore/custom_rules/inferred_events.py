@@ -1,5 +1,4 @@
-"""Adds the events for fields that a custom rule assigned directly, such as "increment currentTerm"
-in Figure 2.
+"""Adds the events for fields that a custom rule assigned directly, as in `me.current_term += 1`.
 
 The state's methods (become_follower, vote_for, count_vote …) emit events themselves, and Raft's own
 rules use them. A custom rule need not: the state before and after it is compared, and missing
@@ -28,12 +27,7 @@ from raftcore.vocabulary.persistent_state import Snapshot
 
 
 class ReportedState(NamedTuple):
-    """The part of the state that events describe.
-
-    progress: next_index, match_index and state of each follower.
-
-    wanted, target: of a leader's membership change and transfer in progress.
-    """
+    """The part of the state that events describe."""
 
     role: Role
     term: Term
@@ -43,38 +37,28 @@ class ReportedState(NamedTuple):
     leader_id: ServerId | None
     snapshot: Snapshot | None
     progress: list[tuple[ServerId, Index, Index, FollowerState]]
+    """Each follower with its next_index, match_index and state."""
     wanted: Configuration | None
+    """The goal of the leader's membership change, while one is in progress."""
     target: ServerId | None
+    """The server to which the leader is transferring its leadership."""
 
 
 def reported_state(me: NodeState) -> ReportedState:
-    progress = [
-        (
-            follower,
-            follower_progress.next_index,
-            follower_progress.match_index,
-            follower_progress.state,
-        )
-        for follower, follower_progress in me.progress.items()
-    ]
-    votes = frozenset(me.votes)
-    pre_votes = frozenset(me.pre_votes)
-    change, transfer = (
-        (me.leader_state.change, me.leader_state.transfer) if me.leader_state else (None, None)
-    )
-    wanted = change.wanted if change else None
-    target = transfer.target if transfer else None
+    progress = [(peer, it.next_index, it.match_index, it.state) for peer, it in me.progress.items()]
+    change = me.leader_state.change if me.leader_state else None
+    transfer = me.leader_state.transfer if me.leader_state else None
     return ReportedState(
         me.role,
         me.current_term,
         me.voted_for,
-        votes,
-        pre_votes,
+        frozenset(me.votes),
+        frozenset(me.pre_votes),
         me.leader_id,
         me.snapshot,
         progress,
-        wanted,
-        target,
+        change.wanted if change else None,
+        transfer.target if transfer else None,
     )
 
 
@@ -90,10 +74,12 @@ def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> 
     now = reported_state(me)
     if now == before:
         return
-    (old_role, *previous), (role, *current) = _events_for(me, before), _events_for(me, now)
+    old_role, *previous = _events_for(me, before)
+    role, *current = _events_for(me, now)
     position = _after_latest_role(me.events, emitted)
     known = [*previous, *me.events[emitted:]]
-    if role != (me.events[position - 1] if position > emitted else old_role):
+    role_in_trace = me.events[position - 1] if position > emitted else old_role
+    if role != role_in_trace:
         me.events.insert(position, role)
         position += 1
     if position > emitted:  # a role event resets everything but the vote
@@ -127,13 +113,9 @@ def emit_lost_votes(
 def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None:
     """Emit the missing event if the rule assigned `me.snapshot` directly."""
     snapshot = me.snapshot
-    if (
-        snapshot is before
-        or snapshot is None
-        or any(
-            isinstance(event, SnapshotInstalled | SnapshotTaken) for event in me.events[emitted:]
-        )
-    ):
+    if snapshot is before or snapshot is None:
+        return
+    if any(isinstance(event, SnapshotInstalled | SnapshotTaken) for event in me.events[emitted:]):
         return
     index = snapshot.last_included_index
     term = snapshot.last_included_term
@@ -151,31 +133,22 @@ def _emit_ends(me: NodeState, before: ReportedState, now: ReportedState, emitted
     """Emit the missing event if the rule set a membership change or a transfer to None."""
     kinds = set(map(type, me.events[emitted:]))
     if before.wanted and not now.wanted and MembershipChangeEnded not in kinds:
-        me.emit(
-            MembershipChangeEnded(
-                me.now_ms,
-                me.id,
-                "" if me.configuration == before.wanted else "a custom rule has ended it",
-            )
-        )
+        problem = "" if me.configuration == before.wanted else "a custom rule has ended it"
+        me.emit(MembershipChangeEnded(me.now_ms, me.id, problem))
     if before.target and not now.target and TransferEnded not in kinds:
         me.emit(TransferEnded(me.now_ms, me.id, before.target, done=False))
 
 
 def _after_latest_role(events: list[Event], emitted: int) -> int:
     """The position after the latest role event, or `emitted` if there was none."""
-    return max(
-        (
-            at
-            for at, event in enumerate(events, 1)
-            if at > emitted and isinstance(event, RoleChanged)
-        ),
-        default=emitted,
-    )
+    for position in reversed(range(emitted, len(events))):
+        if isinstance(events[position], RoleChanged):
+            return position + 1
+    return emitted
 
 
 def _events_for(me: NodeState, facts: ReportedState) -> Iterator[Event]:
-    """The events needed to reconstruct this state from scratch."""
+    """The events needed to reconstruct this state from scratch. The first is its role."""
     now_ms = me.now_ms
     name = me.id
     term = facts.term

@@ -6,7 +6,6 @@ A scenario may come from anybody, so rules of other packages are imported only i
 from collections.abc import Callable, Collection, Iterable
 from importlib import import_module
 from inspect import signature
-from itertools import chain, count
 from typing import Any, TypeAlias
 
 from raftcore.consensus.rule_table import Rules
@@ -46,23 +45,23 @@ def resolve_rule(rule: CustomRule) -> Any:
 
 def is_definition_of(rule: CustomRule, found: object) -> bool:
     """Whether `found` was defined under the rule's name, rather than imported there."""
-    return callable(found) and (
-        getattr(found, "__module__", None),
-        getattr(found, "__qualname__", None),
-    ) == (rule.module, rule.name)
+    module = getattr(found, "__module__", None)
+    name = getattr(found, "__qualname__", None)
+    return callable(found) and module == rule.module and name == rule.name
 
 
 def is_written_as_rule(rule: CustomRule, function: Callable[..., Any]) -> bool:
-    """Whether it fits its place: a subclass of Server, or a function whose first parameter has the
-    same type as in Raft's own rule.
+    """Whether this function or class can take the place that `rule` names.
 
-    Other functions of this package may fork or end the process.
+    A class must be a Server, and a function's first parameter must have the same type as in Raft's
+    own rule. This keeps a file from naming other functions, which may fork or end the process.
     """
     if isinstance(function, type):
         return rule.rule == SERVER_CLASS and issubclass(function, Server)
-    return rule.rule in Rules.__struct_fields__ and _first_type(function) == _first_type(
-        getattr(Rules(), rule.rule)
-    )
+    if rule.rule not in Rules.__struct_fields__:
+        return False
+    own_rule = getattr(Rules(), rule.rule)
+    return _first_type(function) == _first_type(own_rule)
 
 
 def _first_type(function: Callable[..., Any]) -> object:
@@ -72,19 +71,19 @@ def _first_type(function: Callable[..., Any]) -> object:
 
 
 def _is_defined_in_package(rule: CustomRule) -> bool:
+    if not rule.is_builtin:
+        return False
     try:
-        return (
-            rule.is_builtin
-            and is_definition_of(rule, found := resolve_rule(rule))
-            and is_written_as_rule(rule, found)
-        )
+        found = resolve_rule(rule)
+        return is_definition_of(rule, found) and is_written_as_rule(rule, found)
     except (ImportError, AttributeError, ValueError):
         return False
 
 
 class RuleNames:
-    """The name that generated code uses for each custom rule: its own if it is imported, or one
-    made from its place in the table.
+    """Chooses the name that generated code uses for each custom rule.
+
+    An imported rule keeps its name. Any other is named after the rule that it replaces.
 
     trusted: import rules even if they are not part of this package. No two rules get the same name.
     """
@@ -93,6 +92,7 @@ class RuleNames:
         self._trusted = trusted
         self.reference = reference
         self._meaning = dict.fromkeys(USED_NAMES, "")
+        """The function for which each name is reserved; "" for the code's own names."""
 
     def is_imported(self, rule: CustomRule) -> bool:
         return rule.has_valid_name if self._trusted else _is_defined_in_package(rule)
@@ -100,9 +100,9 @@ class RuleNames:
     def of(self, rule: CustomRule) -> str:
         """The rule's name, such as "mine" or "my_answer_request_vote"."""
         if not self.is_imported(rule):
-            return self._unique(f"my_{rule.rule}", rule.function)
+            return self._reserve(f"my_{rule.rule}", rule.function)
         root, dot, rest = rule.name.partition(".")
-        return self._unique(root, f"{rule.module}:{root}") + dot + rest
+        return self._reserve(root, f"{rule.module}:{root}") + dot + rest
 
     def definition(self, rule: CustomRule) -> str:
         """The line that imports the rule, or a comment that says how to define it."""
@@ -119,11 +119,15 @@ class RuleNames:
             "first."
         )
 
-    def _unique(self, name: str, meaning: str) -> str:
-        versions = chain([name], (f"{name}_{number}" for number in count(2)))
-        return next(
-            version for version in versions if self._meaning.setdefault(version, meaning) == meaning
-        )
+    def _reserve(self, name: str, meaning: str) -> str:
+        """Take the first of "name", "name_2", "name_3" … that means nothing else."""
+        unique = name
+        number = 1
+        while unique in self._meaning and self._meaning[unique] != meaning:
+            number += 1
+            unique = f"{name}_{number}"
+        self._meaning[unique] = meaning
+        return unique
 
 
 def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
@@ -144,16 +148,17 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
         parts["reference"] = table_code(rule_names.reference, rule_names)
     if len(parts) == 1 and parts.keys() <= {"everywhere", "by_server"}:
         return next(iter(parts.values()))
-    return (
-        f"Rulebook({', '.join(f'{name}={part}' for name, part in parts.items())})" if parts else ""
-    )
+    arguments = ", ".join(f"{name}={part}" for name, part in parts.items())
+    return f"Rulebook({arguments})" if parts else ""
 
 
 def node_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
     """The argument `node`; "" for the built-in Raft."""
     nodes = {rule.server: rule_names.of(rule) for rule in custom if rule.rule == NODE}
+    if None in nodes:
+        return nodes[None]
     by_server = ", ".join(f"{server!r}: {node}" for server, node in nodes.items())
-    return nodes.get(None) or (f"{{{by_server}}}" if nodes else "")
+    return "{" + by_server + "}" if nodes else ""
 
 
 def table_code(rules: Iterable[CustomRule], rule_names: RuleNames) -> str:

@@ -40,6 +40,7 @@ class EntriesView:
     def __init__(self, shared: list[Entry]) -> None:
         self._shared = shared
         self._shared_count = len(shared)
+        """The log is this many entries of `_shared`, followed by `_own`."""
         self._own: list[Entry] = []
 
     def __len__(self) -> int:
@@ -96,13 +97,13 @@ def copy_state(me: NodeState) -> NodeState:
     for progress in state.progress.values():
         progress.in_flight = progress.in_flight.copy()
     if me.leader_state:
-        state.leader_state = leading = copy(me.leader_state)
-        leading.answered, leading.sent = leading.answered.copy(), leading.sent.copy()
-        leading.early_reads, leading.reads, leading.change = (
-            leading.early_reads.copy(),
-            leading.reads.copy(),
-            copy(leading.change),
-        )
+        leading = copy(me.leader_state)
+        leading.answered = leading.answered.copy()
+        leading.sent = leading.sent.copy()
+        leading.early_reads = leading.early_reads.copy()
+        leading.reads = leading.reads.copy()
+        leading.change = copy(leading.change)
+        state.leader_state = leading
     if me.incoming_snapshot:
         state.incoming_snapshot = copy(me.incoming_snapshot)
         state.incoming_snapshot.data = bytearray(me.incoming_snapshot.data)
@@ -111,11 +112,10 @@ def copy_state(me: NodeState) -> NodeState:
 
 def _copy_log(log: Log) -> Log:
     copied = _copy_fields(log, LogStore.__slots__)
-    copied.entries = (
-        log.entries[:]
-        if len(log.entries) <= LONG_LOG
-        else cast("list[Entry]", EntriesView(log.entries))
-    )
+    if len(log.entries) <= LONG_LOG:
+        copied.entries = log.entries[:]
+    else:
+        copied.entries = cast("list[Entry]", EntriesView(log.entries))
     copied.configurations = log.configurations.copy()
     copied.changed_from = 0
     return copied

@@ -42,7 +42,7 @@ LOG_ADVICE = "wrote into me.log.entries; use me.log.append, me.log.merge or me.l
 
 
 class StateWrites:
-    """The state before a rule runs.
+    """Remembers the state before a rule runs, to find and check what the rule writes.
 
     Until `stop`, the log records separately the first index that this rule writes.
     """
@@ -68,8 +68,7 @@ class StateWrites:
             log.changed_from = min(self._written_from or self._changed_from, self._changed_from)
 
     def flaw(self, me: NodeState, known: tuple[Entry, ...]) -> str:
-        """The first invalid write, such as "wrote me.commit_index = None; it must be an int"; "" if
-        all are valid.
+        """The first invalid write, such as "wrote me.votes = None; it must be …", or "".
 
         known: entries received from another server, which are valid already.
         """
@@ -81,9 +80,10 @@ class StateWrites:
         for name, was, now in zip(
             _WRITABLE_FIELDS, self._writable, _writable_values(me), strict=True
         ):
-            if (was is not now or name in _MUTABLE_FIELDS) and (
-                flaw := _flaw_of_field(me, name, was, now)
-            ):
+            may_have_changed = was is not now or name in _MUTABLE_FIELDS
+            if not may_have_changed:
+                continue
+            if flaw := _flaw_of_field(me, name, was, now):
                 return flaw
         if me.deadline_ms != self._deadline_ms and me.deadline_ms < me.now_ms:
             return (
@@ -101,23 +101,17 @@ def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
         kind = type(now)
     flaw = type_check(kind)(now)
     if name == "progress" and type(now) is dict:
-        return next(
-            (
-                f"wrote into me.progress[{safe_repr(key)}]: {problem}"
-                for key, value in now.items()
-                if (problem := _flaw_of_follower(value, me.log.last_index))
-            ),
-            flaw,
-        )
+        for follower, progress in now.items():
+            if problem := _flaw_of_follower(progress, me.log.last_index):
+                return f"wrote into me.progress[{safe_repr(follower)}]: {problem}"
+        return flaw
     if not flaw and isinstance(now, Snapshot):
         return _flaw_of_snapshot(name, now, me.log.last_index)
     if not flaw:
         return ""
-    return (
-        f"wrote into me.{name}: {flaw}"
-        if flaw.startswith("its ")
-        else f"wrote me.{name} = {safe_repr(now)}; {flaw}"
-    )
+    if flaw.startswith("its "):  # one of the value's fields is wrong
+        return f"wrote into me.{name}: {flaw}"
+    return f"wrote me.{name} = {safe_repr(now)}; {flaw}"
 
 
 def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
@@ -141,19 +135,21 @@ def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
 
 
 def _flaw_of_follower(progress: Any, last_index: Index) -> str:
-    flaw = _PROGRESS(progress)
-    if not flaw and progress.next_index > last_index + 1:
+    flaw = _check_progress(progress)
+    if flaw:
+        return flaw
+    if progress.next_index > last_index + 1:
         return (
             f"its next_index is {progress.next_index}, but me.log ends at {last_index}; a reply "
             "might not acknowledge any new entry: use reply.match_index + 1"
         )
-    if flaw or (progress.next_index >= 1 and progress.match_index >= 0):
-        return flaw
+    if progress.next_index >= 1 and progress.match_index >= 0:
+        return ""
     found = f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
     return f"{found}; next_index must stay above match_index, even after a late refusal: use max"
 
 
-_PROGRESS = type_check(Progress)
+_check_progress = type_check(Progress)
 
 
 def _flaw_of_log(me: NodeState, written_from: Index, known: tuple[Entry, ...]) -> str:
@@ -164,12 +160,8 @@ def _flaw_of_log(me: NodeState, written_from: Index, known: tuple[Entry, ...]) -
     written = log.after(written_from - 1, log.last_index) if written_from else ()
     if written and written == known[-len(written) :]:
         return ""
-    find = type_check(Entry)
-    return next(
-        (
-            f"wrote {safe_repr(entry)} into me.log; {flaw}"
-            for entry in written
-            if (flaw := find(entry))
-        ),
-        "",
-    )
+    check_entry = type_check(Entry)
+    for entry in written:
+        if flaw := check_entry(entry):
+            return f"wrote {safe_repr(entry)} into me.log; {flaw}"
+    return ""

@@ -1,14 +1,12 @@
-"""Refuses to continue a run after a step that was interrupted halfway: its servers may be between
-two states.
+"""Refuses to continue a run after a step that was interrupted halfway.
 
-States: idle → `with step_guard:` → running → idle, or broken if anything but a refusal was raised.
-A broken run stays broken.
-Used only under the cluster's lock.
+Its servers may then be between two states. The guard is used only under the cluster's lock.
 """
 
 from collections.abc import Callable
 from math import ceil
 from types import TracebackType
+from typing import Literal
 
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.errors import (
@@ -46,21 +44,22 @@ class StepGuard:
     def __init__(self, clock: Clock, explain: Callable[[BaseException], BaseException]) -> None:
         self._clock = clock
         self._explain = explain
-        self._is_running = self._is_closed = False
+        self._state: Literal["idle", "in step", "closed"] = "idle"
+        """After any error but a refusal, the step never ends and this stays "in step"."""
         self.cause = ""
 
     def close(self) -> None:
         """Refuse all further steps."""
-        self._is_running = self._is_closed = True
+        self._state = "closed"
 
     def __enter__(self) -> None:
-        if self._is_running:
-            if self._is_closed:
+        if self._state != "idle":
+            if self._state == "closed":
                 raise ControlError(
                     "this cluster is closed; fork() creates a run that continues from it"
                 )
             raise IncompleteStepError(self._message())
-        self._is_running = True
+        self._state = "in step"
 
     def __exit__(
         self,
@@ -69,7 +68,7 @@ class StepGuard:
         _trace: TracebackType | None,
     ) -> None:
         if error is None or is_refusal(error):
-            self._is_running = False
+            self._state = "idle"
             return
         cause = self._explain(error)
         self.cause = f"{type(cause).__name__}: {cause}" if str(cause) else type(cause).__name__

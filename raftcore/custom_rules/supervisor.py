@@ -1,5 +1,7 @@
-"""Reports custom rules that leave an invalid state behind, or that never let
-simulated time pass.
+"""Reports custom rules that leave an invalid state behind, or never let simulated time pass.
+
+A call is one callback of the simulated clock, such as a delivery or a timer. The limits below apply
+only to runs with custom code. Some grow with the run's causes of traffic: its actions and links.
 """
 
 from collections.abc import Callable, Collection, Mapping
@@ -17,20 +19,18 @@ from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.source_lines import definition_place, is_user_code, line_of, user_frame
 
 MAX_PER_INSTANT = 100_000
-"""Calls of the clock at one simulated time and without an action between them, in a run with custom
-rules.
-"""
+"""The limit on calls at one simulated time, without an action between them."""
 
-MAX_PER_INTERVAL, PER_INTERVAL_AND_CAUSE = 500_000, 100
-"""Calls of the clock within one heartbeat interval, in a run with custom rules, and how many more
-each action or link allows.
-"""
+MAX_PER_INTERVAL = 500_000
+PER_INTERVAL_AND_CAUSE = 100
+"""The limit on calls within one heartbeat interval, and what each cause adds to it."""
 
 MAX_SCHEDULED = 200_000
-"""Messages in flight and timers together, in a run with custom rules."""
+"""The limit on messages in flight and timers together."""
 
-SCHEDULED_AT_FIRST, SCHEDULED_PER_CAUSE = 20_000, 20
-"""The lower limit of a small run.
+SCHEDULED_AT_FIRST = 20_000
+SCHEDULED_PER_CAUSE = 20
+"""The lower limit on these in a small run, and what each cause adds to it.
 
 It takes a minute to reach MAX_SCHEDULED, and correct rules need that many only with many causes.
 """
@@ -44,14 +44,13 @@ Without delays, it receives all of them in one instant.
 
 def needs_blame(error: BaseException) -> bool:
     """Whether custom code must have caused this exception, which does not yet say so."""
-    return not isinstance(
-        error, RuleError | KeyboardInterrupt | SystemExit | RuleTimeout
-    ) and not is_refusal(error)
+    if isinstance(error, RuleError | KeyboardInterrupt | SystemExit | RuleTimeout):
+        return False
+    return not is_refusal(error)
 
 
 def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> RuleError:
-    """The error for an exception outside all rules: a server class raised it, or an invalid state
-    caused it.
+    """The error for an exception that a server class raised, or that an invalid state caused.
 
     It names the line of a custom server class if the exception came through one, and otherwise
     where the rules are defined. rules: the custom ones, by title.
@@ -64,10 +63,10 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     if server_class and is_user_code(code.co_filename) and frame.tb_next is None:
         return raised_error(server_class, error)
     where = line_of(code.co_filename, frame.tb_lineno)
-    if not is_user_code(code.co_filename) and (
-        places := " and ".join(filter(None, map(definition_place, rules.values())))
-    ):
-        where = f"defined in {places}"
+    if not is_user_code(code.co_filename):
+        places = " and ".join(filter(None, map(definition_place, rules.values())))
+        if places:
+            where = f"defined in {places}"
     failure = RuleError(
         f"{' and '.join(rules)} left an invalid state behind: {kind}: "
         f"{safe_repr(error, show=str)} ({where})"
@@ -85,8 +84,10 @@ class _CallCounter:
 
     def add(self, period: object, calls: int) -> int:
         """Add calls, and return the sum for their period."""
-        self._calls = calls + (self._calls if period == self._period else 0)
-        self._period = period
+        if period != self._period:
+            self._period = period
+            self._calls = 0
+        self._calls += calls
         return self._calls
 
 
@@ -132,7 +133,8 @@ class RuleSupervisor:
                 f"{MAX_PER_INSTANT:,} things happened at the same time, and time has stopped "
                 "advancing"
             )
-        if self._exceeds(in_interval, most := MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes):
+        most = MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes
+        if self._exceeds(in_interval, most):
             raise self._runaway_error(
                 f"{most:,} things happened within one heartbeat interval, and time is barely "
                 "advancing"

@@ -54,25 +54,33 @@ class RuleTimeout(BaseException):
 
 
 class Call:
-    """One call of a user's function. outer: the call that made it. error: set by the timeout."""
+    """One call of a user's function."""
 
     def __init__(self, title: str, code: CodeType | None, timeout_s: float) -> None:
         self._title = title
         self._code = code
         self._timeout_s = timeout_s
         self.outer: Call | None = None
+        """The measured call within which this one runs."""
         self.error: RuleError | None = None
+        """Set once the call has timed out."""
         self._began_s: float | None = None
+        """The processor time when the count began, or None until the watchdog next looks."""
         self._waited_s = 0.0
+        """The real time since the count began."""
 
-    def must_stop(self, thread: int, passed_s: float) -> bool:
-        """Count real time that has passed. After the timeout, set `error` and count again."""
+    def advance(self, thread: int, passed_s: float) -> bool:
+        """Add real time that has passed, and return whether the call must now be stopped.
+
+        If so, this sets `error`. The count then restarts, in case the rule catches RuleTimeout.
+        """
         if self._began_s is None:
             self._began_s = time.process_time()
             self._waited_s = 0.0
             return False
         self._waited_s += passed_s
-        used_s = min(time.process_time() - self._began_s, self._waited_s)  # of all threads
+        # process_time includes other threads, but this one can't have used more than real time
+        used_s = min(time.process_time() - self._began_s, self._waited_s)
         if used_s < self._timeout_s and self._waited_s < WAITING * self._timeout_s:
             return False
         self._began_s = None
@@ -143,7 +151,7 @@ class Watchdog:
             with self._lock:
                 passed_s = self._tick()
                 for thread, call in self._calls.items():
-                    if call.must_stop(thread, passed_s):
+                    if call.advance(thread, passed_s):
                         _raise_timeout_in(thread)
                 idle_ticks = 0 if self._calls else idle_ticks + 1
                 if idle_ticks == IDLE_TICKS:
@@ -161,7 +169,7 @@ class Watchdog:
                 if not is_user_code(code.co_filename):
                     return monitoring.DISABLE
                 call = self._calls.get(get_ident())
-                if call and call.must_stop(get_ident(), self._tick()):
+                if call and call.advance(get_ident(), self._tick()):
                     raise RuleTimeout
                 return None
 
@@ -215,7 +223,8 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str) -> Callable[
                 failure = raised_error(title, error)
             elif not call.error:
                 raise
-        if failure := call.error or failure:  # raised here, so that it keeps no frame of the rule
+        failure = call.error or failure
+        if failure:  # raised here, so that it keeps no frame of the rule
             raise failure
         return answer
 

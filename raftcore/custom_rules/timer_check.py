@@ -54,11 +54,9 @@ def _is_called_again(name: str, me: NodeState, rules: Rules) -> bool:
 
     A sole voter wins in the same step, and a leader has no election timer.
     """
-    handler, votes = (
-        ("start_pre_vote", me.pre_votes) if me.config.pre_vote else ("start_election", me.votes)
-    )
-    return (
-        name == handler
-        and me.role is not LEADER
-        and not (votes and rules.is_quorum(me.configuration, votes))
-    )
+    handler = "start_pre_vote" if me.config.pre_vote else "start_election"
+    if name != handler or me.role is LEADER:
+        return False
+    votes = me.pre_votes if me.config.pre_vote else me.votes
+    has_won = bool(votes) and rules.is_quorum(me.configuration, votes)
+    return not has_won

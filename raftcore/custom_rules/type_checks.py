@@ -1,5 +1,4 @@
-"""Checks the types of values in messages, events and the server's state, and describes what is
-wrong.
+"""Checks the types of values in messages, events and the state, and says what is wrong.
 
 Types must match exactly: True is not an int here, and neither is a NumPy number, which would be
 written differently to disk.
@@ -8,6 +7,7 @@ written differently to disk.
 from collections import deque
 from collections.abc import Callable, Iterable
 from functools import cache
+from math import isnan
 from types import NoneType, UnionType
 from typing import Any, Literal, TypeAlias, Union, get_args, get_origin, get_type_hints
 
@@ -53,8 +53,7 @@ type_check: Callable[[Any], TypeCheck] = _build_check  # mypy does not know that
 def _check_number(value: Any) -> str:
     if type(value) is int:
         return _check_int(value)
-    # NaN is refused
-    return "" if type(value) is float and value == value else "it must be a number"  # noqa: PLR0124
+    return "" if type(value) is float and not isnan(value) else "it must be a number"
 
 
 def _exact_check(kind: type) -> TypeCheck:
@@ -134,14 +133,10 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
     def check(value: Any) -> str:
         if type(value) is not origin:
             return mismatch
-        return next(
-            (
-                f"the item {safe_repr(item)} is invalid: {flaw}"
-                for item in checked_items(value)
-                if (flaw := check_part(item))
-            ),
-            "",
-        )
+        for item in checked_items(value):
+            if flaw := check_part(item):
+                return f"the item {safe_repr(item)} is invalid: {flaw}"
+        return ""
 
     return check
 
@@ -153,11 +148,10 @@ def _tuple_check(kind: Any) -> TypeCheck:
     def check(value: Any) -> str:
         if type(value) is not tuple or len(value) != len(part_checks):
             return mismatch
-        return (
-            mismatch
-            if any(check_part(part) for check_part, part in zip(part_checks, value, strict=True))
-            else ""
-        )
+        for check_part, part in zip(part_checks, value, strict=True):
+            if check_part(part):
+                return mismatch
+        return ""
 
     return check
 
@@ -193,14 +187,11 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
             )
         for name, check_part in part_checks:
             if flaw := check_part(getattr(value, name)):
-                return f"its {name} is {safe_repr(getattr(value, name))}, and {_and(flaw)}"
+                shown = safe_repr(getattr(value, name))
+                return f"its {name} is {shown}, and {flaw.removeprefix('it ')}"
         return ""
 
     return check
-
-
-def _and(flaw: str) -> str:
-    return flaw.removeprefix("it ")
 
 
 def _must_be(kind: Any) -> str:

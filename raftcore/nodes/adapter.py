@@ -245,7 +245,8 @@ class NodeAdapter:
             # the student has not written that timer, so it would not help
             is_clock = type(given) is protocol.OnTimer and given.name == CLOCK
             error.args = (f"{me.id}: {error}" + ("" if is_clock else f". Its input was {sent}"),)
-            error.servers, self._error = (me.id,), error
+            error.servers = (me.id,)
+            self._error = error
             raise
 
     def _emit_printed(self, printed: str) -> None:

@@ -34,7 +34,8 @@ from raftcore.vocabulary.persistent_state import (
     is_snapshot_data,
 )
 
-WRONG_SAVE, WRONG_APPLY = "Log is saved wrongly", "Entry is applied wrongly"
+WRONG_SAVE = "Log is saved wrongly"
+WRONG_APPLY = "Entry is applied wrongly"
 """The names of these problems in hunts."""
 
 
@@ -270,7 +271,8 @@ class Mirror(NodeState):
         self.note_timers([])
 
     def set_clock_rate(self, rate: float, now_ms: float) -> None:
-        self.now_ms, self._clock_was = now_ms, (now_ms, self.own_ms(now_ms))
+        self._clock_was = (now_ms, self.own_ms(now_ms))
+        self.now_ms = now_ms
         for name, at_ms in self.timers.items():
             self.timers[name] = rescaled_moment(at_ms, now_ms, self.clock_rate / rate)
         self.clock_rate = rate

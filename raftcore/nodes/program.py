@@ -235,13 +235,12 @@ class ProgramProcess:
     def _exit_error(self) -> RuleError:
         self._wait_for_exit()
         code = self._process.returncode
-        ended = (
-            "closed its standard output"
-            if code is None
-            else f"exited with code {code}"
-            if code >= 0
-            else f"was killed by signal {-code}"
-        )
+        if code is None:
+            ended = "closed its standard output"
+        elif code >= 0:
+            ended = f"exited with code {code}"
+        else:
+            ended = f"was killed by signal {-code}"
         said = f" and printed {_last_words(self._printed)}" if self._printed.strip() else ""
         return node_error(
             f"{self.title} {ended}{said}, where one line was expected; it must run until its "

@@ -31,7 +31,8 @@ from raftcore.vocabulary.node_format import NODE_FIELDS, ClientCommand, CommandW
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.scalars import LONGEST_MS
 
-ELECTION, HEARTBEAT = "election", "heartbeat"
+ELECTION = "election"
+HEARTBEAT = "heartbeat"
 """The timers that the lab's views show: the first for followers and candidates, the second for
 leaders.
 """

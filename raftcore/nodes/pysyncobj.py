@@ -161,12 +161,12 @@ class PySyncObj(Node):
         private = self._private
         leads = self._role == LEADER
         leader = private["_SyncObj__raftLeader"]
-        next_index, match_index = (
-            {peer: max(private[name][node] - 1, 0) for peer, node in self._nodes.items()}
-            if leads
-            else None
-            for name in ("_SyncObj__raftNextIndex", "_SyncObj__raftMatchIndex")
-        )
+
+        def by_peer(name: str) -> dict[ServerId, int]:
+            return {peer: max(private[name][node] - 1, 0) for peer, node in self._nodes.items()}
+
+        next_index = by_peer("_SyncObj__raftNextIndex") if leads else None
+        match_index = by_peer("_SyncObj__raftMatchIndex") if leads else None
         return State(
             role=self._role,
             current_term=self._raft.raftCurrentTerm,
@@ -248,9 +248,7 @@ class PySyncObj(Node):
 
 
 def _write(message: Message) -> dict[str, Any] | None:
-    """Convert one of the lab's messages to the library's form; None for those that the library
-    would never send.
-    """
+    """Convert a message to the library's form; None if the library would never send it."""
     match message:
         case RequestVote(term, _, index, last_term):
             last = {"last_log_index": index + 1, "last_log_term": last_term}

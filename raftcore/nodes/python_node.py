@@ -49,7 +49,8 @@ class PythonNode:
         self.thread = 0
         self.printed = ""
         self._node: Node | None = None
-        self._out, self._errors = _Capture(self), _Capture(self)
+        self._out = _Capture(self)
+        self._errors = _Capture(self)
         self._step: Callable[[Input], AnyOutput] = limited(self._unlimited, timeout_s, self.title)
 
     @rule_wrapper
@@ -63,7 +64,9 @@ class PythonNode:
         out = self._out
         errors = self._errors
         with _STREAMS_LOCK:
-            out.stream, errors.stream, self.thread = sys.stdout, sys.stderr, get_ident()
+            out.stream = sys.stdout
+            errors.stream = sys.stderr
+            self.thread = get_ident()
             sys.stdout = out
             sys.stderr = errors
             try:

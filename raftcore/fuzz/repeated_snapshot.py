@@ -32,6 +32,13 @@ class _Transfer(Struct):
 def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
     """Find a snapshot that is needed only because the leader compacted during the one before.
 
+    It looks for this sequence between a leader and a follower:
+
+    1. The follower's state becomes SNAPSHOT: a transfer begins.
+    2. The leader takes a newer snapshot, although the follower `_keeps_up`.
+    3. The state becomes REPLICATE: the follower has installed the older snapshot.
+    4. With the next change of its progress, the state is SNAPSHOT again.
+
     Other Rafts are not checked.
     """
     if not cluster.view.largest_snapshot_bytes or cluster.view.has_nodes:
@@ -47,14 +54,15 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
             if old_state is SNAPSHOT and event.state is SNAPSHOT:
                 continue  # a late reply to entries; the transfer goes on
             by_follower = transfers.setdefault(event.server, {})
-            before = by_follower.pop(event.follower, None)
+            # the transfer is forgotten, unless this is step 1 or 3
+            transfer = by_follower.pop(event.follower, None)
             if event.state is SNAPSHOT:
-                if before and before.is_installed and before.compacted_at:
-                    return _violation(event, (before.compacted_at, position))
+                if transfer and transfer.is_installed and transfer.compacted_at:
+                    return _violation(event, (transfer.compacted_at, position))
                 by_follower[event.follower] = _Transfer(snapshot_index.get(event.server, 0))
-            elif before and event.state is REPLICATE and not before.is_installed:
+            elif transfer and event.state is REPLICATE and not transfer.is_installed:
                 by_follower[event.follower] = _Transfer(
-                    before.index, before.compacted_at, is_installed=True
+                    transfer.index, transfer.compacted_at, is_installed=True
                 )
         elif type(event) is ev.SnapshotTaken:
             snapshot_index[event.server] = event.last_included_index

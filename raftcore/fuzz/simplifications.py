@@ -46,7 +46,10 @@ def with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:
 
 
 def _without_servers(size: int, numbers: list[int], scenario: Scenario) -> Scenario:
-    """Remove servers and give their names to the last ones. Do nothing if `size` is outdated."""
+    """Remove the servers with these numbers, unless the scenario no longer has `size` servers.
+
+    Names must have no gaps, so the last server takes each free name: without S2, S5 becomes S2.
+    """
     if scenario.size != size:
         return scenario
     for number in sorted(numbers, reverse=True):
@@ -63,7 +66,7 @@ def _without_servers(size: int, numbers: list[int], scenario: Scenario) -> Scena
 def _renamed(removed: ServerId, last: ServerId, value: Any) -> Any:
     """Swap the two names in a value, and leave the removed server out of collections.
 
-    An action that needs the removed server is then refused.
+    An action on the removed server then names `last`, which no longer exists, and is refused.
     """
     rename = partial(_renamed, removed, last)
     if isinstance(value, tuple):

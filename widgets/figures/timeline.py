@@ -69,9 +69,12 @@ def timeline(run: Run) -> Figure:
     panels = [commit_title(series.known).lower()]
     if operations:
         panels.append("client's wait, ms")
-    height = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)
+    height_px = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)
+    # The main y axis has the drawing's units, of STRETCH pixels each. It spans the panels too, so
+    # that the bands of faults continue behind them.
+    axis_end = height_px / STRETCH
     bars = [
-        replace(bar, height=height / STRETCH) if bar.look == "fault" else bar
+        replace(bar, height=axis_end) if bar.look == "fault" else bar
         for bar in drawing.bars
         if bar.top < lanes_end
     ]
@@ -83,15 +86,13 @@ def timeline(run: Run) -> Figure:
             *wait_traces(operations, end_ms),
         ],
         "",
-        height=height + 80,
+        height=height_px + 80,
         margin={"t": 8, "r": SERVERS_PX, "b": 72},
         showlegend=True,
         legend=LEGEND,
         xaxis={**TIME_AXIS, "nticks": 6, "range": [0, end_ms]},
-        # The unit is a pixel of the lab's timeline. This axis spans the panels too, so that the
-        # bands of faults continue behind them.
         yaxis={
-            "range": [height / STRETCH, 0],
+            "range": [axis_end, 0],
             "fixedrange": True,
             "showgrid": False,
             "tickvals": middles,
@@ -100,8 +101,8 @@ def timeline(run: Run) -> Figure:
         **BARS,
     )
     for place, title in enumerate(panels):
-        foot = (len(panels) - 1 - place) * (GAP_PX + PANEL_PX)
-        domain = [foot / height, (foot + PANEL_PX) / height]
+        bottom_px = (len(panels) - 1 - place) * (GAP_PX + PANEL_PX)
+        domain = [bottom_px / height_px, (bottom_px + PANEL_PX) / height_px]
         figure.layout[f"yaxis{place + 2}"] = {
             "title": title,
             "domain": domain,

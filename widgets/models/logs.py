@@ -228,9 +228,10 @@ def term_spans(log: LogView, *, has_terms: bool) -> list[tuple[Index, Index, Ter
     """
     spans: list[tuple[Index, Index, Term]] = []
     rest = range(log.base_index + 1, log.last_index + 1)
-    while rest:
+    while rest:  # take one run at a time from the end
         term = log.term_at(rest[-1]) if has_terms and len(spans) < MAX_TERMS else 0
-        count = 0 if log.term_at(rest[0]) >= term else bisect_left(rest, term, key=log.term_at)
-        spans.insert(0, (rest[count], rest[-1], term))
-        rest = rest[:count]
+        has_earlier_term = log.term_at(rest[0]) < term
+        run_start = bisect_left(rest, term, key=log.term_at) if has_earlier_term else 0
+        spans.insert(0, (rest[run_start], rest[-1], term))
+        rest = rest[:run_start]
     return spans

@@ -28,10 +28,11 @@ def timeouts_differ(config: Config) -> bool:
 def timing_problem(config: Config) -> str:
     """How the configuration violates the timing requirements, as a sentence; "" if it does not.
 
-    The paper asks for an order of magnitude between the two times. This reports values with which
-    elections or leaders fail even without faults. With pre-vote, timeouts may be equal, since a
-    server withdraws in favour of another one. Only in a joint configuration can two candidates each
-    keep the other from one of its majorities, again and again.
+    The paper asks for an election timeout that is ten times the broadcast time. This is less
+    strict: it reports only values with which elections or leaders fail even without faults.
+
+    Equal timeouts are not reported with pre-vote, where one of two rivals withdraws. That misses
+    one case: in a joint configuration, they can still split the votes again and again.
 
     >>> timing_problem(Config()), timing_problem(Config(delay_ms=(10, 100))).partition(",")[0]
     ('', 'Votes may take 202 ms to arrive')

@@ -43,7 +43,8 @@ class CheckedNode(Protocol):
 
 class CheckedDisk(Protocol):
     @property
-    def keeps_all(self) -> bool: ...
+    def keeps_all(self) -> bool:
+        """Whether every write is synced, so that a power failure now would lose nothing."""
 
 
 class CheckedServer(Protocol):
@@ -250,7 +251,7 @@ class StateMonitor:
         me: NodeState = server.node.state
         before = self._summaries.get(name)
         keeps_all = self._disks[name].keeps_all
-        state_inputs = inputs_of_any_role(me)
+        state_inputs = inputs_of_any_role(me)  # None while it campaigns: then nothing is skipped
         inputs = state_inputs, server.paused, keeps_all
         is_comparable = before is not None and state_inputs is not None
         unchanged = is_comparable and inputs == self._inputs.get(name)
@@ -288,7 +289,7 @@ class StateMonitor:
     def _check_pairs(
         self, before: ServerSummary | None, summary: ServerSummary, me: NodeState
     ) -> None:
-        """Check what it believes about its followers, and what leaders believe about it."""
+        """Check this server's match indexes if it leads, and each leader's match index for it."""
         if summary.is_leader:
             checked = before.matches if before else {}
             self._leaders[summary.server] = None
@@ -302,9 +303,9 @@ class StateMonitor:
         else:
             self._leaders.pop(summary.server, None)
         for leader in self._leaders:
-            own = self._summaries[leader].matches.get(summary.server)
-            if own:
-                self._check_match(self._summaries[leader], own, me)
+            leaders_match = self._summaries[leader].matches.get(summary.server)
+            if leaders_match:
+                self._check_match(self._summaries[leader], leaders_match, me)
 
     def _check_match(self, leader: ServerSummary, match: Match, follower: NodeState) -> None:
         disk = self._durable_state(match.follower)

@@ -93,10 +93,12 @@ def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
     """Whether to start an election at once, as the target of a transfer (thesis 3.10).
 
     A late request must be ignored: the leader may have cancelled the transfer and serve clients
-    again. Requests carry the leader's heartbeat round, so one that is older than the latest round
-    received is late. A server that has just restarted, or heard no leader for an election timeout,
-    does not know the latest round. It accepts only a request that was sent after the leader
-    received a reply to a round that this server has seen since.
+    again. Two comparisons of heartbeat rounds detect that:
+
+    - A leader that cancels starts a new round. So the request must not be from a round before
+      `leader_round`, the latest that this server has received.
+    - After a restart or an election timeout, this server may not know that new round. So the leader
+      must have had its reply to `first_round`, the first received since then, or to a later one.
     """
     from_leader = request.term == me.current_term and request.leader_id == me.leader_id
     still_wanted = request.round >= me.leader_round and request.answered >= me.first_round

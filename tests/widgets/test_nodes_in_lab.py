@@ -16,6 +16,7 @@ from raftcore import PRODUCTION, Cluster
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.checks.state_invariants import STATE_INVARIANTS
+from raftcore.checks.violation import Violation
 from raftcore.fuzz import hunt
 from raftcore.nodes import Role
 from raftcore.recording import Recording
@@ -25,9 +26,11 @@ from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVoteReply
 from widgets import Lab, to_html
 from widgets.page.html_export import invariants_text, page_html, run_facts
+from widgets.play.commands import AskAboutEvent
 from widgets.play.frame import Frame
+from widgets.play.questions import resolve
 from widgets.play.run_adapter import adapt_run
-from widgets.play.run_checker import RunChecker
+from widgets.play.run_checker import RunChecker, UncheckedLeaseReads, ViolationReport
 from widgets.text.cluster_status import cluster_status
 from widgets.text.events import event_text
 from widgets.text.messages import message_text
@@ -427,3 +430,29 @@ def test_every_view_of_the_lab_shows_messages_of_an_opaque_node():
     rows = MessagesPanel().view_state(frame_of(cluster))["messages"]
     assert rows[0]["text"] == Mentions("RequestVote … term 1 … last_log_index 0")
     fromstring(lab_svg(opaque_run().view))
+
+
+def first_commit(run: Cluster) -> tuple[int, ev.Committed]:
+    """An event whose text depends on what is known, and its position."""
+    position, event = next(it for it in enumerate(run.trace) if isinstance(it[1], ev.Committed))
+    assert event_text(event, run.view.known) != event_text(event)
+    return position, event
+
+
+def test_a_question_claims_only_what_an_opaque_node_reports():
+    run = opaque_run()
+    position, event = first_commit(run)
+    question, _ = resolve(AskAboutEvent(position), run, run.view)
+    assert event_text(event, run.view.known) in question
+
+
+def test_evidence_for_lease_reads_claims_only_what_an_opaque_node_reports():
+    run = opaque_run()
+    position, event = first_commit(run)
+    violation = Violation("Linearizable", event.at_ms, "a stale read", (), (position,))
+    reads = UncheckedLeaseReads(1, "a slow clock", ViolationReport(violation, ((position, event),)))
+    frame = frame_of(run)
+    report = replace(frame.check_report, unchecked_lease_reads=reads)
+    state = ChecksPanel().view_state(replace(frame, check_report=report))
+    [evidence] = state["unchecked"]["events"]
+    assert evidence["text"] == event_text(event, run.view.known)

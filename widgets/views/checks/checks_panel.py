@@ -66,7 +66,7 @@ class ChecksPanel(View):
                 for visible in checked.visible_violations[:MAX_SHOWN]
             ],
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
-            "unchecked": unchecked_reads_state(lease_reads) if lease_reads else None,
+            "unchecked": unchecked_reads_state(lease_reads, checked.known) if lease_reads else None,
         }
 
     def static_svg(self, view: ClusterView) -> str:
@@ -167,7 +167,7 @@ def violation_state(broken: ViolationReport, known: Facts) -> ViolationState:
     }
 
 
-def evidence_events(broken: ViolationReport, known: Facts = Facts.ALL) -> list[EvidenceState]:
+def evidence_events(broken: ViolationReport, known: Facts) -> list[EvidenceState]:
     # every event is one of AnyEvent
     return [
         {
@@ -188,7 +188,7 @@ def overdue_state(overdue: NotConverged) -> FindingState:
     return {"title": title, "sentence": clip(overdue.sentence, 400) + ".", "events": []}
 
 
-def unchecked_reads_state(unchecked: UncheckedLeaseReads) -> FindingState:
+def unchecked_reads_state(unchecked: UncheckedLeaseReads, known: Facts) -> FindingState:
     """The lease reads that are not checked, the reason, and any contradiction among them."""
     reads_are = "read is" if unchecked.reads == 1 else "reads are"
     title = f"{unchecked.reads:,} lease {reads_are} not checked"
@@ -202,5 +202,5 @@ def unchecked_reads_state(unchecked: UncheckedLeaseReads) -> FindingState:
     return {
         "title": title,
         "sentence": clip(shown, 500),
-        "events": evidence_events(unchecked.contradiction),
+        "events": evidence_events(unchecked.contradiction, known),
     }

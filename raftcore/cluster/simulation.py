@@ -184,9 +184,6 @@ class Simulation:
     def run_to(self, until_ms: float) -> None:
         """Execute everything up to and including `until_ms`."""
         self.before_change()
-        self._run_to(until_ms)
-
-    def _run_to(self, until_ms: float) -> None:
         with closing(RunProgress(until_ms)) as progress:
             while not self._run_batch(until_ms):
                 progress.show(self.world.now_ms)
@@ -200,10 +197,17 @@ class Simulation:
                 self.checks.check()
             return done
 
+    def _run_due_steps(self) -> None:
+        """Execute everything that is due at the current time."""
+        now_ms = self.world.now_ms
+        is_done = False
+        while not is_done:
+            is_done = self._run_batch(now_ms)
+
     def complete_moment(self) -> None:
         """Execute what is left to happen at this time. An interrupted run stays as it is."""
         with suppress(IncompleteStepError):
-            self._run_to(self.world.now_ms)
+            self._run_due_steps()
 
     def step(self) -> bool:
         """Run to the next event, for at most one batch. Return False if nothing is left."""
@@ -323,7 +327,7 @@ class Simulation:
         )
 
     def finish(self, submitted: SubmittedCommand) -> Completed:
-        """Let time pass until the client knows the outcome, or has request up.
+        """Let time pass until the client knows the outcome, or has given up.
 
         Raises ControlError if the run ends first.
         """
@@ -351,9 +355,8 @@ class Simulation:
     def _step_to_event(self, until_ms: float) -> bool:
         """Step until the trace grows. Return False if nothing is left to happen by `until_ms`."""
         before = len(self._trace) if self._trace is not None else 0
-        for _ in range(
-            STEPS_PER_BATCH
-        ):  # the timers of a node may run out forever without any event
+        # This is bounded, since the timers of a node may expire forever without any event.
+        for _ in range(STEPS_PER_BATCH):
             next_ms = self._next_ms
             if next_ms > until_ms:
                 return False
@@ -419,7 +422,7 @@ class Simulation:
             copy = replace(request)  # this run may mark it as refused
             heappush(self._scheduled, _Scheduled(copy.requested_ms, self._next_order(), copy))
         if self._scheduled and self._scheduled[0].due_ms <= self.world.now_ms:
-            self._run_to(self.world.now_ms)
+            self._run_due_steps()
 
     def act(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, or schedule it for a later `at_ms`.

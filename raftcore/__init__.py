@@ -59,6 +59,7 @@ from raftcore.vocabulary.actions import (
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import (
     Append,
+    Call,
     Cas,
     Delete,
     Get,
@@ -75,6 +76,7 @@ from raftcore.vocabulary.errors import (
     FileError,
     IncompleteStepError,
     RaftLabError,
+    Refused,
     RuleError,
     ServerNotFound,
     UnknownOutcomeError,
@@ -105,6 +107,7 @@ if TYPE_CHECKING:
     from raftcore.recipes import RECIPES
     from raftcore.recording import Recording
     from raftcore.staging import by_hand
+    from raftcore.statemachine.store import Store
     from raftcore.trace.diff import diff
 else:  # a live server needs no simulated cluster, and a cluster no pandas
     _import_name = lazy_names(
@@ -115,6 +118,7 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
             "Rulebook": "raftcore.custom_rules.rulebook",
             "Recording": "raftcore.recording",
             "RECIPES": "raftcore.recipes",
+            "Store": "raftcore.statemachine.store",
             "by_hand": "raftcore.staging",
             "diff": "raftcore.trace.diff",
         },
@@ -128,6 +132,7 @@ __all__ = [
     "Append",
     "AppendEntries",
     "AppendEntriesReply",
+    "Call",
     "Cas",
     "ChangeMembership",
     "ClientReply",
@@ -161,6 +166,7 @@ __all__ = [
     "ReadMode",
     "Reason",
     "Recording",
+    "Refused",
     "ReleaseMessage",
     "RequestVote",
     "RequestVoteReply",
@@ -183,6 +189,7 @@ __all__ = [
     "StartWorkload",
     "StopNemesis",
     "StopWorkload",
+    "Store",
     "Submit",
     "SwapRules",
     "TakeSnapshot",

@@ -16,6 +16,8 @@ from itertools import groupby
 from math import inf
 from typing import Literal, Protocol, final
 
+from msgspec.structs import astuple
+
 from raftcore.consensus.extensions.snapshots import max_log_bytes
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import (
@@ -29,7 +31,7 @@ from raftcore.consensus.node_io import (
 )
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.statemachine.state_machine import StateMachine
+from raftcore.statemachine.state_machine import CheckStore, Commands, StateMachine
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, ServerId
@@ -39,8 +41,10 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import DiskFullError, RuleError
 from raftcore.vocabulary.events import (
     Applied,
+    Called,
     EntriesAppended,
     Event,
+    InvariantChecked,
     MembershipChangeEnded,
     ReadServed,
     SessionExpired,
@@ -272,6 +276,11 @@ class Server:
         self.node.rules = rules
         self._machine.answer_repeated = rules.answer_repeated_command
 
+    def use_application(self, commands: Commands, check_store: CheckStore | None) -> None:
+        """Use these custom commands and invariants. Call this before `start`."""
+        self._machine.commands = commands
+        self._machine.check_store = check_store
+
     def set_clock_rate(self, rate: float) -> None:
         """Change the speed of this server's clock, and move the current deadline accordingly."""
         self.node.state.set_clock_rate(rate, self._clock.now_ms)
@@ -442,12 +451,19 @@ class Server:
     def _report_applied(self, first_index: Index, results: Iterable[Result]) -> None:
         assert self._emit
         now_ms = self._clock.now_ms
+        outcomes = self._machine.outcomes
+        verdicts = self._machine.verdicts
         for index, result in enumerate(results, first_index):
+            if index in outcomes:
+                self._emit(Called(now_ms, self.id, index, *astuple(outcomes[index])))
             self._emit(
                 Applied(
                     now_ms, self.id, index, result.changed_key, result.new_value, result.repeated
                 )
             )
+            if index in verdicts:
+                for verdict in verdicts[index]:
+                    self._emit(InvariantChecked(now_ms, self.id, index, *astuple(verdict)))
             for client_id, session_id in result.expired:
                 self._emit(SessionExpired(now_ms, self.id, client_id, session_id))
 

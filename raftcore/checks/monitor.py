@@ -4,10 +4,12 @@ The cost of an event does not depend on the length of the run.
 """
 
 from collections.abc import Iterable
+from functools import partial
 
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
 from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.invariants.commands import DeterministicCommands, violation_of_invariant
 from raftcore.checks.invariants.elections import OpaqueVoteOnce
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
@@ -42,7 +44,9 @@ class Monitor:
         """How often each property was violated."""
         self._dispatch: dict[type, Handler] = {}
         """For each event type, its only handler, or `_check_all` if it has several."""
-        self._invariants = [invariant(state) for invariant in (*INVARIANTS, OpaqueVoteOnce)]
+        self._invariants = [
+            invariant(state) for invariant in (*INVARIANTS, OpaqueVoteOnce, DeterministicCommands)
+        ]
         self._select_handlers()
 
     def _select_handlers(self) -> None:
@@ -55,6 +59,7 @@ class Monitor:
             ev.Restarted: [state.insert_restored],
             ev.Started: [state.insert_initial],
             ev.UnsafeStep: [_violation_of_step],
+            ev.InvariantChecked: [partial(violation_of_invariant, state)],
         }
         for subject in (*invariants, state):
             for event_type, handler in handlers_of(subject, state.known):

@@ -13,6 +13,7 @@ from raftcore.checks.entry_tree import NO_POSITION
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import (
     Append,
+    Call,
     Cas,
     Command,
     Delete,
@@ -21,7 +22,7 @@ from raftcore.vocabulary.commands import (
     OpenSession,
     Set,
 )
-from raftcore.vocabulary.events import Applied, Completed
+from raftcore.vocabulary.events import Applied, Called, Completed
 from raftcore.vocabulary.membership import Configuration
 
 KeyState: TypeAlias = str | None
@@ -72,7 +73,7 @@ def observed_value(answer: Completed) -> KeyState | UnsetType:
     match answer.command:
         case Get():
             return answer.value
-        case Set() | Delete() | OpenSession():
+        case Set() | Delete() | OpenSession() | Call():
             return UNSET
         case Append():
             return answer.value if answer.ok else UNSET
@@ -80,6 +81,15 @@ def observed_value(answer: Completed) -> KeyState | UnsetType:
             return UNSET if answer.ok else answer.value
         case _:
             assert_never(answer.command)
+
+
+def is_same_outcome(one: Called | None, other: Called | None) -> bool:
+    """Whether two servers did the same with a custom command. None means that it did not run."""
+    if one is None or other is None:
+        return one is other
+    if one.raised and other.raised:  # equivalent versions raise at different lines
+        return True
+    return one.ok == other.ok and one.value == other.value and one.changes == other.changes
 
 
 class _KeyHistory(Struct):
@@ -97,21 +107,30 @@ class ReferenceKv:
     Attributes:
         applied: The first Applied event of each index. Index 0 has a placeholder.
         applied_at: The position of each of those events in the trace.
+        calls: The Called event before each of them that has one, by index. It has no model.
     """
 
     def __init__(self) -> None:
         self.applied = [Applied(0.0, "", 0, None, None)]
         self.applied_at = [NO_POSITION]
+        self.calls: dict[Index, Called] = {}
         self._histories: dict[str, _KeyHistory] = {}
 
-    def record(self, position: int, event: Applied) -> None:
+    def record(self, position: int, event: Applied, call: Called | None = None) -> None:
         """Store the first report of the next index."""
         self.applied.append(event)
         self.applied_at.append(position)
         if event.changed_key is not None:
-            history = self._histories.setdefault(event.changed_key, _KeyHistory([], []))
-            history.indexes.append(event.index)
-            history.values.append(event.new_value)
+            self._record_change(event.index, event.changed_key, event.new_value)
+        if call:
+            self.calls[event.index] = call
+            for key, value in call.changes:
+                self._record_change(event.index, key, value)
+
+    def _record_change(self, index: Index, key: str, value: KeyState) -> None:
+        history = self._histories.setdefault(key, _KeyHistory([], []))
+        history.indexes.append(index)
+        history.values.append(value)
 
     def value(self, key: str, index: Index) -> KeyState:
         """The value of a key after the entry at `index`."""
@@ -139,7 +158,7 @@ class ReferenceKv:
 
     def is_change_missing(self, command: Command, index: Index) -> bool:
         """Whether the command at this index should have changed its key, but changed nothing."""
-        if self.applied[index].changed_key is not None or isinstance(command, OpenSession):
+        if self.applied[index].changed_key is not None or isinstance(command, OpenSession | Call):
             return False
         if isinstance(command, Append):  # the store may refuse it because the value gets too long
             return False
@@ -161,5 +180,8 @@ class ReferenceKv:
                 return Answer(has_written, applied.new_value)
             case Cas():
                 return Answer(has_written, self.value(command.key, index))
+            case Call():
+                call = self.calls.get(index)
+                return Answer(call.ok, call.value) if call else Answer(False)
             case _:
                 assert_never(command)

@@ -73,6 +73,10 @@ class RunState:
         duplicates: Maps the index of a command that was committed again to its first index.
         answered_index: The highest log index in any answer to a client.
         answered_at: The trace position of that answer.
+        call: The latest Called event, until the Applied event that follows it; otherwise None.
+        raft_diverged: Whether State Machine Safety has found stores that differ.
+        commands_diverged: Whether a custom command has made stores or answers differ. From then
+            on, `reference_kv` does not say what a server should hold or answer.
     """
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
@@ -96,6 +100,9 @@ class RunState:
         self.answered_index: Index = 0
         self.answered_at = NO_POSITION
         self.reference_kv = ReferenceKv()
+        self.call: ev.Called | None = None
+        self.raft_diverged = False
+        self.commands_diverged = False
         self.leases = LeasePolicy(self.servers, config)
 
     # ---- queries
@@ -258,7 +265,12 @@ class RunState:
     def applied(self, position: int, event: ev.Applied) -> None:
         self.servers[event.server].last_applied = event.index
         if event.index == len(self.reference_kv.applied):
-            self.reference_kv.record(position, event)
+            self.reference_kv.record(position, event, self.call)
+        self.call = None
+
+    @on(ev.Called)
+    def called(self, position: int, event: ev.Called) -> None:
+        self.call = event
 
     @on(ev.ConfigurationChanged)
     def configuration_changed(self, position: int, event: ev.ConfigurationChanged) -> None:

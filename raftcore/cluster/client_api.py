@@ -3,8 +3,9 @@
 from collections.abc import Callable
 
 from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.statemachine.store import as_text
 from raftcore.vocabulary.basic_types import ClientId
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import checks_keywords
@@ -49,6 +50,23 @@ class Client:
             CommandError: The command is invalid or too large.
         """
         return self._finish(self._submit(self.id, command))
+
+    def call(self, name: str, *arguments: object) -> Completed:
+        """Execute one of your own commands, and wait for the answer.
+
+        Args:
+            name: The name of a function in `Cluster(commands=[…])`, such as "transfer".
+            *arguments: Its arguments after the store. Those that are not text are sent as JSON,
+                and the function's annotations convert them back.
+
+        Returns:
+            The answer. Its `value` is what the function returned, as text or JSON. If the function
+            refused or raised an exception, `ok` is False and `value` says why.
+
+        Raises:
+            CommandError: There is no such command, or the arguments do not fit it.
+        """
+        return self.run(Call(name, tuple(map(as_text, arguments))))
 
     @checks_keywords
     def set(self, key: str, value: str) -> Completed:

@@ -35,7 +35,9 @@ from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import RequestedAction, Simulation
 from raftcore.cluster.world import Totals, client_not_found
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.application import AnyCommands, AnyInvariants
 from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
+from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.trace import Trace
@@ -97,6 +99,11 @@ class Cluster(ActionMethods):
         node: Your own Raft, as a subclass of `Node` or a `Program`, or a dict of them by server
             name (docs/your_raft/write.md). This turns off `Config.leader_guard`, and snapshots are
             sent in one piece.
+        commands: Your own commands, as functions that take a `Store` and then their arguments.
+            `[transfer]` adds the verb TRANSFER. To give a server another version, pass
+            `{"*": [transfer], "S3": {"transfer": new_transfer}}`.
+        invariants: Functions that take a `Store`, and are called whenever it changes. Returning
+            False or failing an assert is a violation. One that reads a missing key is skipped.
 
     Raises:
         ConfigError: An argument is invalid.
@@ -128,11 +135,19 @@ class Cluster(ActionMethods):
         logs: Mapping[ServerId, str] = NO_LOGS,
         term: Term = 0,
         node: AnyNode = None,
+        commands: AnyCommands = None,
+        invariants: AnyInvariants = None,
     ) -> None:
-        self._rules = Rulebook.of(rules, node)
+        self._rules = Rulebook.of(rules, node, commands, invariants)
         config = self._rules.fitted(config)
         scenario = Scenario(
-            size=size, seed=seed, config=config, rules=self._rules.names(), logs=logs, term=term
+            size=size,
+            seed=seed,
+            config=config,
+            rules=self._rules.names(),
+            logs=logs,
+            term=term,
+            application=self._rules.application_names(),
         )
         self._trace = new_trace(trace, scenario)
         self.checks: CheckLevel = checks
@@ -163,6 +178,8 @@ class Cluster(ActionMethods):
         trace: bool = True,
         checks: CheckLevel = True,
         node: AnyNode = None,
+        commands: AnyCommands = None,
+        invariants: AnyInvariants = None,
     ) -> "Cluster":
         """Create a cluster at time 0, with a scenario's actions scheduled.
 
@@ -173,9 +190,11 @@ class Cluster(ActionMethods):
             trace: Whether to keep the events.
             checks: Whether to check Raft's invariants, as for `Cluster`.
             node: Your own Raft. Required if the scenario used one.
+            commands: Your own commands, as for `Cluster`. Required if the scenario used any.
+            invariants: Your own invariants. Required if the scenario used any; `[]` drops them.
 
         Raises:
-            UnknownRulesError: The scenario needs rules or a node that you did not pass.
+            UnknownRulesError: The scenario needs functions or a node that you did not pass.
             ControlError: The scenario comes from a live run.
             ConfigError: An argument is invalid. An invalid action raises the same errors as `act`.
         """
@@ -183,6 +202,11 @@ class Cluster(ActionMethods):
         names = [name for name in scenario.rules if node is None or name.rule != NODE]
         if rules is None and names:
             rules = Rulebook.named(names)
+        rules = Rulebook.of(rules, node, commands, invariants)
+        if not rules.commands:
+            refuse_missing("commands", {command.name for command in scenario.commands})
+        if invariants is None and not rules.invariants:
+            refuse_missing("invariants", {invariant.rule for invariant in scenario.invariants})
         cluster = cls(
             scenario.size,
             scenario.seed,
@@ -192,7 +216,6 @@ class Cluster(ActionMethods):
             checks=checks,
             logs=scenario.logs,
             term=scenario.term,
-            node=node,
         )
         cluster.simulation.repeat(
             [
@@ -530,7 +553,7 @@ class Cluster(ActionMethods):
 
     def _check_past(self, origin: ForkPoint) -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
-        custom = self._world.custom_rules
+        custom = self._world.custom_rules | self._rules.application_code()
         if custom and self._trace is not None and not origin.has_same_past(self._trace):
             repeat = partial(repeat_run, origin.cluster.scenario, origin.at_ms)
             raise RuleError(
@@ -788,7 +811,7 @@ class Cluster(ActionMethods):
                     f"{client_not_found(client)}. Pass a command as one text: "
                     'cluster.submit("SET city Oslo"), with through="S1" to choose the server'
                 )
-            command = parse_command(command)
+            command = parse_command(command, self._world.scenario.commands)
         operation = self._act_now(actions.Submit(0.0, client, command, through))
         assert operation is not None  # a Submit that is not refused always begins one
         return operation

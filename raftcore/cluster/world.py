@@ -16,6 +16,7 @@ from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.application import CommandSet, StoreInvariants
 from raftcore.custom_rules.comparison import RuleComparison
 from raftcore.custom_rules.node_plugin import Adapter
 from raftcore.custom_rules.rulebook import CORRECT, Rulebook
@@ -32,6 +33,7 @@ from raftcore.vocabulary.basic_types import (
     Term,
     is_client_name,
 )
+from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import (
@@ -104,6 +106,10 @@ class SimWorld:
         """The current rules."""
         self.custom_rules = rules.custom_code()
         """All custom rules since the start, by their names in error messages."""
+        self.commands = CommandSet(rules.commands, rules.timeout_s)
+        self._invariants: StoreInvariants | None = None
+        if rules.invariants and emit:
+            self._invariants = StoreInvariants(rules.invariants, rules.timeout_s)
         self._initial_configuration = Configuration(voters=tuple(self.server_ids))
         self.sole_voters: set[ServerId] = set()
         """The servers that may have been the only voter of some configuration."""
@@ -125,7 +131,7 @@ class SimWorld:
         """All servers, including crashed ones. A restart replaces the Server and keeps its disk."""
         self._commit_index_before_restarts = 0
         """The highest commit index that a server has forgotten by restarting."""
-        for name in (*rules.by_server, *filter(None, rules.nodes)):
+        for name in (*rules.by_server, *filter(None, rules.nodes), *filter(None, rules.commands)):
             if name not in self.server_ids:
                 raise self.server_not_found(name)
         if Facts.DISK not in rules.known and (scenario.logs or scenario.term):
@@ -236,6 +242,7 @@ class SimWorld:
             )
         self.servers[server.id] = server
         self.network.join(server.id, server.receive, server.inbox)
+        server.use_application(self.commands.of_server(server.id), self._invariants)
         server.start()
 
     def _recover(self, name: ServerId, disk: SimDisk | None = None) -> Server:
@@ -313,6 +320,8 @@ class SimWorld:
 
     def check_names(self, action: act.Action) -> None:
         """Reject an action, even a scheduled one, that names something that can never exist."""
+        if type(action) is act.Submit and type(action.command) is Call:
+            self.commands.check(action.command)
         if (
             type(action) is act.Submit
             and action.through is None

@@ -97,6 +97,15 @@ def refuse_nodes(names: Collection[CustomRule]) -> None:
         )
 
 
+def refuse_missing(argument: str, names: Collection[str]) -> None:
+    """Raise UnknownRulesError for any command or invariant that was not passed as `argument`."""
+    if names:
+        raise UnknownRulesError(
+            f"this run used the {argument} {', '.join(sorted(names))}, and a scenario contains no "
+            f"code. Pass the functions yourself: Cluster.from_scenario(scenario, {argument}=[…])"
+        )
+
+
 def refuse_foreign(names: Collection[CustomRule], swapped: bool = False) -> None:
     """Raise UnknownRulesError for rules that are not part of this package.
 

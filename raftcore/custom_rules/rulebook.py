@@ -7,10 +7,18 @@ servers, wraps custom rules in their checks, and converts them to and from the n
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, TypeAlias, TypeGuard
 
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import asdict, replace
 
 from raftcore.consensus.rule_table import Rules
+from raftcore.custom_rules.application import (
+    AnyCommands,
+    AnyInvariants,
+    CommandsByServer,
+    commands_by_server,
+    invariants_by_name,
+    name_command,
+)
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.names import (
@@ -35,7 +43,7 @@ from raftcore.server import Server
 from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.basic_types import ServerId, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT, Config
-from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
+from raftcore.vocabulary.custom_rule import SERVER_CLASS, Application, CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.keywords import short_repr
@@ -70,6 +78,10 @@ def _is_function_by_name(value: object) -> bool:
     return isinstance(value, Mapping) and all(map(callable, value.values()))
 
 
+def _is_commands_by_server(value: object) -> bool:
+    return isinstance(value, Mapping) and all(map(_is_function_by_name, value.values()))
+
+
 def _is_any_node(value: object) -> bool:
     if isinstance(value, Mapping):
         return all(map(is_server_name, value)) and all(map(is_node_type, value.values()))
@@ -91,6 +103,8 @@ class Rulebook(Struct, frozen=True):
         node_steps: A list that collects the nodes' steps, to detect nondeterminism.
         max_node_steps: The limit on a node's steps per simulated second, or 0 for none.
         node_filter: Changes each output of a node before the lab sees it, except for opaque nodes.
+        commands: The custom commands by server and verb, as `Rulebook.of` arranges them.
+        invariants: The invariants of the store, by name.
 
     Raises:
         ConfigError: A value has the wrong type.
@@ -106,6 +120,8 @@ class Rulebook(Struct, frozen=True):
     node_steps: list[NodeStep] | None = None
     max_node_steps: int = 0
     node_filter: Callable[..., Any] | None = None
+    commands: CommandsByServer = {}
+    invariants: Mapping[str, Callable[..., Any]] = {}
 
     def __post_init__(self) -> None:
         self._require("by_server", _is_table_by_server, 'a table for each server: {"S1": Rules(…)}')
@@ -113,6 +129,8 @@ class Rulebook(Struct, frozen=True):
         self._require("server", _is_server_class, "a subclass of Server")
         self._require("timeout_s", _is_positive_number, "a number of seconds above 0")
         self._require("functions", _is_function_by_name, "functions by name")
+        self._require("commands", _is_commands_by_server, "passed to Cluster(commands=[…])")
+        self._require("invariants", _is_function_by_name, "functions by name")
         if self.reference is not None:
             self._require("reference", _is_table, "one table: Rules(…)")
         self._require(
@@ -148,12 +166,23 @@ class Rulebook(Struct, frozen=True):
         return changed_fields(self)
 
     @classmethod
-    def of(cls, rules: object, node: AnyNode = None) -> "Rulebook":
-        """Combine the `rules` and `node` arguments of `Cluster` into a rulebook."""
+    def of(
+        cls,
+        rules: object,
+        node: AnyNode = None,
+        commands: AnyCommands = None,
+        invariants: AnyInvariants = None,
+    ) -> "Rulebook":
+        """Combine these arguments of `Cluster` into a rulebook."""
+        given: dict[str, Any] = {}
         if node is not None:
-            fields = asdict(cls.of(rules))
-            fields["node"] = node
-            return cls(**fields)
+            given["node"] = node
+        if commands is not None:
+            given["commands"] = commands_by_server(commands)
+        if invariants is not None:
+            given["invariants"] = invariants_by_name(invariants)
+        if given:
+            return cls(**asdict(cls.of(rules)) | given)
         if rules is None:
             return CORRECT
         if isinstance(rules, Rulebook):
@@ -276,6 +305,23 @@ class Rulebook(Struct, frozen=True):
                 names.append(name_rule(server, rule, getattr(table, rule)))
         names += [plugin_of(node).name_in_scenario(server) for server, node in self.nodes.items()]
         return tuple(names)
+
+    def application_names(self) -> Application | UnsetType:
+        """The names of the custom commands and invariants, or UNSET if there are none."""
+        commands = tuple(
+            name_command(server, verb, function)
+            for server, verbs in self.commands.items()
+            for verb, function in verbs.items()
+        )
+        invariants = tuple(name_rule(None, name, one) for name, one in self.invariants.items())
+        return Application(commands, invariants) if commands or invariants else UNSET
+
+    def application_code(self) -> dict[str, Callable[..., Any]]:
+        """The custom commands and invariants, by their names in error messages."""
+        code = {}
+        for verbs in self.commands.values():
+            code |= {f"the command {verb}": function for verb, function in verbs.items()}
+        return code | {f"the invariant {name}": one for name, one in self.invariants.items()}
 
     def reference_names(self) -> tuple[CustomRule, ...] | None:
         """The names of the custom rules among the reference rules, or None without a reference."""

@@ -9,7 +9,7 @@ work like '…'. In quotes, "ABSENT" is ordinary text.
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from msgspec.structs import astuple
@@ -17,6 +17,7 @@ from msgspec.structs import astuple
 from raftcore.vocabulary.commands import (
     EXAMPLES,
     VERBS,
+    Call,
     Cas,
     Command,
     Get,
@@ -25,6 +26,7 @@ from raftcore.vocabulary.commands import (
     ReadMode,
     Set,
 )
+from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import check_command
@@ -34,6 +36,9 @@ ABSENT = "ABSENT"
 
 
 _ABBREVIATIONS = {"DEL": "DELETE"}
+
+RESERVED_VERBS = frozenset({*VERBS, *_ABBREVIATIONS})
+"""The names that a custom command can't have."""
 
 # An apostrophe opens a quotation only if another one closes it at the end of a word: 'tis is a word
 # like any other.
@@ -50,8 +55,11 @@ _TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
 _NEEDS_NO_QUOTES = re.compile(r"""[^\s"'“„‘]\S*""")
 
 
-def parse_command(text: str) -> Command:
-    """The command in the text. Raises CommandError, which shows the correct syntax."""
+def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
+    """The command in the text. Raises CommandError, which shows the correct syntax.
+
+    custom: the cluster's custom commands. Their arguments are checked when they are submitted.
+    """
     if not isinstance(text, str):
         raise CommandError(f"{short_repr(text)} is not text; type a command: {EXAMPLES}")
     matches = list(_words(text.lstrip()))
@@ -61,8 +69,12 @@ def parse_command(text: str) -> Command:
     name = words[0].upper()
     kind = VERBS.get(_ABBREVIATIONS.get(name, name))
     if kind is None:
+        usages = {command.name: command.usage for command in custom}
+        if name in usages:
+            return check_command(Call(name, tuple(words[1:])))
+        examples = ", ".join([*usages.values(), EXAMPLES])
         raise CommandError(
-            f"there is no command {short_repr(words[0])}; the commands are {EXAMPLES}"
+            f"there is no command {short_repr(words[0])}; the commands are {examples}"
         )
 
     arguments: list[Any] = words[1:]
@@ -87,6 +99,8 @@ def format_command(command: Command) -> str:
         )
     if isinstance(command, OpenSession):
         return "OPEN SESSION"
+    if isinstance(command, Call):
+        return " ".join([command.name, *map(_format_word, command.arguments)])
     words = [_format_word(value) for value in astuple(command) if value is not None]
     match command:
         case Cas(expected=None):

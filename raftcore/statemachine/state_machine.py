@@ -6,14 +6,24 @@ from the entries (thesis 6.3).
 """
 
 from collections import OrderedDict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from math import inf
+from typing import TypeAlias
 
 import msgspec
 
 from raftcore.statemachine.key_value_store import execute
+from raftcore.statemachine.store import Store
 from raftcore.vocabulary.basic_types import ClientId, Index
-from raftcore.vocabulary.commands import KeyCommand, OpenSession, Result, failure_reason
+from raftcore.vocabulary.commands import (
+    Call,
+    CallOutcome,
+    OpenSession,
+    Result,
+    StoreCommand,
+    Verdict,
+    failure_reason,
+)
 from raftcore.vocabulary.errors import UNREADABLE, CorruptSnapshotError
 from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.membership import Configuration
@@ -24,12 +34,21 @@ from raftcore.vocabulary.sessions import answer_repeated_command
 _ENCODER = msgspec.msgpack.Encoder()
 _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 
+Commands: TypeAlias = Mapping[str, Callable[[Store, Call], CallOutcome]]
+"""What runs each custom command, by its verb."""
+
+CheckStore: TypeAlias = Callable[[Mapping[str, str], Index, float], list[Verdict]]
+"""Takes a store and the index and time of the entry that changed it; returns the new verdicts."""
+
 
 class StateMachine:
     """The key-value store, and the sessions by id, the least recently active first.
 
     session_timeout_ms: inactivity, in log time, after which a session expires.
     answer_repeated: the rule that recognizes repeated commands.
+    commands: the custom commands.
+    check_store: checks the user's invariants; None if there are none.
+    outcomes, verdicts: what these two returned during the latest `apply_all`, by index.
     """
 
     def __init__(self, session_timeout_ms: float) -> None:
@@ -38,6 +57,10 @@ class StateMachine:
         self.answer_repeated: Callable[[Session | None, Entry], Result | None] = (
             answer_repeated_command
         )
+        self.commands: Commands = {}
+        self.check_store: CheckStore | None = None
+        self.outcomes: dict[Index, CallOutcome] = {}
+        self.verdicts: dict[Index, list[Verdict]] = {}
         self._session_timeout_ms = session_timeout_ms
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf
@@ -47,6 +70,8 @@ class StateMachine:
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
         """Apply entries in order, starting at `first_index`, and return their results."""
+        self.outcomes.clear()
+        self.verdicts.clear()
         results = []
         for index, entry in enumerate(entries, first_index):
             may_expire = entry.at_ms > self._none_expires_before_ms
@@ -55,9 +80,9 @@ class StateMachine:
             if type(command) is OpenSession:
                 result = self._open_session(index, entry)
             elif entry.session_id:
-                result = self._apply_once(entry, command)
+                result = self._apply_once(index, entry, command)
             else:
-                result = execute(self.kv_store, command)
+                result = self._execute(index, entry, command)
             if expired:
                 result = msgspec.structs.replace(result, expired=expired)
             results.append(result)
@@ -78,7 +103,9 @@ class StateMachine:
         )
         return Result(True)
 
-    def _apply_once(self, entry: Entry, command: KeyCommand | Configuration | None) -> Result:
+    def _apply_once(
+        self, index: Index, entry: Entry, command: StoreCommand | Configuration | None
+    ) -> Result:
         """Apply the command unless its session has seen it (thesis, Figure 6.1).
 
         Sequence numbers increase within a session.
@@ -88,11 +115,11 @@ class StateMachine:
         session = sessions.get(session_id)
         result = self.answer_repeated(session, entry)
         if session is None:  # it has expired; only a custom rule lets the command through
-            return result or execute(self.kv_store, command)
+            return result or self._execute(index, entry, command)
         if entry.at_ms > self._latest_ms:  # noqa: PLR1730  max() is slower
             self._latest_ms = entry.at_ms
         if result is None:
-            result = execute(self.kv_store, command)
+            result = self._execute(index, entry, command)
             sessions[session_id] = Session(
                 session.client_id, entry.sequence_num, result.ok, result.value, self._latest_ms
             )
@@ -102,6 +129,35 @@ class StateMachine:
             sessions[session_id] = msgspec.structs.replace(session, active_at_ms=self._latest_ms)
         sessions.move_to_end(session_id)
         return result
+
+    def _execute(
+        self, index: Index, entry: Entry, command: StoreCommand | Configuration | None
+    ) -> Result:
+        """Execute a command, and check the user's invariants if it has changed the store."""
+        if type(command) is Call:
+            outcome = self._call(index, entry, command)
+            self.outcomes[index] = outcome
+            reason = None if outcome.ok else failure_reason(command)
+            result = Result(outcome.ok, outcome.value, reason=reason)
+            has_changed = bool(outcome.changes)
+        else:
+            result = execute(self.kv_store, command)
+            has_changed = result.changed_key is not None
+        if self.check_store and has_changed:
+            self.verdicts[index] = self.check_store(self.kv_store, index, entry.at_ms)
+        return result
+
+    def _call(self, index: Index, entry: Entry, call: Call) -> CallOutcome:
+        """Run a custom command, and then make all its changes at once."""
+        if call.name not in self.commands:
+            return CallOutcome(False, f"this server has no command {call.name}")
+        outcome = self.commands[call.name](Store(self.kv_store, index, entry.at_ms), call)
+        for key, value in outcome.changes:
+            if value is None:
+                del self.kv_store[key]
+            else:
+                self.kv_store[key] = value
+        return outcome
 
     def _expire(self, at_ms: float) -> tuple[tuple[ClientId, Index], ...]:
         """Remove the sessions that were inactive for too long. They are in chronological order."""

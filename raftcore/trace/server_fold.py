@@ -121,6 +121,16 @@ def _applied(server: ServerView, event: ev.Applied) -> ServerView:
     )
 
 
+def _called(server: ServerView, event: ev.Called) -> ServerView:
+    kv_store = server.kv_store
+    for key, value in event.changes:
+        if value is not None:
+            kv_store = kv_store.set(key, value)
+        elif key in kv_store:
+            kv_store = kv_store.delete(key)
+    return replace(server, kv_store=kv_store)
+
+
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
     """The sessions after an entry was applied. A missing session has expired."""
     # a faulty node may delete an entry that waits for the disk to be applied
@@ -374,6 +384,8 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.SessionExpired: _session_expired,
     ev.Synced: _synced,
     ev.Applied: _applied,
+    ev.Called: _called,
+    ev.InvariantChecked: _unchanged,
     ev.NodeStarted: _node_started,
     ev.LogSaved: _log_saved,
     ev.RecognitionEnded: _recognition_ended,

@@ -140,6 +140,19 @@ class Cas(Struct, frozen=True, gc=False, array_like=True, tag="cas"):
 
 
 @final
+class Call(Struct, frozen=True, gc=False, array_like=True, tag="call"):
+    """Run one of your own commands, from `Cluster(commands=[…])`.
+
+    Attributes:
+        name: Its verb, such as "TRANSFER".
+        arguments: Its arguments as text, such as `("ada", "bo", "30")`.
+    """
+
+    name: str
+    arguments: tuple[str, ...] = ()
+
+
+@final
 class OpenSession(Struct, frozen=True, gc=False, array_like=True, tag="open_session"):
     """Open a client session; its id is the log index of this command (thesis 6.3).
 
@@ -150,7 +163,10 @@ class OpenSession(Struct, frozen=True, gc=False, array_like=True, tag="open_sess
 KeyCommand: TypeAlias = Set | Get | Delete | Append | Cas
 """A command that reads or writes one key. This is the only list of the verbs."""
 
-Command: TypeAlias = KeyCommand | OpenSession
+StoreCommand: TypeAlias = KeyCommand | Call
+"""A built-in or custom command that uses the store."""
+
+Command: TypeAlias = StoreCommand | OpenSession
 """Anything that a client sends to be applied."""
 
 VERBS: Mapping[str, type[KeyCommand]] = {kind.verb.name: kind for kind in get_args(KeyCommand)}
@@ -182,6 +198,8 @@ def value_argument(command: KeyCommand) -> str | None:
 
 def failure_reason(command: object) -> Reason | None:
     """The reason if the store refuses an entry's command, or None if it never does."""
+    if isinstance(command, Call):
+        return Reason.REFUSED
     return command.verb.failure if isinstance(command, KeyCommand) else None
 
 
@@ -198,12 +216,35 @@ def value_bytes(command: object) -> int:
     """
     if type(command) is Set:  # a shortcut for the most frequent command
         return size_bytes(command.value)
+    if type(command) is Call:
+        return sum(map(size_bytes, command.arguments))
     if not isinstance(command, KeyCommand):
         return 0
     size = size_bytes(value_argument(command) or "")
     if type(command) is Cas:
         size += size_bytes(command.expected or "")
     return size
+
+
+Changes: TypeAlias = tuple[tuple[str, str | None], ...]
+"""The changed keys in sorted order, each with its new value, or with None if it was removed."""
+
+
+class CallOutcome(Struct, frozen=True, gc=False):
+    """What the function of a custom command did. The event `Called` describes the fields."""
+
+    ok: bool
+    value: str | None
+    changes: Changes = ()
+    raised: bool = False
+
+
+class Verdict(Struct, frozen=True, gc=False):
+    """Whether a user's invariant holds. The event `InvariantChecked` describes the fields."""
+
+    name: str
+    holds: bool
+    sentence: str
 
 
 class Result(Struct, frozen=True, gc=False):

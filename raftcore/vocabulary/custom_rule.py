@@ -76,6 +76,36 @@ class CustomRule(Struct, frozen=True):
         return self.has_valid_name and self.module.partition(".")[0] == "raftcore"
 
 
+class CustomCommand(Struct, frozen=True):
+    """One version of a custom command in a scenario.
+
+    source: its server and function. The `rule` is its verb.
+    parameters: their names, in brackets if they are optional.
+    summary: the first line of its docstring, or "".
+    """
+
+    source: CustomRule
+    parameters: tuple[str, ...] = ()
+    summary: str = ""
+
+    @property
+    def name(self) -> str:
+        """The verb, such as "TRANSFER"."""
+        return self.source.rule
+
+    @property
+    def usage(self) -> str:
+        """The verb and its parameters, such as "TRANSFER source target amount"."""
+        return " ".join([self.name, *self.parameters])
+
+
+class Application(Struct, frozen=True):
+    """The custom commands and invariants in a scenario. An invariant's `rule` is its name."""
+
+    commands: tuple[CustomCommand, ...] = ()
+    invariants: tuple[CustomRule, ...] = ()
+
+
 def is_dotted_name(text: object) -> bool:
     """Whether the text is a valid Python name, or several joined by dots.
 

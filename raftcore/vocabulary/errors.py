@@ -31,6 +31,13 @@ class CommandError(RaftLabError, ValueError):
     """A command that can't be parsed, or is too large for the store."""
 
 
+class Refused(Exception):
+    """Raise this in a command of your own to refuse it: `raise Refused("not enough money")`.
+
+    The store stays unchanged. The client's answer has `ok` False, and the message as its `value`.
+    """
+
+
 class ControlError(RaftLabError, RuntimeError):
     """An operation that is not possible in the current state of the server or the run."""
 

@@ -18,7 +18,7 @@ from raftcore.vocabulary.basic_types import (
     ServerId,
     Term,
 )
-from raftcore.vocabulary.commands import Command, ReadMode
+from raftcore.vocabulary.commands import Changes, Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import UnknownOutcomeError
@@ -271,6 +271,38 @@ class Applied(ServerEvent, frozen=True, gc=False, tag=True):
     changed_key: str | None
     new_value: str | None
     repeated: bool = False
+
+
+class Called(ServerEvent, frozen=True, gc=False, tag=True):
+    """The server ran the custom command at `index`. The entry's Applied event comes next.
+
+    Attributes:
+        ok: False if the function refused or raised an exception.
+        value: Its answer, or why it failed.
+        changes: Each changed key with its new value, or with None if it was removed.
+        raised: Whether it failed with an exception other than `Refused`.
+    """
+
+    index: Index
+    ok: bool
+    value: str | None
+    changes: Changes
+    raised: bool = False
+
+
+class InvariantChecked(ServerEvent, frozen=True, gc=False, tag=True):
+    """A user's invariant has its first verdict, or a different one, after the entry at `index`.
+
+    Attributes:
+        name: The invariant's name.
+        holds: Whether the server's store satisfies it.
+        sentence: How it failed, or "" if it holds.
+    """
+
+    index: Index
+    name: str
+    holds: bool
+    sentence: str
 
 
 # ---- servers
@@ -612,4 +644,6 @@ AnyEvent: TypeAlias = (
     | Queued
     | Invoked
     | Completed
+    | Called
+    | InvariantChecked
 )

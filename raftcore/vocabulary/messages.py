@@ -158,7 +158,7 @@ class ClientReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
 
     - `is_answer`: the command was carried out. `ok` and `value` are the state machine's result.
       `index` is the command's log index, or for a read outside the log, the last applied index. If
-      `ok` is False, the command failed for `reason` (MISMATCH, TOO_LARGE), changed nothing and must
+      `ok` is False, the command failed for `reason` (such as MISMATCH), changed nothing and must
       not be retried.
     - `is_unknown`: it can no longer be determined whether the command was applied (SESSION_EXPIRED,
       OVERTAKEN).
@@ -186,7 +186,7 @@ class ClientReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
         return self.reason in _UNKNOWN
 
 
-_FAILURES = frozenset(kind.verb.failure for kind in VERBS.values() if kind.verb.failure)
+_FAILURES = {Reason.REFUSED, *(kind.verb.failure for kind in VERBS.values() if kind.verb.failure)}
 _UNKNOWN = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
 
 

@@ -21,6 +21,7 @@ class Reason(StrEnum):
 
     MISMATCH = "the key holds something else"
     TOO_LARGE = "the value would be too large"
+    REFUSED = "the command refused or failed"
 
     LOST = "lost"
     LINK_CUT = "link cut"

@@ -7,14 +7,14 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import msgspec
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import PRODUCTION, Config
-from raftcore.vocabulary.custom_rule import CustomRule
+from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr, shortened
@@ -54,6 +54,7 @@ class Scenario(
         term: The initial term, in which no server has voted. 0 means the latest term in `logs`.
         actions: The actions, in chronological order.
         live: Whether the run used real processes. Such a run can't be repeated.
+        application: The names of the custom commands and invariants, if there are any.
     """
 
     size: int
@@ -64,6 +65,17 @@ class Scenario(
     term: Term = 0
     actions: tuple[Action, ...] = ()
     live: bool = False
+    application: Application | UnsetType = UNSET
+
+    @property
+    def commands(self) -> tuple[CustomCommand, ...]:
+        """The names and parameters of the custom commands, once for each version."""
+        return () if self.application is UNSET else self.application.commands
+
+    @property
+    def invariants(self) -> tuple[CustomRule, ...]:
+        """The names of the user's invariants."""
+        return () if self.application is UNSET else self.application.invariants
 
     @property
     def has_fates(self) -> bool:
@@ -93,6 +105,11 @@ class Scenario(
         force_setattr(self, "term", term)
         self._check_tuple("rules", frozenset({CustomRule}), "CustomRule")
         self._check_tuple("actions", ACTION_TYPES, "actions, for example (Crash(100.0, 'S1'),)")
+        if not isinstance(self.application, Application | UnsetType):
+            raise ConfigError(
+                f"application={short_repr(self.application)} must come from another scenario; "
+                "pass your functions to Cluster.from_scenario(scenario, commands=[…])"
+            )
         if not isinstance(self.config, Config):
             raise ConfigError(
                 f"config={short_repr(self.config)} must be a Config, "

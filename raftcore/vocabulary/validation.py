@@ -23,6 +23,7 @@ from raftcore.vocabulary.commands import (
     MAX_KEY_BYTES,
     MAX_VALUE_BYTES,
     VERBS,
+    Call,
     Command,
     Get,
     OpenSession,
@@ -74,6 +75,8 @@ def check_command(command: Command) -> Command:
             "a client opens a session automatically when it needs one; give it the command that "
             "you want it to run"
         )
+    if isinstance(command, Call):
+        return _check_call(command)
     if type(command) not in VERBS.values():
         raise CommandError(
             f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or pass "
@@ -83,6 +86,19 @@ def check_command(command: Command) -> Command:
     if not checked.key:
         raise CommandError(f"the key is empty; write one: {command.verb.example}")
     return checked
+
+
+def _check_call(call: Call) -> Call:
+    name = _check_field("verb", call.name)
+    if not name.isidentifier() or size_bytes(name) > MAX_KEY_BYTES:
+        raise CommandError(f"{short_repr(name)} is not a verb; give the name of your function")
+    if not isinstance(call.arguments, tuple | list):
+        raise CommandError(
+            f"the arguments {short_repr(call.arguments)} must be a tuple, such as ('ada', '30')"
+        )
+    arguments = tuple(_check_field("argument", argument) for argument in call.arguments)
+    _check_field("list of arguments", " ".join(arguments))
+    return Call(name.upper(), arguments)
 
 
 def _is_short_ascii(text: object, limit_bytes: int) -> bool:

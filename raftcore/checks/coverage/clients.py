@@ -6,7 +6,7 @@ from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.checks.leases import is_read
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
-from raftcore.vocabulary.commands import Append, Cas, Delete, Get, OpenSession, ReadMode, Set
+from raftcore.vocabulary.commands import Append, Call, Cas, Delete, Get, OpenSession, ReadMode, Set
 from raftcore.vocabulary.facts import Facts
 
 
@@ -25,7 +25,7 @@ def read_completed(run: CoverageState, event: ev.Completed) -> bool:
     match event.command:
         case Get() | Cas():
             return event.ok is not None
-        case Set() | Delete() | Append() | OpenSession():
+        case Set() | Delete() | Append() | OpenSession() | Call():
             return False
         case _:
             assert_never(event.command)

@@ -96,6 +96,10 @@ _CLIENTS = {
         "The client's session has expired, so {server} can't know whether an earlier attempt was "
         "applied. Thesis 6.3"
     ),
+    Reason.REFUSED: (
+        "The command was carried out: its function refused or raised an exception, "
+        "so nothing changed. This is the final answer."
+    ),
     Reason.MISMATCH: (
         "The command was carried out: the key does not hold the expected value, "
         "so nothing changed. This is the final answer. "

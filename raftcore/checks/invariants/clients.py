@@ -65,7 +65,7 @@ class ClientIntegrity(Invariant):
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
         state = self.state
         index = event.index
-        if event.changed_key is None:
+        if event.changed_key is None and not (state.call and state.call.changes):
             return None
         if index in state.duplicates:
             first = state.duplicates[index]
@@ -91,6 +91,8 @@ class ClientIntegrity(Invariant):
         # State Machine Safety compares the other servers with the first
         is_first_to_apply = index == len(reference.applied)
         if node is None or not is_first_to_apply:
+            return None
+        if state.call or state.commands_diverged:  # the model does not know the right change
             return None
         if reference.is_right_change(node.entry.command, event):
             return None
@@ -149,7 +151,10 @@ class ClientIntegrity(Invariant):
         index = event.index
         if request.index and self.has_sessions:  # the session repeats the first answer
             index = request.index
-        if index >= len(reference.applied):
+        if index >= len(reference.applied) or self.state.commands_diverged:
+            return None
+        has_raised = index in reference.calls and reference.calls[index].raised
+        if has_raised and not event.ok:  # the line in the answer depends on the server's version
             return None
         expected = reference.expected_answer(request.command, index)
         is_expected = event.ok == expected.ok and event.value == expected.value
@@ -175,7 +180,7 @@ class ClientIntegrity(Invariant):
         if request.index and state.committed[request.index].entry.session_id:
             index = request.index
         held = state.reference_kv.value(read.key, index)
-        if event.value != held:
+        if event.value != held and not state.commands_diverged:
             given, right = contrast(event.value, held)
             problem = (
                 f": {given} at index {index}, where the value of {shorten(read.key)} was {right}"

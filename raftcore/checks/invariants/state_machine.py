@@ -13,6 +13,7 @@ from raftcore.checks.format import (
     shorten,
 )
 from raftcore.checks.invariants.base import Invariant
+from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -79,13 +80,25 @@ class StateMachineSafety(Invariant):
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
-        reference = self.state.reference_kv
-        if event.index >= len(reference.applied):
+        state = self.state
+        reference = state.reference_kv
+        if event.index >= len(reference.applied) or state.commands_diverged:
             return None
         first = reference.applied[event.index]
-        if event.changed_key == first.changed_key and event.new_value == first.new_value:
+        if event.changed_key != first.changed_key or event.new_value != first.new_value:
+            one, other = _contrast_effects(first, event)
+            if state.call:
+                other = _describe_call(state.call)
+            if event.index in reference.calls:
+                one = _describe_call(reference.calls[event.index])
+        elif state.call or event.index in reference.calls:
+            first_call = reference.calls.get(event.index)
+            if is_same_outcome(first_call, state.call):
+                return None
+            one, other = contrast_calls(first_call, state.call)
+        else:
             return None
-        one, other = _contrast_effects(first, event)
+        state.raft_diverged = True
         sentence = (
             f"index {event.index} {one} on {first.server}, but {other} on {event.server}"
             f"{self._variants(event.index, first.server, event.server)}"
@@ -144,8 +157,9 @@ class StateMachineSafety(Invariant):
         else:
             right = state.reference_kv.contents(index)
             held = decode_kv_store(event.data)
-            if held == right:
+            if held == right or state.commands_diverged:
                 return None
+            state.raft_diverged = True
             difference = _first_wrong_key(held, right)
             problem = f"whose contents differ from the effects of its entries: {difference}"
         return self.violation(
@@ -171,6 +185,40 @@ def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:
     keys = contrast(one.changed_key, other.changed_key)
     values = contrast(one.new_value, other.new_value)
     return f"set {keys[0]} to {values[0]}", f"set {keys[1]} to {values[1]}"
+
+
+def contrast_calls(one: ev.Called | None, other: ev.Called | None) -> tuple[str, str]:
+    """The first difference between two outcomes of a custom command, as two predicates."""
+    if one is None or other is None or one.ok != other.ok:
+        return _describe_call(one), _describe_call(other)
+    if one.changes == other.changes:
+        verb = "answered" if one.ok else "failed with"
+        answers = contrast(one.value, other.value)
+        return f"{verb} {answers[0]}", f"{verb} {answers[1]}"
+    key = min(key for key, _ in set(one.changes) ^ set(other.changes))
+    mine = dict(one.changes)
+    theirs = dict(other.changes)
+    values = contrast(mine.get(key), theirs.get(key))
+    return _describe_change(mine, key, values[0]), _describe_change(theirs, key, values[1])
+
+
+def _describe_call(call: ev.Called | None) -> str:
+    if call is None:
+        return "changed nothing"
+    if not call.ok:
+        return f"failed ({call.value})" if call.value else "was refused"
+    if not call.changes:
+        return "succeeded"
+    key, value = call.changes[0]
+    return _describe_change({key: value}, key, shorten(value))
+
+
+def _describe_change(changes: dict[str, str | None], key: str, shown: str) -> str:
+    if key not in changes:
+        return f"left {shorten(key)} unchanged"
+    if changes[key] is None:
+        return f"removed {shorten(key)}"
+    return f"set {shorten(key)} to {shown}"
 
 
 def _contrast_sessions(one: Entry, other: Entry) -> tuple[str, str]:

@@ -1,0 +1,70 @@
+"""The checks of a user's application. What they find is not a mistake of Raft."""
+
+from raftcore.checks.coverage.log import entry_applied_again
+from raftcore.checks.dispatch import on
+from raftcore.checks.format import describe_entry
+from raftcore.checks.invariants.base import Invariant
+from raftcore.checks.invariants.state_machine import contrast_calls
+from raftcore.checks.reference_kv import is_same_outcome
+from raftcore.checks.run_state import RunState
+from raftcore.checks.violation import Violation
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.facts import Facts
+
+
+class DeterministicCommands(Invariant):
+    """A command of your own has the same result on every server that applies the same log.
+
+    Only the first difference is reported. Stores and answers are not checked after it.
+    """
+
+    name = "Deterministic Commands"
+    section = "§2"
+    premise = entry_applied_again
+    needs = Facts.OUTCOMES
+
+    @on(ev.Called)
+    def called(self, position: int, event: ev.Called) -> Violation | None:
+        state = self.state
+        index = event.index
+        first = state.reference_kv.calls.get(index)
+        if first is None or is_same_outcome(first, event):
+            return None
+        if state.commands_diverged or not self._had_same_input(first, event):
+            return None
+        state.commands_diverged = True
+        one, other = contrast_calls(first, event)
+        again = " after its restart" if first.server == event.server else ""
+        sentence = (
+            f"{describe_entry(state.committed_entry(index))} at index {index} {one} on "
+            f"{first.server}, but {other} on {event.server}{again}. Raft delivered the same "
+            "entries, so either the servers run different versions of the command, or it depends "
+            "on something besides the store and its arguments, such as the clock, random numbers "
+            "or a global variable"
+        )
+        servers = tuple(dict.fromkeys((first.server, event.server)))
+        first_at = state.reference_kv.applied_at[index] - 1
+        return self.violation(position, event, sentence, servers, first_at, index=index)
+
+    def _had_same_input(self, first: ev.Called, event: ev.Called) -> bool:
+        """Whether both servers applied the same entry to the same store."""
+        state = self.state
+        if state.raft_diverged or event.index > state.committed_index:
+            return False
+        node = state.committed[event.index]
+        has_entry = state.contains(self.servers[event.server], node)
+        return has_entry and node.entry_on(first.server) == node.entry_on(event.server)
+
+
+def violation_of_invariant(
+    state: RunState, position: int, event: ev.InvariantChecked
+) -> Violation | None:
+    """The violation of a user's invariant, with the entry that caused it; None if it holds."""
+    if event.holds:
+        return None
+    node = state.servers[event.server].node_at(event.index)
+    entry = describe_entry(node.entry) if node else "the entry"
+    sentence = f"after {event.server} applied {entry} at index {event.index}, {event.sentence}"
+    return Violation(
+        event.name, event.at_ms, sentence, (event.server,), (position,), index=event.index
+    )

@@ -1,0 +1,258 @@
+"""Runs a user's application: custom commands, and invariants of the store.
+
+An exception becomes a result, which is the same on every server. A timeout depends on the machine,
+so it ends the run instead.
+"""
+
+import inspect
+import re
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, TypeAlias
+
+from raftcore.custom_rules.errors import safe_repr
+from raftcore.custom_rules.names import name_rule
+from raftcore.custom_rules.parameters import Parameters
+from raftcore.custom_rules.timeout import limited
+from raftcore.statemachine.command_text import RESERVED_VERBS
+from raftcore.statemachine.store import MissingKeyError, Store, as_text
+from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
+from raftcore.vocabulary.commands import Call, CallOutcome, Verdict
+from raftcore.vocabulary.custom_rule import CustomCommand
+from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
+from raftcore.vocabulary.keywords import short_repr, takes_one_argument
+from raftcore.vocabulary.source_lines import is_user_code, user_frame
+
+Function: TypeAlias = Callable[..., Any]
+
+Functions: TypeAlias = Sequence[Function] | Mapping[str, Function]
+"""Functions under their own names, or under the keys of a dict."""
+
+AnyCommands: TypeAlias = Functions | Mapping[ServerId, Functions] | None
+AnyInvariants: TypeAlias = Functions | None
+
+CommandsByServer: TypeAlias = Mapping[ServerId | None, Mapping[str, Function]]
+"""The function of each verb on each server. None stands for every server."""
+
+EVERY_SERVER = "*"
+
+MAX_KEYS_SHOWN = 6
+"""How many keys the sentence about a violated invariant quotes."""
+
+_ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
+
+
+# ---- the arguments of Cluster
+
+
+def commands_by_server(commands: AnyCommands) -> CommandsByServer:
+    """Normalize the `commands` argument of a cluster. Raises ConfigError."""
+    is_by_server = isinstance(commands, Mapping) and any(map(_names_servers, commands))
+    given: Any = commands if is_by_server else {EVERY_SERVER: commands}
+    by_server = {}
+    for server in sorted(given, key=str):
+        if not _names_servers(server):
+            raise ConfigError(
+                f"{short_repr(server)} is not a server; give commands by server like this: "
+                '{"*": [transfer], "S3": {"transfer": new_transfer}}'
+            )
+        if verbs := _by_verb(given[server]):
+            by_server[None if server == EVERY_SERVER else server] = verbs
+    return by_server
+
+
+def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:
+    """Normalize the `invariants` argument of a cluster. Raises ConfigError."""
+    by_name = _by_name("invariants", invariants)
+    for name, function in by_name.items():
+        if not takes_one_argument(function):
+            raise ConfigError(f"the invariant {name} must take only the store: def {name}(store)")
+    return by_name
+
+
+def _names_servers(key: object) -> bool:
+    return key == EVERY_SERVER or is_server_name(key)
+
+
+def _by_verb(functions: object) -> dict[str, Function]:
+    by_verb = {name.upper(): one for name, one in _by_name("commands", functions).items()}
+    for verb in by_verb:
+        if verb in RESERVED_VERBS:
+            raise ConfigError(f"{verb} is a built-in command; give your function another name")
+    return by_verb
+
+
+def _by_name(argument: str, functions: object) -> dict[str, Function]:
+    if isinstance(functions, Mapping):
+        pairs = list(functions.items())
+    elif isinstance(functions, list | tuple):
+        pairs = [(getattr(function, "__name__", None), function) for function in functions]
+    else:
+        raise ConfigError(f"{argument}={short_repr(functions)} must be a list of functions")
+    by_name: dict[str, Function] = {}
+    for name, function in pairs:
+        runs_later = inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function)
+        if runs_later or not callable(function):
+            raise ConfigError(
+                f"{argument} must be functions without async or yield, not {short_repr(function)}"
+            )
+        if not isinstance(name, str) or not name.isidentifier():
+            raise ConfigError(
+                f"{short_repr(function)} needs a name of letters, digits and underscores; define "
+                f'it with def, or pass {argument}={{"my_name": function}}'
+            )
+        if name.upper() in map(str.upper, by_name):
+            raise ConfigError(f"two {argument} are named {name}; rename one of them")
+        by_name[name] = function
+    return by_name
+
+
+def name_command(server: ServerId | None, verb: str, function: Function) -> CustomCommand:
+    """Describe a command for a scenario. Raises ConfigError if its parameters are unsuitable."""
+    docstring = inspect.getdoc(function) if inspect.isroutine(function) else None
+    summary = (docstring or "").partition("\n")[0]
+    return CustomCommand(
+        name_rule(server, verb, function), Parameters(verb, function).hints, summary
+    )
+
+
+# ---- commands
+
+
+class CommandFunction:
+    """One version of a custom command."""
+
+    def __init__(self, verb: str, function: Function, timeout_s: float) -> None:
+        self.parameters = Parameters(verb, function)
+        self._function = limited(function, timeout_s, f"the command {verb}")
+
+    def __call__(self, store: Store, call: Call) -> CallOutcome:
+        """Run the function. Raises RuleError if it does not return."""
+        try:
+            answer = self._function(store, *self.parameters.convert(call.arguments))
+            return CallOutcome(True, None if answer is None else as_text(answer), store.changes())
+        except Refused as refusal:
+            return CallOutcome(False, _message(refusal) or None)
+        except RuleError:
+            raise
+        except Exception as error:  # noqa: BLE001  the client gets it as the answer
+            return CallOutcome(False, f"{call.name} {_describe_error(error)}", raised=True)
+
+
+class CommandSet:
+    """The custom commands of all servers."""
+
+    def __init__(self, commands: CommandsByServer, timeout_s: float) -> None:
+        self._by_server = {
+            server: {verb: CommandFunction(verb, one, timeout_s) for verb, one in verbs.items()}
+            for server, verbs in commands.items()
+        }
+
+    def of_server(self, server: ServerId) -> dict[str, CommandFunction]:
+        """This server's version of each command."""
+        return self._by_server.get(None, {}) | self._by_server.get(server, {})
+
+    def check(self, call: Call) -> None:
+        """Raise CommandError unless some version of the command accepts these arguments."""
+        versions = [verbs[call.name] for verbs in self._by_server.values() if call.name in verbs]
+        if not versions:
+            raise CommandError(
+                f"this cluster has no command {call.name}; pass its function when you create the "
+                f"cluster: Cluster(commands=[{call.name.lower()}])"
+            )
+        errors = []
+        for version in versions:
+            try:
+                version.parameters.convert(call.arguments)
+            except CommandError as error:
+                errors.append(error)
+        if len(errors) == len(versions):
+            raise errors[0]
+
+
+# ---- invariants
+
+
+class StoreInvariants:
+    """Checks the user's invariants once for each index, on the first server that applies it."""
+
+    def __init__(self, invariants: Mapping[str, Function], timeout_s: float) -> None:
+        self._functions = {
+            name: limited(function, timeout_s, f"the invariant {name}")
+            for name, function in invariants.items()
+        }
+        self._checked_index: Index = 0
+        self._holds: dict[str, bool] = {}
+        """The latest verdict of each invariant that has had one."""
+
+    def __call__(self, kv_store: Mapping[str, str], index: Index, at_ms: float) -> list[Verdict]:
+        """The verdicts that the entry at this index has changed."""
+        if index <= self._checked_index:
+            return []
+        self._checked_index = index
+        verdicts = []
+        for name, function in self._functions.items():
+            store = Store(kv_store, index, at_ms)
+            try:
+                problem = _problem(function, store)
+            except MissingKeyError:  # the store is not set up
+                continue
+            holds = not problem
+            if holds != self._holds.get(name):
+                sentence = "" if holds else self._sentence(name, problem, store, kv_store)
+                verdicts.append(Verdict(name, holds, sentence))
+                self._holds[name] = holds
+        return verdicts
+
+    def _sentence(self, name: str, problem: str, store: Store, kv_store: Mapping[str, str]) -> str:
+        sentence = f"{name} {problem}"
+        keys = [key for key in store.used_keys() if key in kv_store]
+        values = [f"{key} = {short_repr(kv_store[key], show=str)}" for key in keys[:MAX_KEYS_SHOWN]]
+        if len(keys) > MAX_KEYS_SHOWN:
+            values.append("…")
+        if values:
+            sentence += f", with {', '.join(values)}"
+        if name not in self._holds:
+            sentence += (
+                ". This was its first check; if the store is not set up yet, make it return True "
+                "until then"
+            )
+        return sentence
+
+
+def _problem(invariant: Function, store: Store) -> str:
+    """How an invariant fails, or "" if it holds. One that only asserts returns None."""
+    try:
+        answer = invariant(store)
+        holds = answer is None or bool(answer)
+    except (MissingKeyError, RuleError):
+        raise
+    except Exception as error:  # noqa: BLE001  it is reported as a violation
+        return _describe_error(error)
+    return "" if holds else f"returned {_message(answer)}"
+
+
+# ---- errors
+
+
+def _message(value: object) -> str:
+    """A value as valid text on one line, without memory addresses, which differ between calls."""
+    text = safe_repr(value, show=lambda shown: _ADDRESS.sub("", str(shown)))
+    return " ".join(text.encode(errors="replace").decode().split())
+
+
+def _describe_error(error: Exception) -> str:
+    """What a function raised, and at which line.
+
+    This becomes part of the trace, so it names no file or cell: running a cell again renames it.
+    """
+    if isinstance(error, RecursionError):  # its text and line depend on the caller's stack
+        return "raised RecursionError"
+    kind = "KeyError" if isinstance(error, MissingKeyError) else type(error).__name__
+    message = _message(error)
+    raised = f"raised {kind}: {message}" if message else f"raised {kind}"
+    assert error.__traceback__
+    frame = user_frame(error.__traceback__)
+    code = frame.tb_frame.f_code
+    if not is_user_code(code.co_filename):
+        return raised
+    return f"{raised} (line {frame.tb_lineno}, in {code.co_name})"

@@ -1,0 +1,107 @@
+"""The parameters of a custom command, and the conversion of typed words into its arguments."""
+
+import inspect
+from collections.abc import Callable
+from contextlib import suppress
+from inspect import Parameter
+from types import SimpleNamespace
+from typing import Any, get_type_hints
+
+import msgspec
+
+from raftcore.statemachine.store import decode_value
+from raftcore.vocabulary.errors import CommandError, ConfigError
+from raftcore.vocabulary.keywords import short_repr
+
+_POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
+
+_TYPE_NAMES = {
+    int: "a whole number",
+    float: "a number",
+    bool: "true or false",
+    list: "a list in JSON, such as '[1, 2]'",
+    dict: """a dict in JSON, such as '{"a": 1}'""",
+}
+
+
+class Parameters:
+    """The parameters of a function after the store. Raises ConfigError if words can't fill them."""
+
+    def __init__(self, verb: str, function: Callable[..., Any]) -> None:
+        self._verb = verb
+        parameters = _after_store(verb, function)
+        self._names = [parameter.name for parameter in parameters]
+        self._types = [_type_of(verb, function, parameter) for parameter in parameters]
+        self._required = sum(map(_is_required, parameters))
+        self._takes_more = any(one.kind is Parameter.VAR_POSITIONAL for one in parameters)
+        self.hints = tuple(map(_hint, parameters))
+
+    def convert(self, words: tuple[str, ...]) -> list[Any]:
+        """The arguments for these words. Raises CommandError."""
+        last = len(self._names) - 1
+        has_too_many = len(words) > len(self._names) and not self._takes_more
+        if has_too_many or len(words) < self._required:
+            amount = "many" if has_too_many else "few"
+            usage = " ".join([self._verb, *self.hints])
+            raise CommandError(f"{self._verb} got too {amount} arguments; write {usage}")
+        return [self._argument(min(position, last), word) for position, word in enumerate(words)]
+
+    def _argument(self, position: int, word: str) -> Any:
+        kind = self._types[position]
+        if kind is str:
+            return word
+        try:
+            return msgspec.convert(decode_value(word), kind)
+        except msgspec.ValidationError:
+            with suppress(msgspec.ValidationError):  # such as True, or 7 for `str | None`
+                return msgspec.convert(word, kind, strict=False)
+        wanted = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
+        raise CommandError(
+            f"{self._verb} needs {wanted} for {self._names[position]}, not {short_repr(word)}"
+        )
+
+
+def _after_store(verb: str, function: Callable[..., Any]) -> list[Parameter]:
+    """The parameters that the words of a command fill."""
+    try:
+        parameters = list(inspect.signature(function).parameters.values())
+    except ValueError:  # it is not written in Python
+        parameters = []
+    if not parameters or parameters[0].kind not in _POSITIONAL:
+        raise ConfigError(f"{verb} must take the store first: def {verb.lower()}(store, …)")
+    for parameter in parameters:
+        if parameter.kind is Parameter.KEYWORD_ONLY and parameter.default is Parameter.empty:
+            raise ConfigError(
+                f"{verb} gets its arguments by position, so its keyword-only parameter "
+                f"{parameter.name} needs a default"
+            )
+    return [one for one in parameters[1:] if one.kind in (*_POSITIONAL, Parameter.VAR_POSITIONAL)]
+
+
+def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> Any:
+    """A parameter's annotation, or else the type of its default, or else str."""
+    if parameter.annotation is Parameter.empty:
+        return type(parameter.default) if type(parameter.default) in _TYPE_NAMES else str
+    # Only this annotation is evaluated, since the store's may be imported just for type checkers.
+    annotated = SimpleNamespace(__annotations__={parameter.name: parameter.annotation})
+    namespace = getattr(inspect.unwrap(function), "__globals__", {})
+    with suppress(NameError, AttributeError, SyntaxError, TypeError):
+        kind = get_type_hints(annotated, namespace)[parameter.name]
+        if kind is object or not isinstance(
+            msgspec.inspect.type_info(kind), msgspec.inspect.CustomType
+        ):
+            return kind
+    raise ConfigError(
+        f"{verb} can't convert text to {inspect.formatannotation(parameter.annotation)} for "
+        f"{parameter.name}; annotate it with str, int, float, bool, list or dict"
+    )
+
+
+def _is_required(parameter: Parameter) -> bool:
+    return parameter.kind in _POSITIONAL and parameter.default is Parameter.empty
+
+
+def _hint(parameter: Parameter) -> str:
+    if parameter.kind is Parameter.VAR_POSITIONAL:
+        return f"[{parameter.name}…]"
+    return parameter.name if _is_required(parameter) else f"[{parameter.name}]"

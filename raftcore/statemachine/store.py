@@ -1,0 +1,168 @@
+"""The store as custom commands and invariants see it: Python values instead of text.
+
+Nothing here changes the key-value store. Writes are collected, so that a command is atomic.
+"""
+
+from collections.abc import Iterator, Mapping, MutableMapping
+from math import isfinite
+from typing import Any
+
+import msgspec
+
+from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES, Changes, size_bytes
+from raftcore.vocabulary.errors import UNREADABLE, CommandError
+from raftcore.vocabulary.keywords import short_repr
+from raftcore.vocabulary.scalars import as_bool, as_float, as_int
+
+MAX_DEPTH = 50
+"""How deeply lists and dicts may be nested. Python's own limit depends on the caller's stack."""
+
+
+class Store(MutableMapping[str, Any]):
+    """The key-value store, as the first argument of your commands and invariants.
+
+    It works like a dict with text keys, in sorted order. Values are text, numbers, booleans, None,
+    and lists and dicts of these, which you can change in place. They are stored as JSON, so after
+    `SET ada 100`, `store["ada"]` is the number 100. Text that is not JSON stays text.
+
+    Attributes:
+        index: The index of the log entry that is being applied.
+        now_ms: The time that the leader wrote into that entry. It is the same on every server.
+    """
+
+    __slots__ = ("_removed", "_stored", "_values", "index", "now_ms")
+
+    def __init__(self, stored: Mapping[str, str], index: Index = 0, now_ms: float = 0.0) -> None:
+        self.index = index
+        self.now_ms = now_ms
+        self._stored = stored
+        self._values: dict[str, Any] = {}
+        """The values that were read or written. One that was read may be changed in place."""
+        self._removed: set[str] = set()
+
+    def __repr__(self) -> str:
+        return repr(dict(self))
+
+    def __getitem__(self, key: str) -> Any:
+        if key not in self._values:
+            if key not in self._stored or key in self._removed:
+                raise MissingKeyError(key)
+            self._values[key] = decode_value(self._stored[key])
+        return self._values[key]
+
+    def __setitem__(self, key: str, value: Any) -> None:
+        if key not in self._stored:
+            _check_key(key)
+        _as_json_value(value)  # raises now, so that the error names the line of the assignment
+        self._values[key] = value
+        self._removed.discard(key)
+
+    def __delitem__(self, key: str) -> None:
+        if key not in self:
+            raise MissingKeyError(key)
+        self._values.pop(key, None)
+        if key in self._stored:
+            self._removed.add(key)
+
+    def __iter__(self) -> Iterator[str]:
+        # A server that has restored a snapshot has the same keys in another order.
+        return iter(sorted({*self._stored, *self._values} - self._removed))
+
+    def __len__(self) -> int:
+        added = sum(key not in self._stored for key in self._values)
+        return len(self._stored) + added - len(self._removed)
+
+    def used_keys(self) -> list[str]:
+        """The keys whose values were read or written, in sorted order."""
+        return sorted(self._values)
+
+    def changes(self) -> Changes:
+        """Each changed key with its new text, or with None if it was removed.
+
+        Raises:
+            CommandError: A value can't be stored.
+        """
+        changes: list[tuple[str, str | None]] = [(key, None) for key in self._removed]
+        for key, value in self._values.items():
+            text = encode_value(value)
+            before = self._stored.get(key)
+            if text == before:
+                continue
+            # reading "1.50" or "[1, 2]" must not rewrite it
+            if before is None or text != encode_value(decode_value(before)):
+                changes.append((_text_key(key), text))
+        return tuple(sorted(changes))
+
+
+class MissingKeyError(KeyError):
+    """The store itself lacks a key, as opposed to a dict in it."""
+
+
+def decode_value(text: str) -> Any:
+    """The value of JSON text. Any other text is its own value."""
+    try:
+        return msgspec.json.decode(text)
+    except UNREADABLE:
+        return text
+
+
+def encode_value(value: object) -> str:
+    """The text from which `decode_value` reads this value. Raises CommandError.
+
+    >>> encode_value("Oslo"), encode_value(1), encode_value("1"), encode_value([1, "a"])
+    ('Oslo', '1', '"1"', '[1,"a"]')
+    """
+    if type(value) is int:  # a shortcut for the most frequent value
+        return str(value)
+    if isinstance(value, str) and decode_value(value) != value:
+        return as_text(msgspec.json.encode(str.__str__(value)).decode())
+    return as_text(value)
+
+
+def as_text(value: object) -> str:
+    """Text as it is, and any other value as JSON. Raises CommandError."""
+    plain = _as_json_value(value)
+    text = plain if isinstance(plain, str) else msgspec.json.encode(plain).decode()
+    if size_bytes(text) > MAX_VALUE_BYTES:
+        raise CommandError(
+            f"a value is {size_bytes(text):,} bytes long; the limit is {MAX_VALUE_BYTES:,}"
+        )
+    return text
+
+
+def _as_json_value(value: object, depth: int = 0) -> object:
+    """The value with Python's own types. Raises CommandError if JSON can't represent it."""
+    if value is None or type(value) in (int, str, bool):
+        return value
+    if depth > MAX_DEPTH:
+        raise CommandError(f"a value contains itself, or is nested more than {MAX_DEPTH} deep")
+    if isinstance(value, str):
+        return str.__str__(value)
+    if isinstance(value, list | tuple):
+        return [_as_json_value(item, depth + 1) for item in value]
+    if isinstance(value, Mapping):
+        return {_text_key(key): _as_json_value(item, depth + 1) for key, item in value.items()}
+    if isinstance(value, float):
+        if not isfinite(value):
+            raise CommandError(f"the number {value} can't be stored; use a finite number or None")
+        return float(value)
+    if type(value).__module__ == "numpy":
+        for convert in (as_bool, as_int, as_float):
+            if (scalar := convert(value)) is not None:
+                return _as_json_value(scalar)
+    raise CommandError(
+        f"a value of type {type(value).__name__} can't be stored or sent; use text, numbers, "
+        "booleans, None, lists and dicts"
+    )
+
+
+def _text_key(key: object) -> str:
+    if not isinstance(key, str):
+        raise CommandError(f"the key {short_repr(key)} is not text; convert it with str()")
+    return str.__str__(key)
+
+
+def _check_key(key: object) -> None:
+    if not 0 < size_bytes(_text_key(key)) <= MAX_KEY_BYTES:
+        raise CommandError(f"the key {short_repr(key)} must be 1 to {MAX_KEY_BYTES} bytes long")

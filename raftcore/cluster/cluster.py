@@ -324,8 +324,8 @@ class Cluster(ActionMethods):
 
         Raises:
             ConfigError: The time is outside the run.
-            RuleError: The replay differs, because a custom rule or a node is not deterministic, or
-                its code has changed since the run began.
+            RuleError: The replay differs, because a custom rule, command or node is not
+                deterministic, or its code has changed since the run began.
 
         Examples:
             >>> cluster = Cluster(size=3)
@@ -553,6 +553,10 @@ class Cluster(ActionMethods):
 
     def _check_past(self, origin: ForkPoint) -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
+        assert isinstance(origin.cluster, Cluster)
+        commands = self._world.commands.differing_from(origin.cluster.simulation.world.commands)
+        if commands:  # other custom code may have given them different entries
+            raise RuleError(different_past_message(self._world.custom_rules | commands))
         custom = self._world.custom_rules | self._rules.application_code()
         if custom and self._trace is not None and not origin.has_same_past(self._trace):
             repeat = partial(repeat_run, origin.cluster.scenario, origin.at_ms)

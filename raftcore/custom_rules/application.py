@@ -6,6 +6,7 @@ so it ends the run instead.
 
 import inspect
 import re
+from array import array
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypeAlias
 
@@ -123,12 +124,20 @@ class CommandFunction:
 
     def __init__(self, verb: str, function: Function, timeout_s: float) -> None:
         self.parameters = Parameters(verb, function)
-        self._function = limited(function, timeout_s, f"the command {verb}")
+        self.title = f"the command {verb}"
+        self.function = limited(function, timeout_s, self.title)
+        self.outcome_hashes = array("q")
+        """One for each call so far, so that a fork can be compared even without a trace."""
 
     def __call__(self, store: Store, call: Call) -> CallOutcome:
         """Run the function. Raises RuleError if it does not return."""
+        outcome = self._run(store, call)
+        self.outcome_hashes.append(hash(outcome))
+        return outcome
+
+    def _run(self, store: Store, call: Call) -> CallOutcome:
         try:
-            answer = self._function(store, *self.parameters.convert(call.arguments))
+            answer = self.function(store, *self.parameters.convert(call.arguments))
             return CallOutcome(True, None if answer is None else as_text(answer), store.changes())
         except Refused as refusal:
             return CallOutcome(False, _message(refusal) or None)
@@ -142,18 +151,29 @@ class CommandSet:
     """The custom commands of all servers."""
 
     def __init__(self, commands: CommandsByServer, timeout_s: float) -> None:
-        self._by_server = {
+        self.by_server = {
             server: {verb: CommandFunction(verb, one, timeout_s) for verb, one in verbs.items()}
             for server, verbs in commands.items()
         }
 
     def of_server(self, server: ServerId) -> dict[str, CommandFunction]:
         """This server's version of each command."""
-        return self._by_server.get(None, {}) | self._by_server.get(server, {})
+        return self.by_server.get(None, {}) | self.by_server.get(server, {})
+
+    def differing_from(self, origin: "CommandSet") -> dict[str, Function]:
+        """The commands whose calls in this replay had other outcomes than in `origin`, by title."""
+        differing = {}
+        for server, verbs in self.by_server.items():
+            for verb, replayed in verbs.items():
+                original = origin.by_server[server][verb]
+                pairs = zip(replayed.outcome_hashes, original.outcome_hashes, strict=False)
+                if any(one != other for one, other in pairs):
+                    differing[replayed.title] = replayed.function
+        return differing
 
     def check(self, call: Call) -> None:
         """Raise CommandError unless some version of the command accepts these arguments."""
-        versions = [verbs[call.name] for verbs in self._by_server.values() if call.name in verbs]
+        versions = [verbs[call.name] for verbs in self.by_server.values() if call.name in verbs]
         if not versions:
             raise CommandError(
                 f"this cluster has no command {call.name}; pass its function when you create the "

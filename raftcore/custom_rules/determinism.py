@@ -94,7 +94,7 @@ def different_past_message(suspects: Suspects) -> str:
     sentence = (
         f"{' or '.join(suspects)} gives different results than before, so this run can't be "
         "repeated. If you have changed its code since the run began, as with %autoreload, create a "
-        "new cluster. Otherwise it is not deterministic; a rule may depend only on its arguments"
+        "new cluster. Otherwise it is not deterministic; it may depend only on its arguments"
     )
     return _with_places(sentence, suspects)
 

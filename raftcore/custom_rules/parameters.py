@@ -4,6 +4,7 @@ import inspect
 from collections.abc import Callable
 from contextlib import suppress
 from inspect import Parameter
+from math import isfinite
 from types import SimpleNamespace
 from typing import Any, get_type_hints
 
@@ -48,17 +49,27 @@ class Parameters:
 
     def _argument(self, position: int, word: str) -> Any:
         kind = self._types[position]
-        if kind is str:
-            return word
         try:
-            return msgspec.convert(decode_value(word), kind)
-        except msgspec.ValidationError:
-            with suppress(msgspec.ValidationError):  # such as True, or 7 for `str | None`
-                return msgspec.convert(word, kind, strict=False)
-        wanted = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
-        raise CommandError(
-            f"{self._verb} needs {wanted} for {self._names[position]}, not {short_repr(word)}"
-        )
+            return _convert(word, kind)
+        except (ValueError, msgspec.ValidationError):
+            wanted = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
+            raise CommandError(
+                f"{self._verb} needs {wanted} for {self._names[position]}, not {short_repr(word)}"
+            ) from None
+
+
+def _convert(word: str, kind: Any) -> Any:
+    """The word as a value of this type. Raises ValueError or ValidationError."""
+    if kind is str or kind is int:
+        return kind(word)
+    if kind is float:
+        if not isfinite(float(word)):
+            raise ValueError(word)
+        return float(word)
+    try:
+        return msgspec.convert(decode_value(word), kind)
+    except msgspec.ValidationError:  # such as True, or 7 for `str | None`
+        return msgspec.convert(word, kind, strict=False)
 
 
 def _after_store(verb: str, function: Callable[..., Any]) -> list[Parameter]:

@@ -318,7 +318,7 @@ class Rulebook(Struct, frozen=True):
 
     def application_code(self) -> dict[str, Callable[..., Any]]:
         """The custom commands and invariants, by their names in error messages."""
-        code = {}
+        code: dict[str, Callable[..., Any]] = {}
         for verbs in self.commands.values():
             code |= {f"the command {verb}": function for verb, function in verbs.items()}
         return code | {f"the invariant {name}": one for name, one in self.invariants.items()}

@@ -85,7 +85,10 @@ class Store(MutableMapping[str, Any]):
         """
         changes: list[tuple[str, str | None]] = [(key, None) for key in self._removed]
         for key, value in self._values.items():
-            text = encode_value(value)
+            try:
+                text = encode_value(value)
+            except CommandError as error:
+                raise CommandError(f"in store[{short_repr(key)}], {error}") from None
             before = self._stored.get(key)
             if text == before:
                 continue

@@ -161,7 +161,7 @@ class OpenSession(Struct, frozen=True, gc=False, array_like=True, tag="open_sess
 
 
 KeyCommand: TypeAlias = Set | Get | Delete | Append | Cas
-"""A command that reads or writes one key. This is the only list of the verbs."""
+"""A command that reads or writes one key. This is the only list of the built-in verbs."""
 
 StoreCommand: TypeAlias = KeyCommand | Call
 """A built-in or custom command that uses the store."""

@@ -19,13 +19,15 @@ def client_command_applied(run: CoverageState, event: ev.Applied) -> bool:
 
 @situation(ev.Completed, needs=Facts.OUTCOMES)
 def read_completed(run: CoverageState, event: ev.Completed) -> bool:
-    """A client gets the outcome of a read or a compare-and-set, which reveals a value
-    of the store.
+    """A client gets the outcome of a read, a compare-and-set or a custom command, which reveals a
+    value of the store.
     """
     match event.command:
         case Get() | Cas():
             return event.ok is not None
-        case Set() | Delete() | Append() | OpenSession() | Call():
+        case Call():
+            return event.value is not None
+        case Set() | Delete() | Append() | OpenSession():
             return False
         case _:
             assert_never(event.command)

@@ -1,0 +1,62 @@
+"""The store that custom commands see converts values, and only collects changes."""
+
+import numpy as np
+import pytest
+from hypothesis import example, given
+from hypothesis import strategies as st
+
+from raftcore.statemachine.store import Store, decode_value, encode_value
+from raftcore.vocabulary.errors import CommandError
+
+FLOATS = st.floats(allow_nan=False, allow_infinity=False)
+VALUES = st.recursive(
+    st.none() | st.booleans() | st.integers() | FLOATS | st.text(),
+    lambda inner: st.lists(inner) | st.dictionaries(st.text(), inner),
+    max_leaves=5,
+)
+
+
+@given(VALUES)
+@example("1")
+@example('"a"')
+@example("null")
+@example(10**30 + 1)
+def test_a_value_is_read_as_it_was_written(value) -> None:
+    assert repr(decode_value(encode_value(value))) == repr(value)
+
+
+def test_numpy_scalars_are_stored_like_those_of_python() -> None:
+    assert encode_value([np.int64(1), np.float32(0.5), np.True_]) == "[1,0.5,true]"
+
+
+def test_reading_changes_nothing() -> None:
+    store = Store({"c": "007", "a": "1.50", "b": "[1, 2]"})
+    assert list(store.items()) == [("a", 1.5), ("b", [1, 2]), ("c", "007")]
+    assert store.changes() == ()
+
+
+def test_changes_are_collected_even_if_made_in_place() -> None:
+    stored = {"seats": '{"a":[]}', "old": "1"}
+    store = Store(stored)
+    store["seats"]["a"].append("ada")
+    store.setdefault("queue", []).append(1)
+    store["brief"] = store.pop("old")
+    del store["brief"]
+    assert store.changes() == (("old", None), ("queue", "[1]"), ("seats", '{"a":["ada"]}'))
+    assert len(store) == 2
+    assert stored == {"seats": '{"a":[]}', "old": "1"}
+
+
+@pytest.mark.parametrize(
+    "key, value", [("x", {1}), ("x", {1: 2}), ("x", [b""]), ("x", float("nan")), (1, 1), ("", 1)]
+)
+def test_what_cannot_be_stored_is_refused_at_the_assignment(key, value) -> None:
+    with pytest.raises(CommandError):
+        Store({})[key] = value
+
+
+def test_a_bad_change_in_place_names_its_key() -> None:
+    store = Store({"queue": "[]"})
+    store["queue"].append(store["queue"])
+    with pytest.raises(CommandError, match="queue"):
+        store.changes()

@@ -164,7 +164,9 @@ class RunChecker:
         self._first_violations: dict[str, ViolationReport] = {}  # by property
         self._situations: Mapping[str, int] = {}
         self._liveness = LivenessChecker(run)
-        self._history = ClientHistory(run.trace.server_ids, run.scenario.config)
+        self._history = ClientHistory(
+            run.trace.server_ids, run.scenario.config, bool(run.scenario.commands)
+        )
         self._not_linearizable: tuple[ViolationReport, ...] = ()
         """The latest violation of linearizability that was found; empty if there is none."""
         self._position = 0

@@ -3,6 +3,8 @@
 It uses Wing and Gong's search for a legal order of the operations, with Lowe's memoization. Keys
 are independent, so each has its own search (P-compositionality). The searches take turns: as soon
 as one key has no legal order, the history is refuted, however hard the others are.
+
+A history with custom commands is not searched; see log_order.py.
 """
 
 from collections import deque
@@ -13,8 +15,9 @@ from itertools import accumulate
 from msgspec import Struct
 
 from raftcore.checks.linearizability.client_history import Operation
+from raftcore.checks.linearizability.log_order import legal_prefix
 from raftcore.checks.linearizability.search import Search
-from raftcore.vocabulary.commands import KeyCommand, class_names
+from raftcore.vocabulary.commands import Call, StoreCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.reprs import summary
@@ -34,7 +37,7 @@ It includes values, so a few long ones can use it up in a few steps.
 
 
 class Verdict(StrEnum):
-    """The outcome of `check`. UNKNOWN means that the search ran out of steps or memory."""
+    """The outcome of `check`. UNKNOWN means that it found neither an order nor a contradiction."""
 
     LINEARIZABLE = "linearizable"
     NOT_LINEARIZABLE = "not linearizable"
@@ -54,6 +57,7 @@ class LinearizabilityResult(Struct, frozen=True):
         cannot_follow: The operation whose answer no legal order explains, or None.
         steps: The number of steps that the search took.
         out_of_memory: Whether the search stopped at its memory limit.
+        by_log_order: Whether only the log's order was tried, because of custom commands.
     """
 
     verdict: Verdict
@@ -61,6 +65,7 @@ class LinearizabilityResult(Struct, frozen=True):
     cannot_follow: Operation | None
     steps: int
     out_of_memory: bool = False
+    by_log_order: bool = False
 
     def __repr__(self) -> str:
         return summary(self, "verdict", "sentence")
@@ -75,7 +80,7 @@ class LinearizabilityResult(Struct, frozen=True):
     def sentence(self) -> str:
         """The verdict in words, without a final period."""
         if self.cannot_follow is not None:
-            key = self.cannot_follow.command.key
+            key = _key(self.cannot_follow)
             return (
                 f"{self.cannot_follow} contradicts earlier answers: "
                 f"no order of the operations on {key}, each at a moment between its call "
@@ -87,6 +92,11 @@ class LinearizabilityResult(Struct, frozen=True):
             return (
                 f"undecided: the search used up its {megabytes} MB after {self.steps:,} steps; "
                 f"{advice}"
+            )
+        if self.verdict is Verdict.UNKNOWN and self.by_log_order:
+            return (
+                "undecided: the order of the log does not explain all answers, and with custom "
+                "commands no other order can be tried"
             )
         if self.verdict is Verdict.UNKNOWN:
             return f"undecided after {self.steps:,} steps; a larger budget may decide it"
@@ -107,6 +117,9 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
     """Check whether a history of client operations is linearizable.
 
     All keys are absent at first. Operations that are marked as stale are ignored.
+
+    A history with custom commands must be that of a whole run. Only the order of the log is tried,
+    with the results that the servers computed. If it does not fit, the verdict is UNKNOWN.
 
     Args:
         history: The operations, such as `history(cluster)`.
@@ -134,7 +147,18 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
             f"a {type(history).__name__} is not a history; give the operations: "
             "check(history(cluster))"
         ) from None
-    return _search([Search(of_key) for of_key in _by_key(operations).values()], steps)
+    checked = _checked(operations)
+    if any(isinstance(operation.command, Call) for operation in checked):
+        return _check_log_order(checked)
+    return _search([Search(of_key) for of_key in _by_key(checked).values()], steps)
+
+
+def _check_log_order(operations: list[Operation]) -> LinearizabilityResult:
+    prefix = legal_prefix(operations)
+    answered = sum(operation.ok is not None for operation in operations)
+    explained = sum(operation.ok is not None for operation in prefix)
+    verdict = Verdict.LINEARIZABLE if explained == answered else Verdict.UNKNOWN
+    return LinearizabilityResult(verdict, prefix, None, len(prefix), by_log_order=True)
 
 
 def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
@@ -172,16 +196,16 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     )
 
 
-def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
-    """The operations of each key, without stale reads, in the order of their calls."""
-    by_key: dict[str, list[Operation]] = {}
+def _checked(history: Iterable[Operation]) -> list[Operation]:
+    """The operations without stale reads. Raises ConfigError if one is not valid."""
+    checked = []
     for number, operation in enumerate(history, 1):
         if not isinstance(operation, Operation):
             raise ConfigError(
                 f"item {number} of the history is {short_repr(operation)}; give Operations, "
                 "as `history(run)` does"
             )
-        if not isinstance(operation.command, KeyCommand):
+        if not isinstance(operation.command, StoreCommand):
             raise ConfigError(
                 f"operation {number} has the command {short_repr(operation.command)}; "
                 f"give {class_names('or')}"
@@ -192,7 +216,20 @@ def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
                 f"before it began at {operation.began:g}"
             )
         if not operation.stale:
-            by_key.setdefault(operation.command.key, []).append(operation)
+            checked.append(operation)
+    return checked
+
+
+def _key(operation: Operation) -> str:
+    assert not isinstance(operation.command, Call)  # a history with calls is not searched
+    return operation.command.key
+
+
+def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
+    """The operations of each key, in the order of their calls."""
+    by_key: dict[str, list[Operation]] = {}
+    for operation in history:
+        by_key.setdefault(_key(operation), []).append(operation)
     return {
         key: sorted(operations, key=lambda call: call.began) for key, operations in by_key.items()
     }

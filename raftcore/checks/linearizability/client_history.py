@@ -9,13 +9,15 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
 from raftcore.checks.leases import LEASE_EVENTS, LeasePolicy, is_read
+from raftcore.checks.linearizability.executions import CommandId, Execution, Executions
 from raftcore.checks.reference_kv import observed_value
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
-from raftcore.vocabulary.commands import KeyCommand, OpenSession, ReadMode
+from raftcore.vocabulary.commands import Call, Get, OpenSession, ReadMode, StoreCommand
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked, Started
+from raftcore.vocabulary.messages import Entry
 
 EARLIER_CLIENTS: ClientId = "earlier clients"
 """The client that is credited with the commands in a run's initial logs."""
@@ -31,17 +33,20 @@ class Operation(Struct, frozen=True):
         ended: The position of the answer. Without an answer it is `inf`, and the operation may take
             effect at any later time, or never.
         ok: Whether the command succeeded, or None if that is unknown.
-        value: The key's value according to the answer, or UNSET if the answer has none.
+        value: The key's value according to the answer, or UNSET if the answer has none. For a
+            custom command, the answer itself.
         stale: Whether this is a read that may return an old value, which `check` ignores.
+        execution: In a run with custom commands, its place in the log and its effect, if known.
     """
 
     client: ClientId
-    command: KeyCommand
+    command: StoreCommand
     began: float
     ended: float = inf
     ok: bool | None = None
     value: str | UnsetType | None = UNSET
     stale: bool = False
+    execution: Execution | None = None
 
     def __str__(self) -> str:
         call = f"{self.client} {format_command(self.command)}"
@@ -49,6 +54,10 @@ class Operation(Struct, frozen=True):
             return f"{call} → no answer"
         if self.value is UNSET:
             return call if self.ok else f"{call} → failed"
+        if isinstance(self.command, Call):
+            if not self.ok:
+                return f"{call} → failed: {self.value}"
+            return call if self.value is None else f"{call} → {self.value}"
         value = "absent" if self.value is None else self.value
         return f"{call} → {value}" if self.ok else f"{call} → failed, holds {value}"
 
@@ -66,7 +75,9 @@ def history(run: Run) -> tuple[Operation, ...]:
         ConfigError: `run` is neither.
     """
     require_run(run)
-    operations = ClientHistory(run.trace.server_ids, run.scenario.config)
+    operations = ClientHistory(
+        run.trace.server_ids, run.scenario.config, bool(run.scenario.commands)
+    )
     operations.absorb(run.trace)
     return operations.first(len(operations))
 
@@ -88,24 +99,30 @@ class ExemptRead(Struct, frozen=True):
 class ClientHistory:
     """Collects the operations of a run event by event, from the first one on.
 
-    server_ids: the initial servers.
+    server_ids: the initial servers. has_calls: whether the run has custom commands, so that each
+    operation needs its `execution`.
 
     exempt_reads: the lease reads that are not checked, in the order of their answers. Commands in
     the logs with which a run starts are operations of EARLIER_CLIENTS without an answer.
     """
 
     EVENT_TYPES = (Started, Invoked, Completed, *LEASE_EVENTS)
-    """The relevant event types; `absorb` ignores all others."""
+    """The event types that determine the operations, apart from their `execution`."""
 
-    def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
+    def __init__(
+        self, server_ids: Iterable[ServerId], config: Config, has_calls: bool = False
+    ) -> None:
         self.exempt_reads: list[ExemptRead] = []
         self._reads = config.reads
         self._leases = LeasePolicy(server_ids, config)
         self._position = 0
         """The position in the trace of the next event."""
         self._operations: list[Operation] = []
-        self._initial_entries: set[tuple[Index, Term]] = set()
-        """The entries of the initial logs that have an operation. Several logs may share one."""
+        self._executions = Executions() if has_calls else None
+        self._numbers: dict[CommandId, int] = {}
+        """The place of each command in `_operations`, if executions are collected."""
+        self._initial_entries: dict[tuple[Index, Term], int] = {}
+        """The same for the entries of the initial logs. Several logs may share one."""
         self._open: dict[tuple[ClientId, int], tuple[int, float]] = {}
         """By client and sequence number, each unanswered call's place in `_operations` and time."""
 
@@ -128,6 +145,8 @@ class ClientHistory:
         position = self._position - 1
         relevant = frozenset(self.EVENT_TYPES)
         for position, event in enumerate(events, self._position):
+            if self._executions and (executed := self._executions.absorb(event)):
+                self._add_execution(*executed)
             if type(event) not in relevant:
                 continue
             if type(event) is Invoked:
@@ -143,19 +162,32 @@ class ClientHistory:
     def _add_initial_log(self, position: int, event: Started) -> None:
         for index, entry in enumerate(event.entries, 1):
             if (index, entry.term) not in self._initial_entries:
-                self._initial_entries.add((index, entry.term))
+                self._initial_entries[index, entry.term] = len(self._operations)
                 command: Any = entry.command
                 self._operations.append(Operation(EARLIER_CLIENTS, command, position))
+
+    def _add_execution(self, entry: Entry, execution: Execution) -> None:
+        initial = self._initial_entries.get((execution.index, entry.term))
+        number = self._numbers.get((entry.client_id, entry.sequence_num), initial)
+        if number is not None and self._operations[number].ok is None:
+            self._operations[number] = replace(self._operations[number], execution=execution)
+        elif execution.changes:  # no operation explains this change, or the results that follow it
+            self._executions = None
 
     def _begin(self, position: int, call: Invoked) -> None:
         assert not isinstance(call.command, OpenSession)  # opening a session has no Invoked event
         self._open[call.client, call.sequence_num] = len(self._operations), call.at_ms
+        if self._executions:
+            self._numbers[call.client, call.sequence_num] = len(self._operations)
         is_stale = is_read(call.command, ReadMode.STALE, self._reads)
         self._operations.append(Operation(call.client, call.command, position, stale=is_stale))
 
     def _end(self, position: int, answer: Completed) -> None:
         number, sent_ms = self._open.pop((answer.client, answer.sequence_num))
         operation = self._operations[number]
+        is_read_outside_log = isinstance(answer.command, Get) and operation.execution is None
+        if self._executions and is_read_outside_log:
+            operation = replace(operation, execution=Execution(answer.index, ()))
         is_exempt = self._leases.is_exempt(answer.command, sent_ms)
         if is_exempt:
             self.exempt_reads.append(ExemptRead(number, position, self._leases.violated_because))
@@ -163,6 +195,6 @@ class ClientHistory:
             operation,
             ended=position,
             ok=answer.ok,
-            value=observed_value(answer),
+            value=answer.value if isinstance(answer.command, Call) else observed_value(answer),
             stale=operation.stale or is_exempt,
         )

@@ -4,7 +4,7 @@ from msgspec import UNSET
 
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.reference_kv import KeyState, expected_effect
-from raftcore.vocabulary.commands import Cas
+from raftcore.vocabulary.commands import Call, Cas
 
 
 class Impossible:
@@ -16,6 +16,7 @@ IMPOSSIBLE = Impossible()
 
 def value_after(before: KeyState, operation: Operation) -> KeyState | Impossible:
     """The key's value after the operation, or IMPOSSIBLE if its answer contradicts `before`."""
+    assert not isinstance(operation.command, Call)  # the model has only the built-in commands
     effect = expected_effect(operation.command, before)
     if operation.ok is False:
         # Other commands may be refused for reasons outside the model, such as a limit on lengths.

@@ -1,0 +1,89 @@
+"""Finds where in the log each client command was executed, and with which result."""
+
+from typing import TypeAlias
+
+from msgspec import Struct
+
+from raftcore.vocabulary.basic_types import ClientId, Index, ServerId
+from raftcore.vocabulary.commands import Changes
+from raftcore.vocabulary.events import Applied, Called, EntriesAppended, Event, Restarted, Started
+from raftcore.vocabulary.messages import Entry
+
+CommandId: TypeAlias = tuple[ClientId, int]
+"""A client and a sequence number."""
+
+
+class Execution(Struct, frozen=True):
+    """What the servers did with a command.
+
+    Attributes:
+        index: The entry that was executed. Retries of the command have later ones.
+        changes: Each changed key with its new value, which is None if the key was removed.
+        answer: For a custom command, whether its function succeeded, and the value. Otherwise None.
+    """
+
+    index: Index
+    changes: Changes
+    answer: tuple[bool, str | None] | None = None
+
+
+class Executions:
+    """Collects the execution of each command.
+
+    Once servers disagree about an entry, or a command takes effect twice, later commands may have
+    run on a store that no order of the operations explains. So they are not collected.
+    """
+
+    def __init__(self) -> None:
+        self._entries: dict[ServerId, dict[Index, Entry]] = {}
+        self._called: dict[ServerId, Called] = {}
+        """The result of each server's function, until its Applied event."""
+        self._first: dict[Index, tuple[CommandId, Execution]] = {}
+        self._executed: dict[CommandId, Execution] = {}
+        self._is_consistent = True
+
+    def absorb(self, event: Event) -> tuple[Entry, Execution] | None:
+        """Read the next event. If it is the execution of a command, return that with its entry."""
+        if type(event) is EntriesAppended:
+            self._add_entries(event, event.first_index)
+        elif type(event) is Started:
+            self._add_entries(event, 1)
+        elif type(event) is Restarted:
+            self._add_entries(event, max(event.kept_index, event.snapshot_index) + 1)
+        elif type(event) is Called:
+            self._called[event.server] = event
+        elif type(event) is Applied and self._is_consistent:
+            return self._apply(event)
+        return None
+
+    def _add_entries(self, event: EntriesAppended | Started | Restarted, first: Index) -> None:
+        self._entries.setdefault(event.server, {}).update(enumerate(event.entries, first))
+
+    def _apply(self, event: Applied) -> tuple[Entry, Execution] | None:
+        entry = self._entries.get(event.server, {}).get(event.index)
+        if entry is None:
+            self._is_consistent = False
+            return None
+        command_id = entry.client_id, entry.sequence_num
+        execution = _execution(event, self._called.pop(event.server, None))
+        if event.index in self._first:
+            self._is_consistent = self._first[event.index] == (command_id, execution)
+            return None
+        self._first[event.index] = command_id, execution
+
+        earlier = self._executed.get(command_id) if entry.client_id else None
+        if earlier and not execution.changes:
+            return None
+        if earlier and earlier.changes:
+            self._is_consistent = False
+            return None
+        self._executed[command_id] = execution
+        return entry, execution
+
+
+def _execution(applied: Applied, called: Called | None) -> Execution:
+    if called:
+        return Execution(applied.index, called.changes, (called.ok, called.value))
+    if applied.changed_key is None:
+        return Execution(applied.index, ())
+    return Execution(applied.index, ((applied.changed_key, applied.new_value),))

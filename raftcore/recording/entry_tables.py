@@ -1,5 +1,8 @@
 """The table of entries: one row for each, however many servers had it."""
 
+import json
+from typing import Any
+
 import numpy as np
 import pandas as pd
 
@@ -64,12 +67,21 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
 
 def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     """Add what each entry did on the first server that applied it."""
-    at = rows.where(ev.Applied)
-    _, first_of_each_index = np.unique(rows.numbers("index")[at], return_index=True)
-    first = at[first_of_each_index]
-    applied = list(decode_events(ev.Applied, rows.table, first, {})) if len(first) else []
+    applied = _first_of_each_index(rows, ev.Applied)
+    called = _first_of_each_index(rows, ev.Called)
+    written = [event.index for event in applied if event.changed_key is not None]
+    written += [event.index for event in called if event.changes]
+    changes = {event.index: json.dumps(dict(event.changes), ensure_ascii=False) for event in called}
     index = table["index"].where(table["status"] == "committed")
     return table.assign(
         repeated=index.isin([event.index for event in applied if event.repeated]),
-        took_effect=index.isin([event.index for event in applied if event.changed_key is not None]),
+        took_effect=index.isin(written),
+        result=index.map({event.index: event.value for event in called}),
+        changes=index.map(changes),
     )
+
+
+def _first_of_each_index(rows: EventRows, kind: type[ev.Applied | ev.Called]) -> list[Any]:
+    at = rows.where(kind)
+    _, first = np.unique(rows.numbers("index")[at], return_index=True)
+    return list(decode_events(kind, rows.table, at[first], {})) if len(first) else []

@@ -19,6 +19,7 @@ from raftcore.recording.table_schemas import natural_sort_key
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import (
+    Call,
     Cas,
     Get,
     KeyCommand,
@@ -54,7 +55,7 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
     whose number is higher by the number of clients. So does a second client of the same name in a
     live run, since a process has one call at a time.
     Operations that `history` marks as stale are left out. `:result` is the value in the answer to
-    an append or a failed compare-and-set.
+    an append, a failed compare-and-set or a custom command.
     """
     events = _without_stale_reads(rows, ClientHistory(server_ids, config))
     clients = sorted({event.client for event in events}, key=natural_sort_key)
@@ -69,21 +70,31 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
         else:
             process = open_calls.pop(call)
         outcome = _OUTCOMES[event.ok] if type(event) is ev.Completed else "invoke"
-        held = (
-            observed_value(event) if type(event) is ev.Completed and event.ok is not None else UNSET
-        )
-        value = _command_value(event.command)
-        result = "" if held is UNSET else f" :result {edn_text(held)},"
-        if isinstance(event.command, Get):
-            value = edn_text(None if held is UNSET else held)
-            result = ""
-        yield (
-            f"{{:process {process}, :type :{outcome}, :f :{_function_name(event.command)}, "
-            f":key {edn_text(event.command.key)}, "
-            f":value {value},{result} :time {round(event.at_ms * NS_PER_MS)}}}"
-        )
+        fields = _call_fields(event) if isinstance(event.command, Call) else _key_fields(event)
+        time_ns = round(event.at_ms * NS_PER_MS)
+        yield f"{{:process {process}, :type :{outcome}, {fields}, :time {time_ns}}}"
         if outcome == "info" and process == processes[event.client]:
             processes[event.client] += len(clients)
+
+
+def _key_fields(event: Any) -> str:
+    command = event.command
+    held = observed_value(event) if _is_answer(event) else UNSET
+    fields = f":f :{_function_name(command)}, :key {edn_text(command.key)}"
+    if isinstance(command, Get):
+        return f"{fields}, :value {edn_text(None if held is UNSET else held)}"
+    fields += f", :value {_command_value(command)}"
+    return fields if held is UNSET else f"{fields}, :result {edn_text(held)}"
+
+
+def _call_fields(event: Any) -> str:
+    words = map(edn_text, (event.command.name, *event.command.arguments))
+    fields = f":f :call, :value [{' '.join(words)}]"
+    return f"{fields}, :result {edn_text(event.value)}" if _is_answer(event) else fields
+
+
+def _is_answer(event: ev.Invoked | ev.Completed) -> bool:
+    return type(event) is ev.Completed and event.ok is not None
 
 
 def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any]:

@@ -3,6 +3,7 @@
 The events are replayed on one `_Log` for each server, and all of those write to one `_Table`.
 """
 
+import json
 from collections.abc import Iterable, Sequence
 from math import isnan, nan
 from typing import Any, NamedTuple, TypeAlias
@@ -15,7 +16,7 @@ from raftcore.recording.table_schemas import LOG, REMOVALS, CategoryValues, rows
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
-from raftcore.vocabulary.commands import Command, KeyCommand, value_argument
+from raftcore.vocabulary.commands import Call, Command, KeyCommand, value_argument
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -34,6 +35,8 @@ class EntryFields(NamedTuple):
     operation: str
     key: str | None = None
     value: str | None = None
+    function: str | None = None
+    arguments: str | None = None
 
 
 Kinds: TypeAlias = tuple[type[ev.ServerEvent], ...]
@@ -158,7 +161,10 @@ def _entry_fields(entry: Entry) -> EntryFields:
 
 
 def command_columns(command: Command) -> dict[str, Any]:
-    """The operation, the key and the value of a command."""
+    """The operation of a command, with its key and value or its function and arguments."""
+    if isinstance(command, Call):
+        arguments = json.dumps(command.arguments, ensure_ascii=False)
+        return {"operation": "call", "function": command.name, "arguments": arguments}
     return {
         "operation": str(command.__struct_config__.tag).replace("_", " "),
         "key": command.key if isinstance(command, KeyCommand) else None,

@@ -34,7 +34,8 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
     same = ["client", "sequence_num", "operation", "key", "value"]
     is_committed = entries["status"] == "committed"
     committed = entries[is_committed].groupby(same, as_index=False, dropna=False)
-    effects = table[same].merge(committed.agg({"index": "min", "took_effect": "any"}), how="left")
+    of_all_entries = committed.agg({"index": "min", "took_effect": "any", "changes": "first"})
+    effects = table[same].merge(of_all_entries, how="left")
     # a session answers the retry of a read with what its first entry saw
     retries = entries.loc[entries["repeated"], "index"]
     was_repeated = effects["index"].notna() & table["read_index"].isin(retries)
@@ -42,6 +43,7 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
         index=effects["index"],
         read_index=table["read_index"].mask(was_repeated, effects["index"]),
         took_effect=effects["took_effect"].eq(True),
+        changes=effects["changes"],
     )
 
 

@@ -16,7 +16,15 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.persistent_state import SnapshotData
 
-_RARE = (ev.SnapshotTaken, ev.SnapshotInstalled, ev.Restarted, ev.Crashed, ev.Halted, ev.Created)
+_DECODED = (
+    ev.Called,
+    ev.SnapshotTaken,
+    ev.SnapshotInstalled,
+    ev.Restarted,
+    ev.Crashed,
+    ev.Halted,
+    ev.Created,
+)
 _SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
 
 
@@ -26,10 +34,10 @@ def stores_frame(rows: EventRows) -> pd.DataFrame:
         name: [] for name in ("server", "key", "value", "index", "from_ms", "to_ms")
     }
     stores = [_Store(server, data) for server in rows.words("server")]
-    rare = dict(rows.events(*_RARE))
+    decoded = dict(rows.events(*_DECODED))
     for position, server, at_ms, index, change in _changes(rows):
         if change is None:
-            stores[server].absorb(rare[position])
+            stores[server].absorb(decoded[position])
         elif change[0] is not None:
             stores[server].set(at_ms, change[0], change[1], index)
     table = to_frame(STORES, data | interval_columns(data["from_ms"], data["to_ms"], rows.now_ms))
@@ -40,9 +48,11 @@ def _changes(rows: EventRows) -> Iterator[tuple[int, int, float, Index, Any]]:
     """The position, server, time and index of each event, and the key and value of an Applied."""
     decode = cache(column_layout(ev.Applied).decode)  # all servers make the same changes
     rests = map(decode, column_to_list(rows.table.column("rest").take(rows.where(ev.Applied))))
-    at = rows.where(ev.Applied, *_RARE)
+    at = rows.where(ev.Applied, *_DECODED)
     columns = at, rows.codes("server")[at], rows.numbers("at_ms")[at], rows.numbers("index")[at]
-    changes = (None if is_rare else next(rests) for is_rare in np.isin(at, rows.where(*_RARE)))
+    changes = (
+        None if is_decoded else next(rests) for is_decoded in np.isin(at, rows.where(*_DECODED))
+    )
     return zip(*(column.tolist() for column in columns), changes, strict=True)
 
 
@@ -59,6 +69,9 @@ class _Store:
 
     def absorb(self, event: Any) -> None:
         match event:
+            case ev.Called():
+                for key, value in event.changes:
+                    self.set(event.at_ms, key, value, event.index)
             case ev.SnapshotTaken():
                 self.snapshots[event.last_included_index] = dict(self.values)
             case ev.SnapshotInstalled():

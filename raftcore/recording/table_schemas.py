@@ -61,14 +61,17 @@ INTERVAL: Columns = {
 _VERBS = [name.lower() for name in VERBS]
 
 OPERATION = category(
-    f"{', '.join(_VERBS[:-1])} or {_VERBS[-1]}; in a log also no-op, open session or configuration",
-    (*_VERBS, "no-op", "open session", "configuration"),
+    f"{', '.join(_VERBS)}, or call for a custom command; in a log also no-op, open session or "
+    "configuration",
+    (*_VERBS, "call", "no-op", "open session", "configuration"),
 )
 
 COMMAND: Columns = {
     "operation": OPERATION,
     "key": Column(TEXT, "the key of the command"),
     "value": Column(TEXT, "the value that the command sets or appends"),
+    "function": Column(TEXT, "the name of a custom command, such as TRANSFER"),
+    "arguments": Column(TEXT, "the arguments of a custom command, as a JSON array of texts"),
 }
 
 EVENTS: Columns = {
@@ -224,6 +227,14 @@ ENTRIES: Columns = {
     "overwritten_by_term": Column(COUNT, "the term of that entry"),
     "repeated": Column(BOOLEAN, "True for a retry that the state machine recognized and skipped"),
     "took_effect": Column(BOOLEAN, "True if it has written to the store"),
+    "result": Column(
+        TEXT, "the answer or refusal of a custom command, on the first server that applied it"
+    ),
+    "changes": Column(
+        TEXT,
+        "the keys that a custom command changed on the first server that applied it, as a JSON "
+        "object with their new values; null for a removed key",
+    ),
     **INTERVAL,
 }
 
@@ -250,6 +261,7 @@ OPERATIONS: Columns = {
     "took_effect": Column(
         BOOLEAN, "True if it has written to the store, whether or not its client knows that"
     ),
+    "changes": ENTRIES["changes"],
     "index": Column(COUNT, "the index of its first committed entry; none if it has none"),
     "read_index": Column(COUNT, "the last applied index that a get saw"),
     "attempts": Column(COUNT, "the number of requests sent"),

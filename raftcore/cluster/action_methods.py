@@ -11,10 +11,13 @@ from typing import Literal, cast
 from msgspec.structs import replace
 
 from raftcore.cluster.workload import clients_needed, why_too_few_clients
+from raftcore.statemachine.command_text import parse_commands
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.keywords import checks_keywords, without_none
+from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_action
 
 # These hold the default settings.
@@ -35,6 +38,11 @@ class ActionMethods(ABC):
     def server_ids(self) -> tuple[ServerId, ...]:
         """The names of all servers."""
 
+    @property
+    @abstractmethod
+    def scenario(self) -> Scenario:
+        """The settings and the actions so far."""
+
     @abstractmethod
     def _act_now(self, action: actions.Action) -> object:
         """Take an action now, regardless of its `at_ms`."""
@@ -49,6 +57,7 @@ class ActionMethods(ABC):
         rate: float = WORKLOAD.rate,
         read_share: float = WORKLOAD.read_share,
         keys: int = WORKLOAD.keys,
+        requests: Iterable[Command | str] | None = None,
     ) -> None:
         """Start clients that read and write as time passes. This replaces any earlier workload.
 
@@ -59,11 +68,15 @@ class ActionMethods(ABC):
             rate: Commands per simulated second, from all clients together, at random times.
             read_share: The fraction of commands that are GET. The others SET a unique value.
             keys: The number of keys, named order:1, order:2 and so on.
+            requests: Commands to draw from at random, such as ["TRANSFER ada bo 30", "GET ada"].
+                They replace the GETs and SETs that `read_share` and `keys` describe.
 
         Warns:
             UserWarning: There are too few clients for the rate.
         """
         given = without_none(clients=clients)
+        if requests is not None:
+            given["requests"] = parse_commands("requests", requests, self.scenario.commands)
         asked = actions.StartWorkload(0.0, rate=rate, read_share=read_share, keys=keys, **given)
         workload = cast("actions.StartWorkload", check_action(asked))
         size = len(self.server_ids)

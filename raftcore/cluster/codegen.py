@@ -187,6 +187,8 @@ def _call(action: Action, rule_names: RuleNames) -> str:
 def _argument(field: str, value: Any, rule_names: RuleNames) -> str:
     if field == "command":
         return repr(format_command(value))
+    if field == "requests":
+        return repr([format_command(request) for request in value])
     return table_code(value, rule_names) if field == "rules" else repr(value)
 
 

@@ -30,6 +30,7 @@ from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
 from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.cluster.workload import read_share
 from raftcore.cluster.world import SimWorld
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.custom_rules.step_guard import StepGuard, is_refusal
@@ -452,7 +453,7 @@ class Simulation:
             action = check_action(action, self.world.clock.now_ms)
             self.world.check_names(action)
             submitted = self._take(action)
-        if isinstance(action, StartWorkload) and action.read_share > 0:
+        if isinstance(action, StartWorkload) and read_share(action) > 0:
             self.warn_without_leases(self.world.config.reads)
         return submitted
 

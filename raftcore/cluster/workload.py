@@ -16,7 +16,7 @@ from raftcore.vocabulary.actions import (
     StartWorkload,
     Submit,
 )
-from raftcore.vocabulary.commands import Get, ReadMode, Set
+from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
 
 STATUSES = ("new", "paid", "packed", "shipped", "arrived")
@@ -69,8 +69,16 @@ def _commands_in_progress(workload: StartWorkload, config: Config, size: int) ->
         read_ms = write_ms
     elif config.reads is ReadMode.STALE or has_lease:
         read_ms = to_leader_ms
-    command_ms = workload.read_share * read_ms + (1 - workload.read_share) * write_ms
+    reads = read_share(workload)
+    command_ms = reads * read_ms + (1 - reads) * write_ms
     return workload.rate * min(command_ms, config.client_limit_ms) / 1_000
+
+
+def read_share(workload: StartWorkload) -> float:
+    """The fraction of the workload's commands that are GET."""
+    if workload.requests:
+        return fmean(isinstance(request, Get) for request in workload.requests)
+    return workload.read_share
 
 
 def _mean(quantiles: Sequence[float], default: float) -> float:
@@ -100,15 +108,20 @@ class Workload:
     def _submit(self) -> None:
         if self._is_stopped:
             return
+        command = self._draw_command()
+        client = f"C{FIRST_WORKLOAD_CLIENT + self._random.randrange(self._settings.clients)}"
+        self._apply(Submit(self._world.now_ms, client, command))
+        self._schedule()
+
+    def _draw_command(self) -> Command:
         world = self._world
         settings = self._settings
         random = self._random
+        if settings.requests:
+            return random.choice(settings.requests)
         world.workload_commands += 1
         number = world.workload_commands
         key = f"order:{random.randint(1, settings.keys)}"
         # values are unique, so a read shows which write it saw
         value = f"{STATUSES[number % len(STATUSES)]}-{number}"
-        command = Get(key) if random.random() < settings.read_share else Set(key, value)
-        client = f"C{FIRST_WORKLOAD_CLIENT + random.randrange(settings.clients)}"
-        self._apply(Submit(world.now_ms, client, command))
-        self._schedule()
+        return Get(key) if random.random() < settings.read_share else Set(key, value)

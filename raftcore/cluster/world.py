@@ -322,6 +322,8 @@ class SimWorld:
         """Reject an action, even a scheduled one, that names something that can never exist."""
         if type(action) is act.Submit and type(action.command) is Call:
             self.commands.check(action.command)
+        if type(action) is act.StartWorkload and action.requests:
+            self.commands.check_all(action.requests)
         if (
             type(action) is act.Submit
             and action.through is None

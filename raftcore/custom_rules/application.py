@@ -7,7 +7,7 @@ so it ends the run instead.
 import inspect
 import re
 from array import array
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeAlias
 
 from raftcore.custom_rules.errors import safe_repr
@@ -17,7 +17,7 @@ from raftcore.custom_rules.timeout import limited
 from raftcore.statemachine.command_text import RESERVED_VERBS
 from raftcore.statemachine.store import MissingKeyError, Store, as_text
 from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
-from raftcore.vocabulary.commands import Call, CallOutcome, Verdict
+from raftcore.vocabulary.commands import Call, CallOutcome, Command, Verdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
 from raftcore.vocabulary.keywords import short_repr, takes_one_argument
@@ -170,6 +170,12 @@ class CommandSet:
                 if any(one != other for one, other in pairs):
                     differing[replayed.title] = replayed.function
         return differing
+
+    def check_all(self, commands: Iterable[Command]) -> None:
+        """Check each of these commands that is custom."""
+        for command in commands:
+            if isinstance(command, Call):
+                self.check(command)
 
     def check(self, call: Call) -> None:
         """Raise CommandError unless some version of the command accepts these arguments."""

@@ -9,7 +9,7 @@ work like '…'. In quotes, "ABSENT" is ordinary text.
 
 import json
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
 from msgspec.structs import astuple
@@ -27,9 +27,9 @@ from raftcore.vocabulary.commands import (
     Set,
 )
 from raftcore.vocabulary.custom_rule import CustomCommand
-from raftcore.vocabulary.errors import CommandError
+from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.validation import check_command
+from raftcore.vocabulary.validation import as_list, check_command
 
 ABSENT = "ABSENT"
 """In place of an expected value: the key must be absent."""
@@ -84,6 +84,21 @@ def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
     if kind is Get and len(arguments) == 2:
         arguments[1] = _read_mode(arguments[1])
     return check_command(kind(*arguments))
+
+
+def parse_commands(
+    argument: str, given: object, custom: Collection[CustomCommand]
+) -> tuple[Command, ...]:
+    """The commands in a list of texts or commands. Raises ConfigError or CommandError."""
+    items = as_list(given)
+    if items is None:
+        raise ConfigError(
+            f'{argument}={short_repr(given)} must be a list of commands, such as ["SET x 1"]'
+        )
+    return tuple(
+        parse_command(item, custom) if isinstance(item, str) else check_command(item)
+        for item in items
+    )
 
 
 def format_command(command: Command) -> str:

@@ -254,6 +254,7 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
     rate: float = 20.0
     read_share: float = 0.5
     keys: int = 10
+    requests: tuple[Command, ...] | UnsetType = UNSET
 
 
 class StopWorkload(TimedAction, frozen=True, tag=True):

@@ -427,7 +427,15 @@ def _check_workload(action: act.StartWorkload) -> dict[str, Any]:
         "rate": _check_within("rate", action.rate, 0.001, 100_000, "commands a second"),
         "read_share": check_probability("read_share", action.read_share),
         "keys": check_count("keys", action.keys),
+        "requests": UNSET if action.requests is UNSET else _check_requests(action.requests),
     }
+
+
+def _check_requests(given: object) -> tuple[Command, ...]:
+    requests = as_list(given)
+    if not requests:
+        raise ConfigError(f"requests={short_repr(given)} must be a list of at least one command")
+    return tuple(map(check_command, requests))
 
 
 def _check_nemesis(action: act.StartNemesis) -> dict[str, Any]:

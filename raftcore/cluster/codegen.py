@@ -13,7 +13,15 @@ from typing import Any, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
-from raftcore.custom_rules.rule_code import Reference, RuleNames, node_code, rules_code, table_code
+from raftcore.custom_rules.rule_code import (
+    Reference,
+    RuleNames,
+    commands_code,
+    invariants_code,
+    node_code,
+    rules_code,
+    table_code,
+)
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions as act
@@ -105,6 +113,8 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     if wanted:
         yield f"from raftcore import {', '.join(wanted)}"
     yield from dict.fromkeys(map(rule_names.definition, custom))
+    functions = [*(command.source for command in scenario.commands), *scenario.invariants]
+    yield from dict.fromkeys(map(rule_names.function_definition, functions))
 
 
 def _run_lines(
@@ -148,6 +158,10 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
         yield f"rules={rules}"
     if node := node_code(scenario.rules, rule_names):
         yield f"node={node}"
+    if scenario.commands:
+        yield f"commands={commands_code(scenario.commands, rule_names)}"
+    if scenario.invariants:
+        yield f"invariants={invariants_code(scenario.invariants, rule_names)}"
 
 
 def _changed_settings(scenario: Scenario) -> dict[str, object]:

@@ -80,6 +80,11 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
     ) -> "RunLink":
         """Create a link, given the initial `rules`. Raises ControlError if it can't be shared."""
         past = run.scenario.until(at_ms)
+        if past.application:
+            raise ControlError(
+                "this run uses your own commands or invariants, which a link can't carry; "
+                "copy the run as code instead"
+            )
         edited = _first_edited_rule(rules)
         named = past.rules
         if edited:  # the link carries its source instead of its name
@@ -145,6 +150,8 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
             raise FileError(
                 f"{OTHER_VERSION}, and this one can't read it: {shortened(error)}"
             ) from None
+        if scenario.application:
+            raise FileError(f"{OTHER_VERSION}: it names custom commands or invariants")
         return replace(link, scenario=scenario)
 
     def rulebook(self) -> Rulebook:

@@ -11,7 +11,13 @@ from typing import Any, TypeAlias
 from raftcore.consensus.rule_table import Rules
 from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS, CustomRule
+from raftcore.vocabulary.custom_rule import (
+    NODE,
+    SERVER_CLASS,
+    CustomCommand,
+    CustomRule,
+    is_dotted_name,
+)
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
 Reference: TypeAlias = Collection[CustomRule] | None
@@ -119,6 +125,25 @@ class RuleNames:
             "first."
         )
 
+    def of_function(self, function: CustomRule) -> str:
+        """The name of a custom command or invariant.
+
+        A trusted one from a notebook keeps its name, so that the code runs in that notebook. An
+        untrusted one never does, since a file could name a function such as `exec`.
+        """
+        if self.is_imported(function):
+            return self.of(function)
+        keeps_name = self._trusted and is_dotted_name(function.name) and "." not in function.name
+        name = function.name if keeps_name else f"my_{function.rule.lower()}"
+        # two versions of a command may have the same name
+        return self._reserve(name, repr(function))
+
+    def function_definition(self, function: CustomRule) -> str:
+        """The line that imports a custom command or invariant, or a comment that asks for it."""
+        if self.is_imported(function):
+            return self.definition(function)
+        return f"# Define {self.of_function(function)} first. It was {function.display_name}."
+
     def _reserve(self, name: str, meaning: str) -> str:
         """Take the first of "name", "name_2", "name_3" … that means nothing else."""
         unique = name
@@ -159,6 +184,33 @@ def node_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
         return nodes[None]
     by_server = ", ".join(f"{server!r}: {node}" for server, node in nodes.items())
     return "{" + by_server + "}" if nodes else ""
+
+
+def commands_code(commands: Iterable[CustomCommand], rule_names: RuleNames) -> str:
+    """The argument `commands`: the functions of all servers, or functions by server."""
+    by_server: dict[str, dict[str, str]] = {}
+    for command in commands:
+        functions = by_server.setdefault(command.source.server or "*", {})
+        functions[command.name.lower()] = rule_names.of_function(command.source)
+    if list(by_server) == ["*"]:
+        return _functions_code(by_server["*"])
+    return _dict_code({server: _functions_code(one) for server, one in by_server.items()})
+
+
+def invariants_code(invariants: Iterable[CustomRule], rule_names: RuleNames) -> str:
+    """The argument `invariants`."""
+    return _functions_code({one.rule: rule_names.of_function(one) for one in invariants})
+
+
+def _functions_code(functions: dict[str, str]) -> str:
+    """A list if each function is used under its own name, and otherwise a dict."""
+    if all(name == function for name, function in functions.items()):
+        return f"[{', '.join(functions)}]"
+    return _dict_code(functions)
+
+
+def _dict_code(code_by_key: dict[str, str]) -> str:
+    return "{" + ", ".join(f"{key!r}: {code}" for key, code in code_by_key.items()) + "}"
 
 
 def table_code(rules: Iterable[CustomRule], rule_names: RuleNames) -> str:

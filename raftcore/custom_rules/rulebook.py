@@ -316,6 +316,12 @@ class Rulebook(Struct, frozen=True):
         invariants = tuple(name_rule(None, name, one) for name, one in self.invariants.items())
         return Application(commands, invariants) if commands or invariants else UNSET
 
+    def with_correct_raft(self) -> "Rulebook":
+        """The same commands and invariants, on the built-in Raft with its own rules."""
+        return Rulebook(
+            timeout_s=self.timeout_s, commands=self.commands, invariants=self.invariants
+        )
+
     def application_code(self) -> dict[str, Callable[..., Any]]:
         """The custom commands and invariants, by their names in error messages."""
         code: dict[str, Callable[..., Any]] = {}

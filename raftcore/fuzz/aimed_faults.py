@@ -4,7 +4,7 @@ Each leads the cluster to such a moment and then disturbs it, which single fault
 rarely do.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from random import Random
 
@@ -12,7 +12,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.quorum import majority
 
@@ -22,8 +22,10 @@ OnServer = Callable[[ServerId], object]
 class AimedFaults(SplitBrainNemesis):
     """Applies only faults of the kinds that the mix has."""
 
-    def __init__(self, cluster: Cluster, random: Random, mix: FaultMix) -> None:
-        super().__init__(cluster, random)
+    def __init__(
+        self, cluster: Cluster, random: Random, mix: FaultMix, requests: Sequence[Command] = ()
+    ) -> None:
+        super().__init__(cluster, random, requests)
         self._mix = mix
 
     def replace_leader(self) -> None:

@@ -1,5 +1,6 @@
 """What a test or a hunt leaves out, because the Raft is not expected to handle it."""
 
+from collections.abc import Sequence
 from typing import Self
 
 from msgspec import Struct
@@ -23,7 +24,7 @@ class Exclusions(Struct, frozen=True):
     min_size: int = 1
 
     @classmethod
-    def of(cls, ignore: object, min_size: object) -> Self:
+    def of(cls, ignore: object, min_size: object, custom: Sequence[str] = ()) -> Self:
         """Validate the arguments `ignore` and `min_size`. Raises ConfigError."""
         names = as_list(ignore)
         if names is None:  # a single name
@@ -33,7 +34,7 @@ class Exclusions(Struct, frozen=True):
             raise ConfigError(
                 f"min_size={short_repr(min_size)} must be a whole number from 1 to {MAX_SERVERS}"
             )
-        return cls(tuple(map(check_property, names)), size)
+        return cls(tuple(check_property(name, custom) for name in names), size)
 
     def __str__(self) -> str:
         parts = [f"violations of {', '.join(self.ignored)}"] if self.ignored else []
@@ -42,9 +43,9 @@ class Exclusions(Struct, frozen=True):
         return f"left out: {'; '.join(parts)}" if parts else ""
 
 
-def check_property(name: object) -> str:
-    """Return the name, or raise ConfigError if no checked property has it."""
-    known = *ALL_PROPERTIES, *SafetyRule
+def check_property(name: object, custom: Sequence[str] = ()) -> str:
+    """Return the name, or raise ConfigError if no built-in or `custom` property has it."""
+    known = *custom, *ALL_PROPERTIES, *SafetyRule
     if not isinstance(name, str) or name not in known:
         raise ConfigError(f"unknown property {short_repr(name)}; choose from {', '.join(known)}")
     return name

@@ -29,6 +29,7 @@ class Failure(Struct, frozen=True):
             NotConverged.
         expired_timers: The election timers that ran out by themselves, as actions for the shrinker.
         cause: What probably led to a node's failure.
+        setup_count: The number of setup commands that succeeded before any other client began.
     """
 
     scenario: Scenario
@@ -38,6 +39,7 @@ class Failure(Struct, frozen=True):
     evidence_kinds: tuple[str, ...]
     expired_timers: tuple[TimeOut, ...]
     cause: Cause | None = None
+    setup_count: int = 0
 
     @property
     def kind(self) -> str:

@@ -3,11 +3,12 @@
 Random runs and nemeses are built from them.
 """
 
+from collections.abc import Sequence
 from random import Random
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.vocabulary.basic_types import ClientId, ServerId
-from raftcore.vocabulary.commands import Get, ReadMode, Set
+from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
 
 WRITERS = ("C1", "C2", "C3")
 READERS = ("C6", "C7", "C8")
@@ -15,11 +16,15 @@ READERS = ("C6", "C7", "C8")
 
 
 class FaultInjector:
-    """Applies operations and faults to `cluster`. `random` makes every choice."""
+    """Applies operations and faults to `cluster`. `random` makes every choice.
 
-    def __init__(self, cluster: Cluster, random: Random) -> None:
+    If there are `requests`, clients write nothing else.
+    """
+
+    def __init__(self, cluster: Cluster, random: Random, requests: Sequence[Command] = ()) -> None:
         self.cluster = cluster
         self.random = random
+        self.requests = requests
 
     @property
     def round_ms(self) -> float:
@@ -58,9 +63,13 @@ class FaultInjector:
     # ---- clients
 
     def write(self, leader: ServerId, key: str) -> ClientId:
-        """Set a key through this server, and return the client that does it."""
+        """Set a key or send a request through this server, and return the client that does it."""
         client = self._idle(WRITERS)
-        self.cluster.submit(client, Set(key, str(self.random.randrange(3))), leader)
+        if self.requests:
+            command = self.random.choice(self.requests)
+        else:
+            command = Set(key, str(self.random.randrange(3)))
+        self.cluster.submit(client, command, leader)
         return client
 
     def read(self, leader: ServerId, key: str, mode: ReadMode) -> None:

@@ -70,7 +70,7 @@ class GuidedRun(RandomRun):
         """Run with random and aimed faults, and end as a RandomRun does."""
         random = self.random
         mix = self._mix
-        aimed = AimedFaults(self.cluster, random, mix)
+        aimed = AimedFaults(self.cluster, random, mix, self.requests)
         self._add_aimed_actions(aimed)
         stays_unreliable = mix.links and random.random() < 0.5
         if random.random() < 0.7:

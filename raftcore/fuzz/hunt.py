@@ -19,6 +19,7 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import AnyRules, Cluster, repeat_run
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
+from raftcore.custom_rules.application import AnyCommands, AnyInvariants
 from raftcore.custom_rules.determinism import (
     NONDETERMINISTIC,
     Suspects,
@@ -28,6 +29,7 @@ from raftcore.custom_rules.determinism import (
 )
 from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
+from raftcore.fuzz.application import checked_commands, custom_properties
 from raftcore.fuzz.exclusions import Exclusions, check_property
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.fault_mix import FaultMix
@@ -45,6 +47,7 @@ from raftcore.fuzz.runner import (
 from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
 from raftcore.vocabulary.actions import SetDisk
+from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
@@ -121,7 +124,7 @@ class Counterexample(Struct, frozen=True):
         # The assertion makes its own requests. Corrected rules may refuse the recorded ones, such
         # as a second transfer to the same server.
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
-        code = self._code(scenario, until_ms, _refused_by_raft(scenario))
+        code = self._code(scenario, until_ms, _refused_by_raft(scenario, self.rules))
         imports, _, run = code.partition("\n\n")
         extra_import, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(
             scenario
@@ -140,14 +143,16 @@ class Counterexample(Struct, frozen=True):
         )
 
 
-def _refused_by_raft(scenario: Scenario) -> Refused:
+def _refused_by_raft(scenario: Scenario, rules: Rulebook) -> Refused:
     """The errors of the actions that are not possible with Raft's own rules, by position."""
-    cluster = Cluster.from_scenario(replace(scenario, actions=()), Rulebook())
+    cluster = Cluster.from_scenario(replace(scenario, actions=()), rules.with_correct_raft())
     refused: dict[int, type[Exception]] = {}
     for place, action in enumerate(scenario.actions):
-        cluster.run_to(action.at_ms)
         try:
+            cluster.run_to(action.at_ms)
             cluster.act(action)
+        except RuleError:  # a custom command does not return
+            break
         except REFUSALS as error:
             refused[place] = type(error)
     return refused
@@ -210,6 +215,10 @@ def hunt(
     keep_going: bool = False,
     ignore: str | Iterable[str] = (),
     min_size: int = 1,
+    commands: AnyCommands = None,
+    invariants: AnyInvariants = None,
+    setup: Iterable[Command | str] = (),
+    requests: Iterable[Command | str] = (),
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
@@ -243,29 +252,42 @@ def hunt(
             rule that does not return or causes an endless run still ends the hunt.
         ignore: Properties whose violations do not count, for example because of a known bug.
         min_size: The minimum number of servers, in each run and in the shrunk failure.
+        commands: Your own commands, as for `Cluster`. They need `requests`.
+        invariants: Your own invariants of the store, as for `Cluster`. They need `requests` too.
+        setup: Commands that prepare the store before any fault, such as ["SET ada 100"]. Shrinking
+            keeps them.
+        requests: The commands that clients draw from at random, such as ["TRANSFER ada bo 30"].
 
     Returns:
         The shortest failure, or None if no check failed.
 
     Raises:
         ConfigError: An argument is not valid.
-        RuleError: A rule fails while another property is wanted, or servers keep answering each
-            other in an idle cluster.
+        CommandError: A command in `setup` or `requests` is not valid.
+        RuleError: A setup command fails, a rule fails while another property is wanted, or servers
+            keep answering each other in an idle cluster.
 
     Examples:
         >>> from raftcore.fuzz import silent
         >>> hunt(faults="crashes", seeds=2, cores=1, on_progress=silent) is None
         True
     """
-    book = Rulebook.of(rules, node)
+    book = Rulebook.of(rules, node, commands, invariants)
+    custom = custom_properties(book)
+    requests = checked_commands("requests", requests, book)
+    if custom and not requests:
+        raise ConfigError(
+            "a hunt with your own commands or invariants needs the requests that clients send, "
+            'such as requests=["TRANSFER ada bo 30", "TRANSFER bo ada 500"]'
+        )
     mix = FaultMix.of(faults)
     limit_s = _check_seconds(seconds)
     if seeds is None:
         seeds = DEFAULT_RUNS if seconds is None else count()
     numbers = check_seeds(seeds)
     workers = count_cores(cores)
-    exclusions = Exclusions.of(ignore, min_size)
-    _check_choices(wanted, size, exclusions)
+    exclusions = Exclusions.of(ignore, min_size, custom)
+    _check_choices(wanted, size, exclusions, custom)
     work = partial(
         _run,
         rules=with_long_timeout(book),
@@ -275,9 +297,11 @@ def hunt(
         config=config,
         ignored=exclusions.ignored,
         min_size=exclusions.min_size,
+        setup=checked_commands("setup", setup, book),
+        requests=requests,
     )
     note = single_core_note(work, workers)
-    counts = RunStatistics(book.known)
+    counts = RunStatistics(book.known, custom)
     with (
         hunt_progress(counts, on_progress) as show,
         closing(map_seeds(work, numbers, workers)) as runs,
@@ -296,7 +320,8 @@ def hunt(
             raise
         totals = counts.summary(wanted) + note if keep_going or not found else ""
         outcome = _outcome(found) if found else ""
-        show("\n".join(line for line in (totals, str(exclusions), outcome) if line))
+        lines = totals, counts.exception, str(exclusions), outcome
+        show("\n".join(line for line in lines if line))
         return found
 
 
@@ -440,8 +465,10 @@ def _repeat(failure: Failure) -> Callable[[Rulebook], None]:
     return partial(repeat_run, failure.full_scenario, failure.violation.at_ms)
 
 
-def _check_choices(wanted: str | None, size: int | None, exclusions: Exclusions) -> None:
-    if wanted is not None and check_property(wanted) in exclusions.ignored:
+def _check_choices(
+    wanted: str | None, size: int | None, exclusions: Exclusions, custom: list[str]
+) -> None:
+    if wanted is not None and check_property(wanted, custom) in exclusions.ignored:
         raise ConfigError(f"{wanted} can't be both wanted and ignored")
     if isinstance(size, int) and 0 < size < exclusions.min_size:
         raise ConfigError(f"size={size} must be at least min_size={exclusions.min_size}")

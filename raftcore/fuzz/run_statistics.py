@@ -1,5 +1,7 @@
 """Counts the results of many random runs: failures, exercised properties and situations."""
 
+from collections.abc import Iterable
+
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
@@ -24,27 +26,31 @@ class RunStatistics:
 
     Attributes:
         known: What the lab knows about every server.
-        undecided: The number of runs whose linearizability check ran out of steps.
+        undecided: The number of runs whose linearizability check had no verdict.
         failed: The seeds that failed, with their failures.
         properties: For each property, the number of runs that exercised it.
         situations: For each situation, the number of runs in which it occurred.
         states: The abstract states of all runs.
         growth: The number of runs and of states, after each run that reached a new state.
+        exception: The first exception in a custom command, with its seed, or "".
     """
 
-    def __init__(self, known: Facts = Facts.ALL) -> None:
+    def __init__(self, known: Facts = Facts.ALL, custom_properties: Iterable[str] = ()) -> None:
         self.known = known
         self.runs = 0
         self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
-        self.properties = dict.fromkeys(ALL_PROPERTIES, 0)
+        self.properties = dict.fromkeys((*custom_properties, *ALL_PROPERTIES), 0)
         self.situations = dict.fromkeys((situation.name for situation in SITUATIONS), 0)
         self.states: set[AbstractState] = set()
         self.growth = [(0, 0)]
+        self.exception = ""
 
     def add(self, seed: int, result: RunResult) -> None:
         self.runs += 1
         self.undecided += result.undecided
+        if result.exception and not self.exception:
+            self.exception = f"with seed {seed}, {result.exception}; that is not a violation"
         if result.failure:
             self.failed.append((seed, result.failure))
         if not result.states <= self.states:

@@ -4,7 +4,7 @@ Invariants are checked during the run, and liveness and linearizability at its e
 `wanted` is the only property whose violation counts, or None if all count.
 """
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -32,6 +32,12 @@ from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.errors import rule_frames
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import AbstractState
+from raftcore.fuzz.application import (
+    count_setup,
+    exercised_custom_properties,
+    first_exception,
+    run_setup,
+)
 from raftcore.fuzz.availability import LivenessResult, check_while_connected
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix
@@ -41,6 +47,7 @@ from raftcore.fuzz.message_storm import check_message_storm
 from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.fuzz.workload import RandomRun
 from raftcore.trace.run import known_in
+from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound
 from raftcore.vocabulary.scenario import Scenario
@@ -79,10 +86,11 @@ class RunResult(Struct, frozen=True):
 
     Attributes:
         failure: The first violation, or None.
-        undecided: Whether the linearizability check ran out of steps.
+        undecided: Whether the linearizability check had no verdict.
         situations: The names of the situations that occurred, in the order of their catalogue.
         properties: The names of the properties that were exercised, in the order of theirs.
         states: The abstract states that a guided run has reached.
+        exception: The first exception in a custom command, or None. It is not a violation.
     """
 
     failure: Failure | None
@@ -90,6 +98,7 @@ class RunResult(Struct, frozen=True):
     situations: tuple[str, ...]
     properties: tuple[str, ...]
     states: frozenset[AbstractState] = frozenset()
+    exception: str | None = None
 
     @property
     def verdict(self) -> str:
@@ -111,6 +120,8 @@ def run_seed(
     *,
     ignored: Collection[str] = (),
     min_size: int = 1,
+    setup: Sequence[Command] = (),
+    requests: Sequence[Command] = (),
 ) -> RunResult:
     """Run a random cluster with faults, heal it, and check it.
 
@@ -120,11 +131,16 @@ def run_seed(
     Raises RuleError, with the seed, if a custom rule has a mistake that makes every verdict
     meaningless, causes a message storm, or fails in a run in which another property is wanted.
     """
+
+    def set_up_and_run(stop: Callable[[], object]) -> None:
+        run_setup(run.cluster, setup)
+        run.run(stop)
+
     try:
         checks = checks or checks_needed_for(wanted)
-        run = run_type(seed, rules, faults, size, config, checks, min_size)
+        run = run_type(seed, rules, faults, size, config, checks, min_size, requests)
         with run.cluster:
-            result = run_and_check(run.cluster, run.run, wanted, ignored=ignored)
+            result = run_and_check(run.cluster, set_up_and_run, wanted, ignored=ignored)
             if result.failure is None and CONVERGENCE in result.properties:
                 check_message_storm(run.cluster, Rulebook.of(rules).custom_code())
     except RuleError as error:
@@ -256,6 +272,7 @@ def run_and_check(
         kinds,
         tuple(expired_timers(cluster.trace)),
         likely_cause(cluster.trace, found),
+        count_setup(cluster.trace),
     )
     return _result(cluster, wanted, final, failure)
 
@@ -291,7 +308,7 @@ class FinalChecks:
         before_heal: The scenario and the time when the latest liveness check began.
         checked: The properties whose premise held, so that they were exercised.
         not_live: What a liveness check has found, or None.
-        undecided: Whether the linearizability check ran out of steps.
+        undecided: Whether the linearizability check had no verdict.
     """
 
     def __init__(self, cluster: Cluster, ignored: Collection[str]) -> None:
@@ -313,19 +330,24 @@ def _result(
         name for name in exercised(applicable, seen) if wanted or _is_failure(name, None, cluster)
     )
     checked = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
+    exception = None
+    if cluster.scenario.application:
+        checked += tuple(exercised_custom_properties(cluster.trace))
+        exception = first_exception(cluster.trace)
     properties = tuple(name for name in checked if name not in final.ignored)
     situations = tuple(situation.name for situation in SITUATIONS if situation.name in seen)
-    return RunResult(failure, final.undecided and failure is None, situations, properties)
+    undecided = final.undecided and failure is None
+    return RunResult(failure, undecided, situations, properties, exception=exception)
 
 
 def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) -> None:
     """Check liveness while a quorum stays connected and after a heal, and update `final`.
 
     If only convergence is wanted, no client asks, so that the scenario has no commands that do not
-    matter.
+    matter. Nor does one with custom commands or invariants, which may not expect the probes' key.
     """
     checks: list[Callable[[Cluster], LivenessResult]]
-    if wanted == CONVERGENCE:
+    if wanted == CONVERGENCE or cluster.scenario.application:
         checks = [partial(check_after_heal, ask_clients=False)]
     else:
         checks = [check_while_connected, check_after_heal]

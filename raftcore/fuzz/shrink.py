@@ -128,10 +128,12 @@ def _fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
     simplification must not leave that range.
     """
     wanted = failure.violation.property
+    book = Rulebook.of(rules)
     return (
         wanted in FINAL_PROPERTIES
-        and bool(Rulebook.of(rules).names())
-        and replay(failure.scenario, None, wanted, failure.faults_end_ms) is not None
+        and bool(book.names())
+        and replay(failure.scenario, book.with_correct_raft(), wanted, failure.faults_end_ms)
+        is not None
     )
 
 
@@ -218,6 +220,8 @@ class Shrinker:
 
     def _is_same_failure(self, other: Failure) -> bool:
         if other.signature != self.failure.signature:
+            return False
+        if other.setup_count < self.failure.setup_count:  # even correct commands may fail then
             return False
         return not (self.must_hold_in_raft and _fails_in_raft(other, self._rules))
 

@@ -1,6 +1,6 @@
 """Random runs: each seed determines a cluster, its Config, client commands and faults."""
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from functools import partial
 from random import Random
@@ -51,7 +51,7 @@ class RandomRun(FaultInjector):
 
     If `faults`, `size` or `config` is None, the seed draws it. With a Config that has no
     extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft. A drawn size is
-    raised to `min_size`.
+    raised to `min_size`. With `requests`, clients write nothing else, and all logs start empty.
     """
 
     def __init__(
@@ -63,6 +63,7 @@ class RandomRun(FaultInjector):
         config: Config | None = None,
         checks: CheckLevel = "full",
         min_size: int = 1,
+        requests: Sequence[Command] = (),
     ) -> None:
         random = Random(f"random run {seed}")
         book = Rulebook.of(rules)
@@ -72,18 +73,21 @@ class RandomRun(FaultInjector):
         if book.nodes:
             excluded.update(BUILT_IN_ONLY)
         drawn_size, drawn_config, drawn_mix = self._draw(seed, random, book, excluded)
-        # a node for "S5" needs at least five servers
-        node_numbers = [int(name[1:]) for name in book.nodes if name]
-        drawn_size = max([drawn_size, min_size, *node_numbers])
+        # a node or a command for "S5" needs at least five servers
+        named_numbers = [int(name[1:]) for name in (*book.nodes, *book.commands) if name]
+        drawn_size = max([drawn_size, min_size, *named_numbers])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
-        has_logs = mix.initial_logs and Facts.DISK in book.known
+        has_logs = mix.initial_logs and Facts.DISK in book.known and not requests
         logs, term = random_logs(Random(f"random run {seed} logs"), size) if has_logs else ({}, 0)
         super().__init__(
             Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),
             random,
+            requests,
         )
         self._actions = self._weighted_actions(mix)
+        if requests:  # they are what is tested, whatever the focus of the run
+            self._actions += [self._submit_command] * len(self._actions)
         self._mix = mix
         self.states: set[AbstractState] = set()
         """The abstract states between the actions. Only a GuidedRun collects them."""
@@ -128,7 +132,8 @@ class RandomRun(FaultInjector):
         """
         mix = self._mix
         scenario = self.cluster.scenario
-        last = RecoveryFaults(self.cluster, Random(f"random run {scenario.seed} last faults"))
+        random = Random(f"random run {scenario.seed} last faults")
+        last = RecoveryFaults(self.cluster, random, self.requests)
         if last.end_run(mix):
             return
         is_interrupted = last.random.random() < 0.4
@@ -144,7 +149,7 @@ class RandomRun(FaultInjector):
     def _weighted_actions(self, faults: FaultMix) -> list[RandomAction]:
         """All possible actions, each repeated according to its weight."""
         cluster = self.cluster
-        nemesis = SplitBrainNemesis(self.cluster, self.random)
+        nemesis = SplitBrainNemesis(self.cluster, self.random, self.requests)
         on_one = self._on_random_server
         crash = on_one(cluster.crash)
         kill = on_one(partial(cluster.crash, power_loss=False))
@@ -244,10 +249,13 @@ class RandomRun(FaultInjector):
                 {name: longest_ms * (1 if together else self.random.random()) for name in chosen}
             )
 
+    def _draw_command(self) -> Command:
+        return self.random.choice(self.requests) if self.requests else random_command(self.random)
+
     def _submit_command(self) -> None:
         through = self.random.choice([None, self._target_server()])
         self.cluster.submit(
-            self.random.choice(["C1", "C2", "C3", "C4", "C5"]), random_command(self.random), through
+            self.random.choice(["C1", "C2", "C3", "C4", "C5"]), self._draw_command(), through
         )
 
     def _split(self) -> None:
@@ -335,7 +343,7 @@ class RandomRun(FaultInjector):
         leader = self.any_leader()
         random = self.random
         if random.random() < 0.5:
-            self.cluster.submit(random.choice(WRITERS), random_command(random), leader)
+            self.cluster.submit(random.choice(WRITERS), self._draw_command(), leader)
             self.cluster.run_for(self._short_time_ms())
         fault = random.choice(
             [

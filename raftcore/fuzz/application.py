@@ -1,0 +1,85 @@
+"""What a hunt needs for a user's own commands and invariants.
+
+Setup commands prepare the store, such as a bank's accounts. Requests may rely on them, so they run
+before any fault, and shrinking must leave them complete.
+"""
+
+from collections.abc import Sequence
+from contextlib import suppress
+
+from raftcore.checks.invariants.commands import DeterministicCommands
+from raftcore.cluster.cluster import Cluster
+from raftcore.custom_rules.application import CommandSet
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.statemachine.command_text import format_command, parse_commands
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.errors import ConditionNotReached, RuleError
+from raftcore.vocabulary.events import Called, Completed, InvariantChecked, Invoked
+
+SETUP_CLIENT = "C100"
+
+
+def checked_commands(argument: str, given: object, book: Rulebook) -> tuple[Command, ...]:
+    """Parse the argument `setup` or `requests`. Raises ConfigError or CommandError."""
+    application = book.application_names()
+    commands = parse_commands(argument, given, application.commands if application else ())
+    CommandSet(book.commands, book.timeout_s).check_all(commands)
+    return commands
+
+
+def custom_properties(book: Rulebook) -> list[str]:
+    """The names of the properties that only a run with these commands and invariants has."""
+    names = list(book.invariants)
+    if book.commands:
+        names.append(DeterministicCommands.name)
+    return names
+
+
+def exercised_custom_properties(trace: Trace) -> list[str]:
+    """Those of `custom_properties` that this run has put to the test."""
+    names = set()
+    called: set[Index] = set()
+    for event in trace:
+        if type(event) is InvariantChecked:
+            names.add(event.name)
+        elif type(event) is Called:
+            if event.index in called:
+                names.add(DeterministicCommands.name)
+            called.add(event.index)
+    return sorted(names)
+
+
+def first_exception(trace: Trace) -> str | None:
+    """The description of the first exception in a custom command, or None."""
+    return next((event.value for event in trace if type(event) is Called and event.raised), None)
+
+
+def run_setup(cluster: Cluster, commands: Sequence[Command]) -> None:
+    """Run the commands in order. Raises RuleError if one fails and no violation explains that."""
+    if not commands:
+        return
+    submitted = [cluster.submit(SETUP_CLIENT, command) for command in commands]
+    limit_ms = len(commands) * cluster.config.client_limit_ms
+    with suppress(ConditionNotReached):
+        cluster.run_until(lambda _: submitted[-1].answer is not None, limit_ms, {Completed})
+    if cluster.violations:
+        return
+    for one in submitted:
+        what = f"the setup command {format_command(one.command)}"
+        if one.answer is None or one.answer.ok is None:
+            raise RuleError(f"{what} got no answer, although there were no faults")
+        if not one.answer.ok:
+            raise RuleError(f"{what} must succeed, but it failed with {one.answer.value!r}")
+
+
+def count_setup(trace: Trace) -> int:
+    """The number of setup commands that succeeded before any other client began."""
+    count = 0
+    for event in trace:
+        if type(event) is Invoked and event.client != SETUP_CLIENT:
+            break
+        if type(event) is Completed and event.ok:
+            count += 1
+    return count

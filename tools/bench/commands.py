@@ -8,6 +8,7 @@ import time
 from pysyncobj import SyncObj, SyncObjConf, replicated
 
 from raftcore import PRODUCTION, Cluster, Set
+from tools.bench.application import bank_measurement
 from tools.bench.measurement import Measurement, best_of, rate
 
 IN_FLIGHT = 100
@@ -109,4 +110,7 @@ def measurements() -> list[Measurement]:
     for node in replicas.nodes:
         node.destroy()
     compared = f"PySyncObj {theirs:,.0f}"
-    return [Measurement("simulated commands/s, 100 clients", f"{own:,.0f}", compared, own / theirs)]
+    return [
+        Measurement("simulated commands/s, 100 clients", f"{own:,.0f}", compared, own / theirs),
+        bank_measurement(),
+    ]

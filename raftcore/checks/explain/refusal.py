@@ -98,7 +98,7 @@ _CLIENTS = {
     ),
     Reason.REFUSED: (
         "The command was carried out: its function refused or raised an exception, "
-        "so nothing changed. This is the final answer."
+        "so nothing changed. This is the final answer. §8"
     ),
     Reason.MISMATCH: (
         "The command was carried out: the key does not hold the expected value, "

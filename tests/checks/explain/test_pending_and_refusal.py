@@ -74,9 +74,15 @@ def slow_client() -> Cluster:
     return cluster
 
 
+def failing_command() -> Cluster:
+    cluster = Cluster(size=1, commands={"take": lambda store: store.pop("x")})
+    cluster.client().run("TAKE")
+    return cluster
+
+
 def test_every_refusal_has_a_sentence() -> None:
     asked: dict[tuple[type, Reason], str] = {}
-    for cluster in (conflicting_logs(), slow_client(), *map(run_of, SEEDS)):
+    for cluster in (conflicting_logs(), slow_client(), failing_command(), *map(run_of, SEEDS)):
         for event in cluster.trace:
             said = event.message if isinstance(event, MessageSent) else event
             reason = getattr(said, "reason", None)
@@ -94,6 +100,7 @@ def test_every_refusal_has_a_sentence() -> None:
         Reason.TRANSFERRING: "Thesis 3.10",
         Reason.SESSION_EXPIRED: "Thesis 6.3",
         Reason.MISMATCH: "§8",
+        Reason.REFUSED: "§8",
     }
     drops = dict.fromkeys((Reason.LOST, Reason.LINK_CUT, Reason.SERVER_DOWN), "§5.5")
     for kind, sections in (
@@ -414,7 +421,7 @@ def test_at_any_moment_of_any_run_every_question_has_an_answer_with_a_section() 
 def test_wording_of_explanations(golden: Golden) -> None:
     """The shortest explanations that together contain every word."""
     said = []
-    for cluster in (conflicting_logs(), slow_client(), *map(run_of, SEEDS)):
+    for cluster in (conflicting_logs(), slow_client(), failing_command(), *map(run_of, SEEDS)):
         trace = cluster.trace
         for eighth in range(9):
             said += sentences(trace.view_after(len(trace) * eighth // 8))

@@ -128,7 +128,8 @@ def _called(server: ServerView, event: ev.Called) -> ServerView:
             kv_store = kv_store.set(key, value)
         elif key in kv_store:
             kv_store = kv_store.delete(key)
-    return replace(server, kv_store=kv_store)
+    # Without last_applied, the store would look diverged until the Applied event that follows.
+    return replace(server, last_applied=event.index, kv_store=kv_store)
 
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:

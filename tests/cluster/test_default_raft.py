@@ -101,5 +101,5 @@ def test_lease_reads_warn_only_without_the_guard(reads: ReadMode, read: Callable
 
 @pytest.mark.parametrize("config, has_leases", [(Config(), False), (PRODUCTION, True)])
 def test_the_command_bar_says_if_there_are_no_leases(config: Config, has_leases: bool):
-    about = {one["text"]: one["about"] for one in examples(Cluster(config=config).view)}
+    about = {one["text"]: one["about"] for one in examples(Cluster(config=config).view, {})}
     assert ("READ_INDEX" not in about["GET mykey LEASE"]) == has_leases

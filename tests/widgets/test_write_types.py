@@ -1,10 +1,6 @@
 """The types of the JavaScript are those of the Python."""
 
-from widgets.js.write_types import TYPES, VERBS_SCRIPT, types_text, verbs_text
-
-
-def test_the_committed_verbs_are_current():
-    assert VERBS_SCRIPT.read_text(encoding="utf-8") == verbs_text(), "run: make tidy"
+from widgets.js.write_types import TYPES, types_text
 
 
 def test_the_committed_types_are_current():

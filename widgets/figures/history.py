@@ -22,7 +22,7 @@ from raftcore.checks.linearizability import (
     history,
 )
 from raftcore.trace.run import Run
-from raftcore.vocabulary.commands import Command, Get
+from raftcore.vocabulary.commands import Call, Command, Get
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import short_repr
 from widgets.figures.background import Background, background_of, fault_bars
@@ -366,10 +366,12 @@ class _HistoryPlot:
         return "<br>".join([plain(clip(str(operation))), *notes])
 
     def _words(self, operation: Operation) -> str:
-        """The text of a bar: the command, and what a read returned."""
+        """The text of a bar: the command, and what a read or a custom command returned."""
         command = operation.command
         words = command_text(command, 10, self._similar_commands(command))
-        if operation.ok is not None and isinstance(command, Get):
+        is_answered_read = operation.ok is not None and isinstance(command, Get)
+        has_result = operation.ok and isinstance(command, Call) and operation.value
+        if is_answered_read or has_result:
             words += f" → {self._found(operation)}"
         failed = " ✗" if operation.ok is False else ""
         stale = " stale" if operation.stale else ""

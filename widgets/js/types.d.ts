@@ -241,6 +241,8 @@ interface RequestState {
 Attributes:
     leader: The running leader of the latest term, which gets a command "to leader".
     free_clients: Those of `clients` that are not waiting; there is at least one.
+    verbs: All verbs, those of custom commands first.
+    usages: Each custom command with its parameters, such as "INCR key".
     mistake: Why the latest invalid text is not a command.
     mistake_count: How many invalid texts have been submitted. */
 interface CommandBarState {
@@ -252,6 +254,8 @@ interface CommandBarState {
   can_heal: boolean;
   clients: string[];
   free_clients: string[];
+  verbs: string[];
+  usages: string[];
   examples: ExampleState[];
   requests: RequestState[];
   mistake: string;

@@ -1,11 +1,9 @@
-"""Writes what the JavaScript takes from Python.
+"""Writes the types against which the JavaScript is checked.
 
-These are the verbs of the store, and the types of the views' states and of the browser's commands,
-against which the JavaScript is checked.
+These are the types of the views' states and of the browser's commands.
 """
 
 import inspect
-import json
 from importlib import import_module
 from pathlib import Path
 from types import NoneType, UnionType
@@ -23,11 +21,9 @@ from typing import (
 from msgspec import Struct, UnsetType
 from msgspec.structs import fields
 
-from raftcore.vocabulary.commands import VERBS
 from widgets.play.commands import ACTION_TYPES, ClusterCommand, PlayerCommand
 
 TYPES = Path(__file__).with_name("types.d.ts")
-VERBS_SCRIPT = Path(__file__).with_name("verbs.js")
 HEADER = (
     "// Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. "
     "Do not edit.\n"
@@ -125,15 +121,5 @@ def types_text() -> str:
     )
 
 
-def verbs_text() -> str:
-    """The script that exports the names of the verbs."""
-    return (
-        "// Written by `python -m widgets.js.write_types` from vocabulary/commands.py. "
-        "Do not edit.\n"
-        f"export const VERBS = {json.dumps(list(VERBS))};\n"
-    )
-
-
 if __name__ == "__main__":
-    VERBS_SCRIPT.write_text(verbs_text(), encoding="utf-8")
     TYPES.write_text(types_text(), encoding="utf-8")

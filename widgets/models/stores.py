@@ -17,7 +17,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.commands import Get, KeyCommand
+from raftcore.vocabulary.commands import Call, Get, KeyCommand
 from raftcore.vocabulary.facts import Facts
 from widgets.models.logs import first_conflict, holds
 from widgets.text.commands import value_text
@@ -281,7 +281,8 @@ def _key_not_explained_by_lag(
 ) -> str | None:
     """One of the keys in which two stores differ, if lag can't be the only reason; else None.
 
-    Across a snapshot or more than RECENT_ENTRIES, only conflicting logs reveal that.
+    Across a snapshot, a custom command or more than RECENT_ENTRIES, only conflicting logs reveal
+    that.
     """
     first = next(keys, None)
     if first is None:
@@ -297,16 +298,24 @@ def _key_not_explained_by_lag(
     is_in_log = holds(ahead.log, applied + 1) and holds(ahead.log, ahead.last_applied)
     if gap > RECENT_ENTRIES or not is_in_log:
         return None
+    entries = ahead.log.window(applied + 1, ahead.last_applied)
+    if any(isinstance(entry.command, Call) for entry in entries):  # it may change any key
+        return None
     missed = set(_written(ahead, applied + 1))
     return next((key for key in chain([first], keys) if key not in missed), None)
 
 
 def _written(server: ServerView, first: Index) -> Iterator[str]:
-    """The keys of the writes that it has applied from this index on, the latest first."""
+    """The keys of the writes that it has applied from this index on, the latest first.
+
+    The log does not say which keys a custom command changes, so its arguments are the best guess.
+    """
     applied = server.log.window(first, server.last_applied)
     for entry in reversed(applied):
         if isinstance(entry.command, KeyCommand) and not isinstance(entry.command, Get):
             yield entry.command.key
+        elif isinstance(entry.command, Call):
+            yield from entry.command.arguments[:MAX_KEYS]
 
 
 def _unique(keys: Iterator[str]) -> Iterator[str]:

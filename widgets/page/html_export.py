@@ -131,7 +131,9 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
         left_out=escape(left_out(replay_data) + coarse_steps(run)),
         again=escape(
             "cluster = Cluster.from_scenario(Scenario.load('run.json')"
-            f"{', node=…' if checked.has_nodes else ''}); "
+            f"{', node=…' if checked.has_nodes else ''}"
+            f"{', commands=…' if run.scenario.commands else ''}"
+            f"{', invariants=…' if run.scenario.invariants else ''}); "
             f"cluster.run_to({run.now_ms!r})"
         ),
         repeatable="hidden" if run.scenario.live else "",
@@ -196,6 +198,9 @@ def invariants_text(checked: CheckReport) -> str:
     if unexercised:
         text += f"; not exercised: {unexercised}"
     text += "."
+    kept = [it.name for it in checked.application if it.is_exercised and it.name not in broken]
+    if kept:
+        text += f" The application satisfies: {', '.join(kept)}."
     if checked.overdue:
         overdue = overdue_state(checked.overdue)
         text += f" {overdue['title']}: {overdue['sentence']}"
@@ -225,6 +230,8 @@ def run_facts(run: Run) -> Iterator[str]:
     )
     if rules := [custom.rule for custom in run.scenario.rules if custom.rule != NODE]:
         yield "with custom rules: " + ", ".join(rules)
+    if verbs := dict.fromkeys(command.name for command in run.scenario.commands):
+        yield "with custom commands: " + ", ".join(verbs)
     for custom in run.scenario.rules:
         if custom.rule == NODE:
             yield f"{custom.server or 'every server'} runs {custom.display_name}"

@@ -53,6 +53,7 @@ class Branch:
         self.run = run
         self.adapter = adapt_run(run)
         self.seed = None if run.scenario.live else run.scenario.seed
+        self.custom_commands = run.scenario.commands
         self.parent = parent
         self.at_ms = at_ms
         self._title = title or (f"run {number}" if parent is None else f"fork at {at_ms:,.0f} ms")

@@ -2,10 +2,12 @@
 
 from msgspec import Struct
 
+from raftcore.custom_rules.application import CommandSet
 from raftcore.trace.diff import Difference
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.events import (
     AnyEvent,
 )
@@ -100,6 +102,7 @@ class Frame(Struct, frozen=True, kw_only=True):
         number: Consecutive, but a view that is not watched misses some frames.
         run: The run's number in the lab.
         seed: None for a run in real time.
+        command_set: Checks the arguments of `custom_commands`. A recording has none.
         trace: Covers the whole run, as do `notable_events` and `end_ms`.
         past: Whether the moment is before the end of the run.
         can_continue: Whether the run can advance beyond its current end.
@@ -117,6 +120,8 @@ class Frame(Struct, frozen=True, kw_only=True):
     lab: LabState = LabState()
     run: int = 1
     seed: int | None = None
+    custom_commands: tuple[CustomCommand, ...] = ()
+    command_set: CommandSet | None = None
     end_ms: float = 0.0
     past: bool = False
     can_continue: bool = True

@@ -166,6 +166,8 @@ class Pane:
             lab=lab,
             run=branch.number,
             seed=branch.seed,
+            custom_commands=branch.custom_commands,
+            command_set=branch.cluster.simulation.world.commands if branch.cluster else None,
             trace=branch.run.trace,
             notable_events=branch.notable_events,
             end_ms=moment.end_ms,

@@ -18,6 +18,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.facts import Facts
+from widgets.play.application_checks import ApplicationCheck, ApplicationChecks
 from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_adapter import adapt_run
 
@@ -82,6 +83,7 @@ class CheckReport(Struct, frozen=True):
         overdue: What should have converged by now, and has not.
         known: What the lab knows about every server.
         failure: The failure of the test or hunt that the run repeats.
+        application: The checks of the user's commands and invariants.
     """
 
     has_invariants: bool = True
@@ -96,6 +98,7 @@ class CheckReport(Struct, frozen=True):
     overdue: NotConverged | None = None
     known: Facts = Facts.ALL
     failure: Diagnosis | None = None
+    application: tuple[ApplicationCheck, ...] = ()
 
     @property
     def has_nodes(self) -> bool:
@@ -167,6 +170,7 @@ class RunChecker:
         self._history = ClientHistory(
             run.trace.server_ids, run.scenario.config, bool(run.scenario.commands)
         )
+        self._application = ApplicationChecks(run.scenario)
         self._not_linearizable: tuple[ViolationReport, ...] = ()
         """The latest violation of linearizability that was found; empty if there is none."""
         self._position = 0
@@ -229,6 +233,7 @@ class RunChecker:
             overdue=self._liveness.overdue_at(view) if view else None,
             known=self._known,
             failure=self._adapter.failure,
+            application=self._application.at(position) if has_invariants else (),
         )
 
     def _catch_up(self) -> bool:
@@ -237,6 +242,7 @@ class RunChecker:
         with Uninterrupted():  # otherwise some events would be read twice
             self._history.absorb(events)
             self._liveness.absorb(events)
+            self._application.absorb(events, self._position)
             self._position += len(events)
         results = self._adapter.invariant_results()
         if results is None:

@@ -12,6 +12,7 @@ from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import (
     Append,
+    Call,
     Cas,
     Command,
     Delete,
@@ -28,6 +29,12 @@ from raftcore.vocabulary.messages import (
 )
 from widgets.text.format import LONGEST_DETAIL, shorten, span
 from widgets.text.reasons import reason_suffix
+
+MAX_ARGUMENTS = 6
+"""How many arguments of a custom command are shown."""
+
+LONGEST_FAILURE = 160
+"""Enough for the exception of a custom command, with its line."""
 
 
 def configuration_label(configuration: Configuration) -> str:
@@ -78,15 +85,24 @@ def command_text(
         return configuration_label(command)
     if isinstance(command, OpenSession):
         return "open a session"
-    texts = _texts_of(command)
-    rivals = [text for it in (command, *others) for text in _texts_of(it).values()]
-    short = {name: shorten(text, limit, rivals) for name, text in texts.items()}
+    rivals = [text for it in (command, *others) for text in _texts_of(it)]
+    if isinstance(command, Call):
+        arguments = [shorten(text, limit, rivals) for text in _texts_of(command)]
+        rest = " …" if len(command.arguments) > MAX_ARGUMENTS else ""
+        return format_command(Call(command.name, tuple(arguments))) + rest
+    short = {name: shorten(text, limit, rivals) for name, text in _text_fields(command).items()}
     return format_command(replace(command, **short))
 
 
-def _texts_of(command: Command | Configuration | None) -> dict[str, str]:
-    fields = asdict(command) if command is not None else {}
-    return {name: text for name, text in fields.items() if type(text) is str}
+def _texts_of(command: Command | Configuration | None) -> Iterable[str]:
+    """The keys, values or arguments that are shown of a command."""
+    if isinstance(command, Call):
+        return command.arguments[:MAX_ARGUMENTS]
+    return () if command is None else _text_fields(command).values()
+
+
+def _text_fields(command: Command | Configuration) -> dict[str, str]:
+    return {name: text for name, text in asdict(command).items() if type(text) is str}
 
 
 def commands_text(commands: Sequence[Command | Configuration | None]) -> str:
@@ -96,6 +112,8 @@ def commands_text(commands: Sequence[Command | Configuration | None]) -> str:
 
 def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
     """The two lines of a log entry's cell: the key, and what happens to it.
+
+    A custom command has its verb, and its arguments.
 
     >>> command_lines(Set("city", "Paris")), command_lines(Cas("x", "1", "2"))
     (('city', 'Paris'), ('x', '1→2'))
@@ -118,6 +136,8 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
             return key, f"{before}→{value_text(value, [expected])}"
         case Get(key) | Delete(key):
             return key, command.verb.name
+        case Call(name):
+            return name, shorten(command_text(command).removeprefix(name).lstrip())
         case _:
             assert_never(command)
 
@@ -153,11 +173,23 @@ def outcome_text(done: events.Completed) -> str:
     what = f"{done.client} {command_text(done.command)} →"
     if done.ok is None:
         return f"{what} unknown: gave up after {done.latency_ms:,.0f} ms"
-    verdict = "ok" if done.ok else f"failed{reason_suffix(failure_reason(done.command))}"
-    value = f"{'' if done.ok else ':'} {shorten(done.value, 40)}" if done.value is not None else ""
-    if done.value is None and isinstance(done.command, Get) and done.ok:
-        value = ", the key is absent"
-    return f"{what} {verdict}{value}, index {done.index}, {done.latency_ms:,.0f} ms"
+    return f"{what} {_answer_text(done)}, index {done.index}, {done.latency_ms:,.0f} ms"
+
+
+def _answer_text(done: events.Completed) -> str:
+    if done.ok and done.value is not None:
+        return f"ok {shorten(done.value, 40)}"
+    if done.ok:
+        return "ok, the key is absent" if isinstance(done.command, Get) else "ok"
+    if isinstance(done.command, Call):
+        return call_failure_text(done.value)
+    value = "" if done.value is None else f": {shorten(done.value, 40)}"
+    return f"failed{reason_suffix(failure_reason(done.command))}{value}"
+
+
+def call_failure_text(why: str | None) -> str:
+    """The outcome of a custom command that refused or raised an exception."""
+    return f"failed: {shorten(why, LONGEST_FAILURE)}" if why else "failed"
 
 
 def timing_text(timing: Config | actions.SetConfig) -> str:

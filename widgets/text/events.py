@@ -12,6 +12,7 @@ from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
 from widgets.text.commands import (
     action_text,
+    call_failure_text,
     command_text,
     commands_text,
     outcome_text,
@@ -49,8 +50,28 @@ def entries_appended(event: events.EntriesAppended) -> str:
 def applied(event: events.Applied) -> str:
     if event.changed_key is None:
         return f"{event.server} applied entry {event.index}"
-    value = "deleted" if event.new_value is None else f"= {shorten(event.new_value, 40)}"
-    return f"{event.server} applied entry {event.index}: {shorten(event.changed_key, 40)} {value}"
+    change = _change_text(event.changed_key, event.new_value)
+    return f"{event.server} applied entry {event.index}: {change}"
+
+
+def _change_text(key: str, value: str | None) -> str:
+    change = "deleted" if value is None else f"= {shorten(value, 40)}"
+    return f"{shorten(key, 40)} {change}"
+
+
+def called(event: events.Called) -> str:
+    ran = f"{event.server} ran the command of entry {event.index}"
+    if not event.ok:
+        return f"{ran}, which {call_failure_text(event.value)}"
+    named = ", ".join(_change_text(key, value) for key, value in event.changes[:4])
+    rest = f" and {len(event.changes) - 4} more" if len(event.changes) > 4 else ""
+    answer = "" if event.value is None else f"; it returned {shorten(event.value, 40)}"
+    return f"{ran}: {named or 'no change'}{rest}{answer}"
+
+
+def invariant_checked(event: events.InvariantChecked) -> str:
+    verdict = "holds" if event.holds else "is violated"
+    return f"your invariant {event.name} {verdict} on {event.server} after entry {event.index}"
 
 
 def synced(event: events.Synced) -> str:
@@ -257,6 +278,8 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     ),
     events.Synced: ("log", synced),
     events.Applied: ("log", applied),
+    events.Called: ("log", called),
+    events.InvariantChecked: ("log", invariant_checked),
     events.Started: ("log", started),
     events.Created: ("membership", lambda e: f"{e.server} was created, with an empty disk"),
     events.Crashed: (

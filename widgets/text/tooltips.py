@@ -51,3 +51,13 @@ LINEARIZABILITY = (
     "max_clock_drift and no server is "
     "made to time out early: otherwise Raft does not guarantee them (thesis 6.4.1)."
 )
+
+OWN_INVARIANT = (
+    "Your own invariant, which Raft does not guarantee. It is checked after each change of the "
+    "store, unless it reads a missing key."
+)
+
+DETERMINISM = (
+    "Each of your commands must have the same result on every server. Raft guarantees only that "
+    "they run in the same order. After the first difference, stores and answers are not checked."
+)

@@ -84,7 +84,9 @@ export const STORES = {
     stale:
       "A stale store is behind, and cut off from the leader " +
       "or missing an entry that is older than an election timeout.",
-    diverged: "Diverged stores differ in a way that lag does not explain. Raft never allows this.",
+    diverged:
+      "Diverged stores differ in a way that lag does not explain. They have applied different " +
+      "commands, or the same command gave different results.",
     crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
   },
   /** @param {StoreHeading} server @returns {string} */
@@ -205,7 +207,7 @@ export const EVENTS = {
 
 export const CHECKS = {
   hint:
-    "Raft guarantees these properties. Each is checked after every event: ✓ holds so far, – " +
+    "These properties must always hold. Each is checked after every event: ✓ holds so far, – " +
     "not exercised yet, since the run has not reached a situation that could violate it. " +
     "Point at one to read what it says.",
 };

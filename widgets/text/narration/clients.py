@@ -1,7 +1,7 @@
 """Clients in sentences: their commands, reads and answers."""
 
 from raftcore.vocabulary import events
-from raftcore.vocabulary.commands import Get, ReadMode
+from raftcore.vocabulary.commands import Call, Get, ReadMode
 from widgets.text.commands import command_text
 from widgets.text.format import shorten
 from widgets.text.narration.moment import EventContext, Narration
@@ -26,6 +26,9 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
         text = f"{event.client} is told that {shorten(event.command.key, 30)} {value}. §8"
     else:
         outcome = "was carried out" if event.ok else "failed and changed nothing"
+        if isinstance(event.command, Call) and event.value:
+            answer = shorten(event.value, 40)
+            outcome = f"returned {answer}" if event.ok else f"{outcome}: {answer}"
         text = f"{event.client} is told that “{what}” {outcome}. §8"
     return Narration(text, (event.client,))
 

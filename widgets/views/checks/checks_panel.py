@@ -4,6 +4,7 @@ from raftcore.checks.coverage import Situation
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
+from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
@@ -12,11 +13,12 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule
 from widgets.assets import read_assets
+from widgets.play.application_checks import ApplicationCheck
 from widgets.play.frame import Frame
 from widgets.play.run_checker import LINEARIZABLE, CheckReport, UncheckedLeaseReads, ViolationReport
 from widgets.text.events import event_text
 from widgets.text.format import clip
-from widgets.text.tooltips import LINEARIZABILITY
+from widgets.text.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVARIANT
 from widgets.views.base import View
 from widgets.views.checks.state import (
     ChecksState,
@@ -52,6 +54,9 @@ class ChecksPanel(View):
         broken = {first.violation.property for first in checked.first_violations}
         later = checked.later_violations
         rows = []
+        for check in checked.application:
+            row = application_row(check, broken)
+            rows.append(with_later_violation(row, later.get(check.name)))
         for invariant in checked_properties(checked):
             row = invariant_row(invariant, broken, checked)
             rows.append(with_later_violation(row, later.get(invariant.name)))
@@ -78,6 +83,13 @@ def checked_properties(checked: CheckReport) -> tuple[type[Invariant | StateInva
     if not checked.has_invariants:
         return ()
     return (*INVARIANTS, *STATE_INVARIANTS) if checked.has_state_invariants else INVARIANTS
+
+
+def application_row(check: ApplicationCheck, broken: set[str]) -> InvariantState:
+    about = DETERMINISM if check.name == DeterministicCommands.name else OWN_INVARIANT
+    if check.name in broken:
+        return {"name": check.name, "about": about, "state": "broken"}
+    return {"name": check.name, "about": about, "state": "holds" if check.is_exercised else "idle"}
 
 
 def invariant_row(
@@ -153,6 +165,8 @@ def linearizability_row(checked: CheckReport) -> InvariantState:
 
 def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
     if result.verdict is Verdict.UNKNOWN:
+        if result.by_log_order:
+            return f"{LINEARIZABLE}: unknown"
         return f"{LINEARIZABLE}: unknown within {result.steps:,} steps"
     return f"{LINEARIZABLE} ({counted(operations, 'operation')})"
 

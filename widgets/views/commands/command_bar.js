@@ -10,7 +10,6 @@ import {
 } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
-import { VERBS } from "../../js/verbs.js";
 import { COMMANDS } from "../../text/views.js";
 import { Dropdown } from "./dropdown.js";
 import { Faults, refusal } from "./faults.js";
@@ -60,6 +59,7 @@ class CommandBar {
       onclick: () => this.submit(),
     });
     this.mistake = html("div", { class: "rl-mistake rl-not-ok", role: "alert" });
+    this.hint = html("div", { class: "rl-usage", role: "status" });
     this.requests = html("div", { class: "rl-requests", role: "group", "aria-label": "requests" });
     this.detail = makeDetail();
     const field = html("span", { class: "rl-field" }, this.field, this.examples.node);
@@ -74,6 +74,7 @@ class CommandBar {
         this.submitButton,
       ),
       this.mistake,
+      this.hint,
       this.requests,
       this.detail,
     );
@@ -88,7 +89,8 @@ class CommandBar {
     this.client.addEventListener("change", () => {
       this.chosenClient = this.client.value;
     });
-    this.field.addEventListener("input", () => this.explain(""));
+    this.field.addEventListener("input", () => this.showHint());
+    this.field.addEventListener("blur", () => this.explain(this.mistake.textContent ?? ""));
     this.field.addEventListener("keydown", (event) => {
       const control = { Enter: this.submitButton, ArrowDown: this.examples.opener }[event.key];
       if (!control || event.isComposing) return;
@@ -98,23 +100,33 @@ class CommandBar {
   }
 
   submit() {
+    this.explain("");
     const target = this.through.value;
     const through = target === "leader" ? this.state.leader : target || null;
     this.send({ type: "SubmitText", client: this.client.value, text: this.field.value, through });
   }
 
-  /** Shows a mistake instead of the requests, or none for "". @param {string} text */
-  explain(text) {
-    setAttributes(this.mistake, { text, hidden: !text });
-    setAttributes(this.field, { "aria-invalid": String(text !== "") });
-    setHidden(this.requests, text !== "");
+  /** Shows a mistake or a hint instead of the requests; "" for none. @param {string} mistake */
+  explain(mistake, hint = "") {
+    setAttributes(this.mistake, { text: mistake, hidden: !mistake });
+    setAttributes(this.hint, { text: hint, hidden: !hint });
+    setAttributes(this.field, { "aria-invalid": String(mistake !== "") });
+    setHidden(this.requests, Boolean(mistake || hint));
+  }
+
+  /** Shows the parameters of the custom commands whose verb is being typed. */
+  showHint() {
+    const typed = this.field.value.trimStart().toUpperCase();
+    const verb = typed.replace(/\s.*/, " "); // a space after it rules out longer verbs
+    const usages = this.state.usages.filter((usage) => verb && `${usage} `.startsWith(verb));
+    this.explain("", usages.join(" · "));
   }
 
   /** @param {string} text */
   fill(text) {
     this.field.value = text;
     this.field.focus();
-    this.explain("");
+    this.showHint();
   }
 
   /** @param {CommandBarState} state */
@@ -140,7 +152,7 @@ class CommandBar {
     ]);
     const whyNot = refusal(state, "Submit");
     setAvailability(this.submitButton, whyNot, COMMANDS.submit);
-    setAttributes(this.requests, { "data-empty": whyNot ? "" : COMMANDS.verbs(VERBS) });
+    setAttributes(this.requests, { "data-empty": whyNot ? "" : COMMANDS.verbs(state.verbs) });
     this.updateRequests(state);
   }
 

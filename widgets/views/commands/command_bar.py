@@ -1,11 +1,11 @@
 """The command bar: Crash, Partition, Heal and Submit, and the latest requests of clients."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, OperationView, ServerView
-from raftcore.vocabulary.commands import VERBS, ReadMode
+from raftcore.vocabulary.commands import VERBS, Call, ReadMode
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientRequest
@@ -60,6 +60,8 @@ class CommandBar(View):
         leader = view.latest_leader
         clients = list(dict.fromkeys([*CLIENTS, free_client(view, CLIENTS[0])]))
         healthy = view.config.healthy_link
+        custom_verbs = dict.fromkeys(command.name for command in frame.custom_commands)
+        summaries = {command.usage: command.summary for command in frame.custom_commands}
         return {
             "available_commands": self._available_commands,
             "servers": [target_state(server, leader) for server in view.servers.values()],
@@ -69,7 +71,9 @@ class CommandBar(View):
             "can_heal": any(link != healthy for link in view.links.values()),
             "clients": clients,
             "free_clients": [client for client in clients if client not in view.pending],
-            "examples": examples(view),
+            "verbs": [*custom_verbs, *VERBS],
+            "usages": list(summaries),
+            "examples": examples(view, summaries),
             "requests": latest_requests(view),
             "mistake": self._mistake,
             "mistake_count": self._mistake_count,
@@ -79,12 +83,19 @@ class CommandBar(View):
         """Show a syntax error beside the input field, instead of submitting the text."""
         if command["type"] == "SubmitText":
             try:
-                parse_command(command.get("text", ""))
+                self._check_text(command.get("text", ""))
             except CommandError as error:
                 self._mistake = str(error)
                 self._mistake_count += 1
                 return True
         return False
+
+    def _check_text(self, text: str) -> None:
+        """Raise CommandError unless the text is a command of the run on display."""
+        frame = self._latest_frame
+        parsed = parse_command(text, frame.custom_commands if frame else ())
+        if isinstance(parsed, Call) and frame and frame.command_set:
+            frame.command_set.check(parsed)
 
     def static_svg(self, view: ClusterView) -> str:
         return ""  # useless without a kernel
@@ -125,15 +136,18 @@ def split_state(view: ClusterView, label: str, minority: list[str]) -> SplitStat
     return {"label": label, "groups": [inside, outside]}
 
 
-def examples(view: ClusterView) -> list[ExampleState]:
-    """One command for each verb, and for each read mode other than the configured one."""
+def examples(view: ClusterView, custom: Mapping[str, str]) -> list[ExampleState]:
+    """One command for each verb, and for each read mode other than the configured one.
+
+    custom: the summary of each custom command, by its usage. These come first.
+    """
     reads = dict(READ_MODES)
     if not view.config.leader_guard:
         reads[ReadMode.LEASE] = NO_LEASES
     if view.has_nodes:
         for mode in (ReadMode.READ_INDEX, ReadMode.LEASE):
             reads[mode] = f"{READS_OF_NODES} The built-in Raft: {reads[mode]}"
-    texts: dict[str, str] = {}
+    texts = dict(custom)
     # the verbs that store a value come first
     for kind in sorted(VERBS.values(), key=lambda kind: "value" not in kind.__struct_fields__):
         texts |= kind.verb.suggestions

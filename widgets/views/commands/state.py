@@ -45,6 +45,8 @@ class CommandBarState(TypedDict):
     Attributes:
         leader: The running leader of the latest term, which gets a command "to leader".
         free_clients: Those of `clients` that are not waiting; there is at least one.
+        verbs: All verbs, those of custom commands first.
+        usages: Each custom command with its parameters, such as "INCR key".
         mistake: Why the latest invalid text is not a command.
         mistake_count: How many invalid texts have been submitted.
     """
@@ -57,6 +59,8 @@ class CommandBarState(TypedDict):
     can_heal: bool
     clients: list[ClientId]
     free_clients: list[ClientId]
+    verbs: list[str]
+    usages: list[str]
     examples: list[ExampleState]
     requests: list[RequestState]
     mistake: str

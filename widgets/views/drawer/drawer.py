@@ -39,6 +39,7 @@ def checks_note(frame: Frame) -> TabNote:
         for invariant in properties
         if invariant.name not in frame.check_report.not_checked
     )
+    exercised += sum(check.is_exercised for check in frame.check_report.application)
     return TabNote(f"✓ {exercised}" if properties else "")
 
 

@@ -16,10 +16,12 @@ from raftcore.vocabulary.basic_types import FollowerState, Index, ServerId
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.events import (
     Applied,
+    Called,
     Committed,
     ConfigurationChanged,
     EntriesAppended,
     Event,
+    InvariantChecked,
 )
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
@@ -211,8 +213,8 @@ def entries_named(event: Event) -> range:
     match event:
         case EntriesAppended(first_index=first, entries=entries):
             return range(first, first + len(entries))
-        case Committed(index=index) | Applied(index=index) | ConfigurationChanged(index=index):
-            return range(index, index + 1)
+        case Committed() | Applied() | Called() | InvariantChecked() | ConfigurationChanged():
+            return range(event.index, event.index + 1)
         case _:
             return range(0)
 

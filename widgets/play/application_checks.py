@@ -1,0 +1,49 @@
+"""The checks of a user's commands and invariants, and from when on a run has exercised them."""
+
+from collections.abc import Iterable
+from math import inf
+
+from msgspec import Struct
+
+from raftcore.checks.invariants.commands import DeterministicCommands
+from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.events import Called, Event, InvariantChecked
+from raftcore.vocabulary.scenario import Scenario
+
+
+class ApplicationCheck(Struct, frozen=True):
+    """A property that the user's code must keep, as opposed to one that Raft guarantees."""
+
+    name: str
+    is_exercised: bool
+
+
+class ApplicationChecks:
+    """Finds the first verdict of each invariant, and the first command that ran a second time."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._names = [invariant.rule for invariant in scenario.invariants]
+        if scenario.commands:
+            self._names.append(DeterministicCommands.name)
+        self._first_positions: dict[str, int] = {}
+        self._last_called: Index = 0
+
+    def absorb(self, events: Iterable[Event], first_position: int) -> None:
+        """Read the next events of the trace."""
+        if len(self._first_positions) == len(self._names):
+            return
+        for position, event in enumerate(events, first_position):
+            if type(event) is InvariantChecked:
+                self._first_positions.setdefault(event.name, position)
+            elif type(event) is Called:
+                if event.index > self._last_called:
+                    self._last_called = event.index
+                else:
+                    self._first_positions.setdefault(DeterministicCommands.name, position)
+
+    def at(self, position: int) -> tuple[ApplicationCheck, ...]:
+        """The checks after this many events."""
+        return tuple(
+            ApplicationCheck(name, self._first_positions.get(name, inf) < position)
+            for name in self._names
+        )

@@ -162,7 +162,7 @@ def is_other_direction(one: Action, other: Action) -> bool:
 def why_other_start(start: Start, scenario: Scenario) -> str:
     """Why a run with this scenario did not begin as the challenge does; "" if it did."""
     begun = start.scenario
-    for field in ("size", "seed", "config", "rules", "logs", "term"):
+    for field in ("size", "seed", "config", "rules", "logs", "term", "application"):
         if getattr(begun, field) != getattr(scenario, field):
             return f"This run began with a different {field} than the challenge. Start again."
     count = len(begun.actions)

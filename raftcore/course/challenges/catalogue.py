@@ -1,5 +1,6 @@
 """All challenges by name, in lab order."""
 
+from raftcore.course.challenges.applications import APPLICATIONS
 from raftcore.course.challenges.challenge import ChallengeSpec
 from raftcore.course.challenges.clients import CLIENTS
 from raftcore.course.challenges.elections import ELECTIONS
@@ -23,6 +24,7 @@ BY_LAB = {
     "08 Membership": MEMBERSHIP,
     "09 Clients": CLIENTS,
     "12 Election timing": TIMING,
+    "16 Build on Raft": APPLICATIONS,
 }
 """The built-in challenges, by the lab that teaches their topic."""
 

@@ -7,6 +7,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
+from raftcore.custom_rules.application import EVERY_SERVER
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import RaftLabError
 
@@ -40,7 +41,8 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
             ),
             over=True,
         )
-    start = Start(spec, spec.start(scenario.seed))
+    started = spec.start(scenario.seed)
+    start = Start(spec, started)
     if why := why_other_start(start, scenario):
         return Judgement(why, over=True)
     # An action that is not allowed ends the attempt, and it may not be possible to repeat: custom
@@ -57,8 +59,15 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
     end_ms = min(
         run.now_ms if place is None else scenario.actions[place].at_ms, start.at_ms + LIMIT_MS
     )
+    rulebook = started.simulation.world.rules  # a scenario has only the names of the functions
+    commands = {server or EVERY_SERVER: verbs for server, verbs in rulebook.commands.items()}
     try:
-        replayed = Cluster.from_scenario(scenario.until(end_ms, place), checks=False)
+        replayed = Cluster.from_scenario(
+            scenario.until(end_ms, place),
+            checks=False,
+            commands=commands,
+            invariants=rulebook.invariants,
+        )
         attempt = Attempt(start, replayed)
         judged = _judge(attempt, replayed, end_ms)
     except RaftLabError as error:

@@ -1,0 +1,115 @@
+"""What lab 16 and its reference page say about their runs."""
+
+import re
+from typing import Any
+
+import nbformat
+import pytest
+from helpers.notebooks import experiment, names_after
+from helpers.paths import ROOT
+
+from raftcore import Cluster, TimeOut
+from raftcore._support.lab_files import LABS
+from raftcore.vocabulary.events import Called
+
+LAB = "16_build_on_raft.ipynb"
+
+
+def code_of(*numbers: int) -> str:
+    """These cells, after the first one, which has the imports. They open no labs."""
+    code = "\n".join(experiment(LAB, number) for number in (1, *numbers))
+    return re.sub(r"lab = Lab.*", "pass", code)
+
+
+def python_blocks(text: str) -> str:
+    return "\n".join(re.findall(r"```python\n(.*?)```", text, re.DOTALL))
+
+
+def stores(cluster: Cluster) -> list[dict[str, str]]:
+    cluster.run_for(200)
+    return [dict(server.kv_store) for server in cluster.servers.values()]
+
+
+def hunt_after_correction(hunt_cell: str) -> Any:
+    answer = python_blocks("\n".join(cell.source for cell in nbformat.read(LABS / LAB, 4).cells))
+    return names_after("\n".join([code_of(2, 3), answer, hunt_cell]))["found"]
+
+
+def test_a_command_runs_once_on_each_server_and_again_after_a_restart():
+    cluster = names_after(code_of())["cluster"]
+    assert stores(cluster) == [{"visits": "1"}] * 3
+    cluster.crash("S3")
+    cluster.restart("S3")
+    cluster.run_for(1_000)
+    servers = [event.server for event in cluster.trace if isinstance(event, Called)]
+    assert sorted(servers) == ["S1", "S2", "S3", "S3"]
+
+
+def test_get_and_set_lose_money_although_raft_is_correct():
+    cluster = names_after(code_of(2))["cluster"]
+    assert stores(cluster) == [{"ada": "70", "bo": "110"}] * 3
+    assert not cluster.violations
+
+
+def test_a_refused_transfer_is_committed_and_changes_nothing():
+    cluster = names_after(code_of(2, 3))["cluster"]
+    committed = cluster.servers[cluster.leader].commit_index
+    answer = cluster.client("C1").run("TRANSFER ada bo 500")
+    assert (answer.ok, answer.index) == (False, committed + 1)
+    assert stores(cluster) == [{"ada": "60", "bo": "140"}] * 3
+
+
+@pytest.mark.parametrize("after_ms", [0, 20, 35, 50])
+def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
+    cluster = names_after(code_of(2, 3))["cluster"]
+    cluster.submit("C1", "TRANSFER ada bo 5")
+    cluster.run_for(after_ms)
+    cluster.crash(cluster.leader)
+    cluster.run_for(2_000)
+    assert stores(cluster).count({"ada": "55", "bo": "145"}) >= 2
+    assert not cluster.violations
+
+
+def test_the_hunt_finds_a_transfer_to_the_same_account_on_one_server():
+    cluster = names_after(code_of(2, 3, 4))["found"].cluster()
+    assert len(cluster.servers) == 1
+    # a timeout only starts the first election earlier
+    _, _, transfer = (it for it in cluster.scenario.actions if not isinstance(it, TimeOut))
+    source, target, _ = transfer.command.arguments
+    assert source == target
+    assert [violation.property for violation in cluster.violations] == ["money_is_kept"]
+
+
+def test_the_corrected_transfer_passes_the_hunt():
+    assert hunt_after_correction(code_of(4)) is None
+
+
+def test_a_negative_amount_overdraws_an_account():
+    invariant = '{"no_debt": lambda store: min(store["ada"], store["bo"]) >= 0}'
+    cell = code_of(4).replace("500)", "500, -500)").replace("[money_is_kept]", invariant)
+    assert "-500" in hunt_after_correction(cell).violation.sentence
+
+
+def test_the_clock_gives_equal_logs_and_different_stores():
+    cluster = names_after(code_of(5))["cluster"]
+    assert len({tuple(server.log) for server in cluster.servers.values()}) == 1
+    assert len({store["login"] for store in stores(cluster)}) == 3
+    assert [violation.property for violation in cluster.violations] == ["Deterministic Commands"]
+
+
+def test_the_time_of_the_entry_gives_equal_stores():
+    cluster = names_after(code_of(5).replace("time.perf_counter()", "store.now_ms"))["cluster"]
+    assert len({store["login"] for store in stores(cluster)}) == 1
+    assert not cluster.violations
+
+
+@pytest.mark.parametrize("cells, text", [((6,), "old"), ((6, 7), "new")])
+def test_only_the_fencing_token_stops_the_paused_holder(cells: tuple[int, ...], text: str):
+    cluster = names_after(code_of(*cells))["cluster"]
+    assert cluster.client().get("file").value == text
+    assert cluster.client("C1").run("ACQUIRE").ok is False, "C2 still holds the lock"
+
+
+def test_the_examples_of_the_reference_page_run():
+    page = (ROOT / "docs/use/reference/commands.md").read_text(encoding="utf-8")
+    assert names_after(python_blocks(page))["found"] is None

@@ -134,9 +134,11 @@ class RuleNames:
         if self.is_imported(function):
             return self.of(function)
         keeps_name = self._trusted and is_dotted_name(function.name) and "." not in function.name
-        name = function.name if keeps_name else f"my_{function.rule.lower()}"
-        # two versions of a command may have the same name
-        return self._reserve(name, repr(function))
+        if not keeps_name:
+            return self._reserve(f"my_{function.rule.lower()}", repr(function))
+        # The version for all servers and a redefinition for some may have the same name.
+        servers = "some" if function.server else "all"
+        return self._reserve(function.name, f"{function.function} on {servers} servers")
 
     def function_definition(self, function: CustomRule) -> str:
         """The line that imports a custom command or invariant, or a comment that asks for it."""

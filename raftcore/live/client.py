@@ -37,8 +37,9 @@ from raftcore.live.wire import (
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, is_client_name
-from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
-from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
+from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
+from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
@@ -236,6 +237,8 @@ class Client:
         if through is not None:
             self._address_of(through)
         checked = parse_command(command) if isinstance(command, str) else check_command(command)
+        if isinstance(checked, Call):
+            raise CommandError(NO_LIVE_COMMANDS)
         async with self._turn:
             self._refuse_if_closed()
             answer: asyncio.Future[Completed] = self._loop.create_future()

@@ -33,7 +33,8 @@ from raftcore.live.wire import (
     encode_frame,
 )
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, is_server_name
-from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, Get, OpenSession
+from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, Call, Get, OpenSession
+from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
@@ -260,6 +261,8 @@ class Incoming(asyncio.Protocol):
     def _receive_command(self, parcel: Parcel[ClientRequest], size_bytes: int) -> None:
         message = parcel.message
         command = message.command
+        if isinstance(command, Call):
+            raise CommandError(NO_LIVE_COMMANDS)
         # nothing in a short frame is too long
         if not isinstance(command, OpenSession) and (size_bytes > MAX_KEY_BYTES or not command.key):
             check_command(command)

@@ -34,6 +34,7 @@ from raftcore.server import Server
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.keywords import checks_keywords, short_repr, without_none
@@ -81,6 +82,7 @@ class LiveCluster(LiveRun):
     program: tuple[str, ...] = (sys.executable, "-m", "raftcore")
     """The program that runs `server`."""
 
+    @checks_keywords
     def __init__(
         self,
         size: int | None = None,
@@ -95,6 +97,8 @@ class LiveCluster(LiveRun):
         book = Rulebook.of(rules, node)
         if book.is_opaque:
             raise ConfigError("an opaque node runs only in simulated time; use Cluster(node=…)")
+        if book.commands or book.invariants:
+            raise ConfigError(NO_LIVE_COMMANDS)
         self._packed_rules = _packed(book)
         self._processes: dict[ServerId, subprocess.Popen[bytes]] = {}
         temporary = None

@@ -9,6 +9,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.directions import NO_MODEL_COMMANDS
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
 from raftcore.vocabulary.scalars import as_bool, as_int
@@ -65,6 +66,9 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
                 f"{MAX_SERVERS}; 3 is a good start"
             )
         force_setattr(self, "size", size)
+        commands: object = self.commands
+        if isinstance(commands, list | tuple | dict):  # functions, as for a Cluster
+            raise ConfigError(f"commands must be a whole number: {NO_MODEL_COMMANDS}")
         for name in BOUND_NAMES:
             count = as_int(getattr(self, name))
             if count is None or count < 0:
@@ -88,6 +92,8 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             raise ConfigError(
                 "a model checks only the built-in Raft; test a node with hunt(node=…)"
             )
+        if self.rulebook.commands or self.rulebook.invariants:
+            raise ConfigError(NO_MODEL_COMMANDS)
         if self.rulebook.by_server:
             names = ", ".join(self.rulebook.by_server)
             raise ConfigError(

@@ -26,6 +26,11 @@ _CHALLENGE = "use widgets.course.Challenge; describe your own with raftcore.cour
 _ANSWER = "use its answer, which is None until the command ends: answer.ok, answer.value"
 _PROGRESS = 'a leader has one for each follower: server.progress["S2"]'
 
+NO_LIVE_COMMANDS = (
+    "your own commands and invariants run only in simulated time; pass them to Cluster"
+)
+NO_MODEL_COMMANDS = "a model does not run your own commands and invariants; test them with hunt"
+
 DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "raftcore": {
         "AppendEntriesArgs": "use AppendEntries",
@@ -98,6 +103,9 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "client": {"server=": _THROUGH},
     "get": {"server=": _THROUGH},
     "set": {"server=": _THROUGH},
+    "LiveCluster": {"commands=": NO_LIVE_COMMANDS, "invariants=": NO_LIVE_COMMANDS},
+    "Bounds": {"invariants=": NO_MODEL_COMMANDS},
+    "explore": {"commands=": NO_MODEL_COMMANDS, "invariants=": NO_MODEL_COMMANDS},
     "Recording": {"plot": _PLOT},
     "Lab": {"speed=": "create the lab, and then set lab.speed, where 1 is real time"},
 }

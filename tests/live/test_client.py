@@ -18,6 +18,7 @@ from raftcore.live import Client, LiveCluster, client
 from raftcore.live.cluster_file import DataDirectory, create_cluster
 from raftcore.live.wire import Parcel, Refused, encode_frame
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, ServerNotFound
 from raftcore.vocabulary.events import Completed
@@ -101,6 +102,8 @@ def test_what_no_client_can_ask_is_refused(cluster: LiveCluster):
                     await anext(client.watch(key))
             with pytest.raises(ServerNotFound):
                 await client.run("GET x", through="S9")
+            with pytest.raises(CommandError, match="simulated"):
+                await client.run(Call("INCR"))
             with pytest.raises(ServerNotFound):
                 await client.change_membership([1])
 

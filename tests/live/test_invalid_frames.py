@@ -35,7 +35,7 @@ from raftcore.live.wire import (
     encode_frame,
 )
 from raftcore.vocabulary.actions import ChangeMembership, TransferLeadership
-from raftcore.vocabulary.commands import Append, Get, ReadMode, Set
+from raftcore.vocabulary.commands import Append, Call, Get, ReadMode, Set
 from raftcore.vocabulary.messages import ClientRequest, RequestVoteReply
 
 
@@ -98,6 +98,9 @@ INVALID: dict[str, Callable[[LiveCluster, Random], bytes]] = {
         hello(cluster) + REQUEST[: random.randrange(1, len(REQUEST))]
     ),
     "a message for clients": lambda cluster, _random: hello(cluster) + encode_frame(Refused("no")),
+    "a custom command": lambda cluster, _random: (
+        hello(cluster) + encode_frame(Parcel(1, ClientRequest("C9", 1, Call("INCR"))))
+    ),
     "an empty key": lambda cluster, _random: (
         hello(cluster) + encode_frame(Parcel(1, ClientRequest("C9", 1, Set("", "1"))))
     ),

@@ -333,7 +333,9 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                 )
             )
     table = run_of(seed).recording.operations.loc[:, :"latency_ms"]
-    assert plain(table.drop(columns=["index", "read_index", "took_effect"])) == expected
+    of_calls = ["function", "arguments", "changes"]
+    assert table[of_calls].isna().all(axis=None)
+    assert plain(table.drop(columns=["index", "read_index", "took_effect", *of_calls])) == expected
 
 
 @pytest.mark.parametrize("sessions", [True, False])

@@ -141,6 +141,8 @@ def test_a_delivered_message_that_differs_from_the_sent_one_is_stored_too() -> N
 
 def said_of(hint: Any) -> str:
     """A type as in docs/use/reference/file_formats.md."""
+    if get_origin(hint) is tuple and ... not in get_args(hint):
+        return f"[{', '.join(map(said_of, get_args(hint)))}]"
     if get_origin(hint) is tuple:
         return f"array of {said_of(get_args(hint)[0])}"
     kinds = get_args(hint) if get_origin(hint) in (Union, UnionType) else (hint,)

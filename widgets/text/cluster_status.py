@@ -109,7 +109,7 @@ def _is_possible_text(view: ClusterView) -> str:
 
 
 def _in_time(view: ClusterView, leader: ServerView) -> str:
-    """The words to add to "can't commit" if the leader may still commit late."""
+    """The words to add to a claim if messages may still arrive late over a poor link."""
     return " in time" if has_poor_links(view, [leader]) else ""
 
 
@@ -163,11 +163,11 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
     if is_new and not is_quorum(leader.configuration, following):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
-    followers = _followers_text(leader, following - {leader.id})
+    followers = _followers_text(view, leader, following - {leader.id})
     return f"{leads}. {followers}{_absent_text(view, leader, following)}."
 
 
-def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
+def _followers_text(view: ClusterView, leader: ServerView, followers: set[ServerId]) -> str:
     """How many of the other voters follow the leader.
 
     The groups of a joint configuration include it, as in the ring.
@@ -175,14 +175,15 @@ def _followers_text(leader: ServerView, followers: set[ServerId]) -> str:
     others = [name for name in leader.configuration.all_voters if name != leader.id]
     if followers.issuperset(others):
         return FEW_FOLLOW.get(len(others), f"All {len(others)} other servers follow it")
+    in_time = _in_time(view, leader)
     if leader.configuration.is_joint:
         old, new = quorums(leader.configuration, {leader.id, *followers})
-        return f"{tally([old])} old and {tally([new])} new voters support it"
+        return f"{tally([old])} old and {tally([new])} new voters support it{in_time}"
     count = len(followers.intersection(others))
     if not count:
-        return "No other server follows it"
+        return f"No other server follows it{in_time}"
     verb = "follows" if count == 1 else "follow"
-    return f"{count} of the {len(others)} other servers {verb} it"
+    return f"{count} of the {len(others)} other servers {verb} it{in_time}"
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:

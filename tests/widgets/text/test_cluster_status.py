@@ -15,6 +15,7 @@ from raftcore.checks.explain import why_no_leader
 from raftcore.staging import NO_TIMEOUTS, with_logs
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.connection import link_problem
 from raftcore.vocabulary.events import TransferStarted
 from raftcore.vocabulary.membership import Configuration
 from widgets.text.cluster_status import cluster_status
@@ -176,11 +177,14 @@ def test_an_isolated_leader_is_reported_before_any_timeout():
 
 
 def answers(view: ClusterView, leader: str, name: str) -> bool:
-    """Whether a server runs, and messages pass in both directions."""
-    runs = view.servers[name].alive and not view.servers[name].paused
-    return runs and all(
-        view.links[pair].carries for pair in ((leader, name), (name, leader)) if pair in view.links
+    """Whether a server runs, and messages pass in time in both directions."""
+    server = view.servers[name]
+    there = view.links.get((leader, name))
+    back = view.links.get((name, leader))
+    problem = link_problem(
+        view.config, there, back, view.servers[leader].clock_rate, server.clock_rate
     )
+    return server.alive and not server.paused and problem is None
 
 
 def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None:
@@ -194,7 +198,7 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
         assert told == answering
         still = (
             re.findall(r"S\d+", match[1])
-            if (match := re.search(r"can't commit\. ([^.]*) still follows? it", text))
+            if (match := re.search(r"can't commit(?: in time)?\. ([^.]*) still follows? it", text))
             else []
         )
         assert all(view.servers[peer].leader == name and peer not in answering for peer in still)
@@ -208,6 +212,8 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
         ]
         assert int(found[2]) == len(others)
         assert int(found[1] or found[2]) == len(following)
+        if re.search(r"(slow|lossy) link", text):  # such a server may still follow, but late
+            assert " in time" in text
 
 
 @pytest.mark.slow

@@ -37,10 +37,8 @@ class DeterministicCommands(Invariant):
         again = " after its restart" if first.server == event.server else ""
         sentence = (
             f"{describe_entry(state.committed_entry(index))} at index {index} {one} on "
-            f"{first.server}, but {other} on {event.server}{again}. Raft delivered the same "
-            "entries, so either the servers run different versions of the command, or it depends "
-            "on something besides the store and its arguments, such as the clock, random numbers "
-            "or a global variable"
+            f"{first.server}, but {other} on {event.server}{again}. Their entries are the same, "
+            "so look for a clock, randomness, a global variable or two versions of the command"
         )
         servers = tuple(dict.fromkeys((first.server, event.server)))
         first_at = state.reference_kv.applied_at[index] - 1

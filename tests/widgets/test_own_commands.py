@@ -4,12 +4,13 @@ from itertools import count
 
 import pytest
 
-from raftcore import Call, Cluster, Recording, Refused
+from raftcore import Call, Cluster, Recording, Refused, StartWorkload
 from raftcore.trace.run import Run
 from widgets import CommandBar, LivePlot
 from widgets.models.stores import StoreKeys
 from widgets.page.html_export import invariants_text
 from widgets.play.frame import Frame
+from widgets.play.run_adapter import ClusterAdapter
 from widgets.play.run_checker import RunChecker
 from widgets.text.commands import command_lines, command_text, outcome_text
 from widgets.text.events import event_text
@@ -40,7 +41,7 @@ def shop(*texts: str) -> Cluster:
 
 
 def frame_of(run: Run) -> Frame:
-    report = RunChecker(run).report_at(len(run.trace), paused=True)
+    report = RunChecker(run).report_at(len(run.trace), paused=True, view=run.trace.view())
     return Frame(view=run.trace.view(), check_report=report)
 
 
@@ -114,7 +115,17 @@ def test_divergence_breaks_no_property_of_raft():
     cluster.client().get("x")
     cluster.crash(cluster.leader)
     cluster.client().get("x")
+    cluster.run_for(20_000)
     assert checks_that_are("broken", cluster) == {DETERMINISM}
+    assert frame_of(cluster).check_report.overdue is None
+
+
+def test_changing_the_rate_of_a_load_keeps_its_requests():
+    cluster = shop("SET cash 100")
+    cluster.start_workload(requests=["SPEND 1"], rate=1)
+    ClusterAdapter(cluster).execute(StartWorkload(0.0, rate=50.0))
+    cluster.run_for(1_000)
+    assert set(cluster.servers["S1"].kv_store) == {"cash", "spent"}
 
 
 def test_a_live_plot_shows_the_command_and_the_keys_that_it_changed():

@@ -8,7 +8,7 @@ from collections.abc import Container, Mapping, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, NoReturn, Protocol, runtime_checkable
 
-from msgspec import Struct
+from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
 from raftcore import Cluster, Rules
@@ -21,7 +21,7 @@ from raftcore.cluster.link import RunLink
 from raftcore.cluster.simulation import RequestedAction
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
-from raftcore.vocabulary.actions import Action, Submit
+from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
@@ -215,6 +215,8 @@ class ClusterAdapter(RunAdapter):
                         cluster.act(replace(action, at_ms=now_ms + action.at_ms))
                     else:
                         cluster.simulation.act_now(action)
+            case StartWorkload() if command.requests is UNSET:
+                cluster.simulation.act_now(self._with_latest_requests(command))
             case HoldMessages():
                 cluster.run_for(0)  # after a step, some may still arrive at this very moment
                 view = cluster.view
@@ -225,6 +227,13 @@ class ClusterAdapter(RunAdapter):
                     cluster.release_message(message)
             case _:
                 cluster.simulation.act_now(command)
+
+    def _with_latest_requests(self, load: StartWorkload) -> StartWorkload:
+        """The lab's control sets only the rate, so the requests of the previous load are kept."""
+        for action in reversed(self._cluster.scenario.actions):
+            if isinstance(action, StartWorkload):
+                return replace(load, requests=action.requests)
+        return load
 
     def as_test(self, at_ms: float) -> str:
         return self._cluster.as_test() if at_ms >= self._cluster.now_ms else super().as_test(at_ms)

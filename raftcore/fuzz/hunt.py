@@ -1,5 +1,6 @@
 """Runs random clusters until a check fails, and shrinks the failure to a few actions."""
 
+import warnings
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, suppress
 from functools import partial
@@ -322,7 +323,24 @@ def hunt(
         outcome = _outcome(found) if found else ""
         lines = totals, counts.exception, str(exclusions), outcome
         show("\n".join(line for line in lines if line))
-        return found
+    is_plain_pass = not (found or wanted or exclusions.ignored)
+    if is_plain_pass and on_progress is None:
+        _warn_about_application(counts, book.invariants)
+    return found
+
+
+def _warn_about_application(counts: RunStatistics, invariants: Iterable[str]) -> None:
+    """Warn of likely mistakes in the user's code, since a test or a log shows no summary."""
+    caller = 4  # above this function, hunt, and its decorator
+    if counts.exception:
+        warnings.warn(counts.exception, stacklevel=caller)
+    for name in invariants:
+        if not counts.properties[name]:
+            warnings.warn(
+                f"the invariant {name} was never checked: it reads a key that is missing, or the "
+                "store never changed. Check the spelling of its keys, and the hunt's setup",
+                stacklevel=caller,
+            )
 
 
 def _run(seed: int, **chosen: Any) -> RunResult:

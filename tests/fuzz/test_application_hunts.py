@@ -62,6 +62,12 @@ def test_without_a_setup_the_summary_names_the_exception_and_the_idle_invariant(
     assert "not exercised: money_is_kept" in messages[-1]
 
 
+def test_an_exception_and_an_idle_invariant_are_warnings_at_the_call() -> None:
+    with pytest.warns(UserWarning, match="KeyError|money_is_kept") as caught:
+        assert hunt_bank(setup=[], on_progress=None) is None
+    assert [warning.filename for warning in caught] == [__file__] * 2
+
+
 def test_a_nondeterministic_command_is_not_blamed_on_raft() -> None:
     numbers = count()
     found = hunt_bank(

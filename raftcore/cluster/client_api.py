@@ -7,6 +7,7 @@ from raftcore.statemachine.store import as_text
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.directions import gives_directions
+from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.reprs import summary
@@ -66,6 +67,8 @@ class Client:
         Raises:
             CommandError: There is no such command, or the arguments do not fit it.
         """
+        if function_name := getattr(name, "__name__", None):
+            raise CommandError(f"call needs the function's name; write call({function_name!r}, …)")
         return self.run(Call(name, tuple(map(as_text, arguments))))
 
     @checks_keywords

@@ -103,7 +103,8 @@ class Cluster(ActionMethods):
             `[transfer]` adds the verb TRANSFER. To give a server another version, pass
             `{"*": [transfer], "S3": {"transfer": new_transfer}}`.
         invariants: Functions that take a `Store`, and are called whenever it changes. Returning
-            False or failing an assert is a violation. One that reads a missing key is skipped.
+            False or failing an assert is a violation. Each is skipped until the first time that
+            the store has all the keys that it reads.
 
     Raises:
         ConfigError: An argument is invalid.

@@ -220,8 +220,10 @@ class StoreInvariants:
             store = Store(kv_store, index, at_ms)
             try:
                 problem = _problem(function, store)
-            except MissingKeyError:  # the store is not set up
-                continue
+            except MissingKeyError as error:
+                if name not in self._holds:  # the store is not set up
+                    continue
+                problem = _describe_error(error)
             holds = not problem
             if holds != self._holds.get(name):
                 sentence = "" if holds else self._sentence(name, problem, store, kv_store)

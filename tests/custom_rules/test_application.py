@@ -72,6 +72,11 @@ def defined_in_cell(source: str, cell: str):
 # ---- commands
 
 
+def test_a_function_in_place_of_its_name_is_an_error_that_shows_the_name() -> None:
+    with pytest.raises(CommandError, match="'transfer'"):
+        bank().client().call(transfer, "ada", "bo", 30)
+
+
 def test_a_command_changes_all_its_keys_or_none() -> None:
     cluster = bank()
     client = cluster.client()
@@ -226,6 +231,13 @@ def test_an_invariant_is_reported_each_time_it_turns_false(invariant) -> None:
     assert [violation.index for violation in cluster.violations] == [indexes[0], indexes[3]]
     assert cluster.violations[0].sentence == Mentions("SET bo 1 … bo = 1")
     assert check_trace(cluster.trace) == cluster.violations
+
+
+def test_a_key_that_is_lost_after_the_setup_violates_the_invariant() -> None:
+    cluster = bank()
+    cluster.client().run("DELETE bo")
+    assert violated(cluster) == ["money_is_kept"]
+    assert cluster.violations[0].sentence == Mentions("DELETE bo … KeyError … bo … line")
 
 
 # ---- divergence

@@ -167,6 +167,8 @@ class ClientHistory:
                 self._operations.append(Operation(EARLIER_CLIENTS, command, position))
 
     def _add_execution(self, entry: Entry, execution: Execution) -> None:
+        if isinstance(entry.command, Get) and not entry.session_id and not execution.changes:
+            return  # each retry reads again, so only the answer says which entry counts
         initial = self._initial_entries.get((execution.index, entry.term))
         number = self._numbers.get((entry.client_id, entry.sequence_num), initial)
         if number is not None and self._operations[number].ok is None:
@@ -185,8 +187,8 @@ class ClientHistory:
     def _end(self, position: int, answer: Completed) -> None:
         number, sent_ms = self._open.pop((answer.client, answer.sequence_num))
         operation = self._operations[number]
-        is_read_outside_log = isinstance(answer.command, Get) and operation.execution is None
-        if self._executions and is_read_outside_log:
+        is_unplaced_read = isinstance(answer.command, Get) and operation.execution is None
+        if self._executions and is_unplaced_read:
             operation = replace(operation, execution=Execution(answer.index, ()))
         is_exempt = self._leases.is_exempt(answer.command, sent_ms)
         if is_exempt:

@@ -9,6 +9,7 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster, Config, ReadMode
 from raftcore.checks import Verdict, check, history
+from raftcore.staging import lose_answer
 from tests.helpers.opaque_raft import OpaqueRaft
 from tests.helpers.transfers import REQUESTS, open_bank
 
@@ -71,3 +72,14 @@ def test_answers_after_a_divergence_are_undecided() -> None:
     for _ in range(3):
         cluster.client().run("TICKET")
     assert check(history(cluster)).verdict is Verdict.UNKNOWN
+
+
+def test_a_retried_read_without_a_session_counts_where_it_was_answered() -> None:
+    cluster = open_bank(config=Config(client_sessions=False, client_retry_ms=500))
+    read = cluster.submit("C1", "GET ada LOG", cluster.leader)
+    lose_answer(cluster)
+    cluster.client("C2").run("TRANSFER ada bo 30")
+    cluster.run_for(2_000)
+    assert read.answer
+    assert read.answer.value == "70"
+    assert check(history(cluster)).verdict is Verdict.LINEARIZABLE

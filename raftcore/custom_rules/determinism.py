@@ -81,7 +81,7 @@ def nondeterminism_message(suspects: Suspects) -> str:
     """An error message that names the nondeterministic rule and where it is defined."""
     sentence = (
         f"{' or '.join(suspects)} is not deterministic, so this run can't be repeated; "
-        "a rule may depend only on its arguments"
+        "it may depend only on its arguments"
     )
     return _with_places(sentence, suspects)
 

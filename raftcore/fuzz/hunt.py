@@ -15,6 +15,7 @@ from raftcore._support.progress_line import silent
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.causes import Cause, Diagnosis
 from raftcore.checks.format import counted
+from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
@@ -448,14 +449,13 @@ def _nondeterministic(
     seed: int, failure: Failure, rules: Rulebook, rule: Suspects
 ) -> Counterexample:
     """A counterexample that reports nondeterminism in place of the original violation."""
-    violation = RuleFailure(
-        NONDETERMINISTIC,
-        failure.violation.at_ms,
-        nondeterministic_node(rules, _repeat(failure))
-        or nondeterminism_message(rule or rules.custom_code()),
-        (),
-        (),
-    )
+    violation = failure.violation
+    if violation.property != DeterministicCommands.name:  # that one already names the command
+        suspects = rule or rules.custom_code() | rules.application_code()
+        sentence = nondeterministic_node(rules, _repeat(failure)) or nondeterminism_message(
+            suspects
+        )
+        violation = RuleFailure(NONDETERMINISTIC, violation.at_ms, sentence, (), ())
     return Counterexample(
         seed,
         failure.full_scenario.until(violation.at_ms),
@@ -466,9 +466,9 @@ def _nondeterministic(
 
 
 def _fails_again(failure: Failure, rules: Rulebook) -> bool:
-    """Whether a replay fails in the same way. With Raft's own rules it always does."""
+    """Whether a replay fails in the same way. Without custom code it always does."""
     return (
-        not rules.names()
+        not (rules.names() or rules.application_code())
         or replay(failure.scenario, rules, failure.violation.property, failure.faults_end_ms)
         is not None
     )

@@ -5,11 +5,13 @@ from typing import Any
 
 import pytest
 
-from raftcore import Submit
+from raftcore import Rules, Submit
+from raftcore.custom_rules.determinism import NONDETERMINISTIC
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, silent
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.errors import CommandError, ConfigError, RuleError
+from raftcore.vocabulary.sessions import answer_repeated_command
 from tests.helpers.transfers import REQUESTS, SETUP, money_is_kept, transfer
 
 
@@ -74,6 +76,28 @@ def test_a_nondeterministic_command_is_not_blamed_on_raft() -> None:
         commands={"ticket": lambda store: next(numbers) + len(store)}, requests=["TICKET"]
     )
     assert found.violation.property == "Deterministic Commands"
+
+
+def test_a_rare_divergence_is_not_blamed_on_a_correct_rule() -> None:
+    def correct(session: Any, entry: Any) -> Any:
+        return answer_repeated_command(session, entry)
+
+    numbers = count()
+    found = hunt_bank(
+        rules=Rules(answer_repeated_command=correct),
+        commands={"draw": lambda _store: next(numbers) == 0},
+        requests=["DRAW"],
+        size=3,
+        seeds=1,
+    )
+    assert found.violation.property == "Deterministic Commands"
+
+
+def test_a_violation_that_no_replay_has_is_reported_as_nondeterminism() -> None:
+    numbers = count()
+    found = hunt_bank(invariants={"fails_once": lambda _store: next(numbers) != 1}, seeds=1)
+    assert found.violation.property == NONDETERMINISTIC
+    assert "fails_once" in found.violation.sentence
 
 
 def test_a_server_with_its_own_version_is_in_every_run() -> None:

@@ -73,6 +73,16 @@ class Store(MutableMapping[str, Any]):
         added = sum(key not in self._stored for key in self._values)
         return len(self._stored) + added - len(self._removed)
 
+    def __copy__(self) -> dict[str, Any]:
+        # The default copy would share the collected writes with this store.
+        return dict(self)
+
+    def clear(self) -> None:
+        """Remove all keys."""
+        # The inherited method sorts the keys again for each one that it removes.
+        self._values.clear()
+        self._removed.update(self._stored)
+
     def used_keys(self) -> list[str]:
         """The keys whose values were read or written, in sorted order."""
         return sorted(self._values)

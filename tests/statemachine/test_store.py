@@ -1,5 +1,7 @@
 """The store that custom commands see converts values, and only collects changes."""
 
+from copy import copy
+
 import numpy as np
 import pytest
 from hypothesis import example, given
@@ -60,3 +62,21 @@ def test_a_bad_change_in_place_names_its_key() -> None:
     store["queue"].append(store["queue"])
     with pytest.raises(CommandError, match="queue"):
         store.changes()
+
+
+def test_a_copy_is_independent_of_the_store() -> None:
+    store = Store({"ada": "1"})
+    before = copy(store)
+    store["ada"] += 1
+    before["bo"] = 5
+    assert before["ada"] == 1
+    assert store.changes() == (("ada", "2"),)
+
+
+def test_clear_removes_all_keys_without_sorting_them(monkeypatch) -> None:
+    monkeypatch.setattr(Store, "__iter__", None)
+    store = Store({"a": "1", "b": "2"})
+    store["c"] = 3
+    store.clear()
+    store["b"] = 4
+    assert store.changes() == (("a", None), ("b", "4"))

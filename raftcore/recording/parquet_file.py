@@ -28,13 +28,15 @@ from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"
-VERSION = 6
+VERSION = 7
 OLDEST_VERSION = 3
 """Version 4 only adds opaque nodes and the extra fields of messages.
 
 Version 5 only adds the workload, the nemesis, and a compare-and-set that expects an absent key.
 
 Version 6 only adds the events LogSaved and RecognitionEnded.
+
+Version 7 only adds custom commands, invariants, and the requests of a workload.
 """
 
 PARQUET = b"PAR1"

@@ -88,7 +88,7 @@ def test_pandas_reads_columns_with_missing_values_with_their_types(tmp_path):
 def test_a_file_has_the_versions_that_wrote_it(tmp_path):
     run_of(5).recording.save(tmp_path / "run.parquet")
     said = json.loads(pq.read_metadata(tmp_path / "run.parquet").metadata[b"raftlab"])
-    assert (said["format"], said["version"]) == ("raftlab recording", 6)
+    assert (said["format"], said["version"]) == ("raftlab recording", 7)
     assert set(said["made_with"]) == {"raft-lab", "python", "pyarrow"}
 
 
@@ -166,8 +166,8 @@ def test_other_parquet_files_are_refused(tmp_path):
 
 
 def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
-    error = refused(tmp_path / "run.parquet", forged(good, version=7, new_field="?"))
-    assert error == Mentions("version 7 … version 6 … newer lab")
+    error = refused(tmp_path / "run.parquet", forged(good, version=8, new_field="?"))
+    assert error == Mentions("version 8 … version 7 … newer lab")
 
 
 def test_a_file_of_version_3_is_read(good):
@@ -178,7 +178,7 @@ def test_a_file_of_version_3_is_read(good):
 
 def test_a_file_of_version_1_is_refused(good, tmp_path):
     error = refused(tmp_path / "run.parquet", forged(good, version=1))
-    assert error == Mentions("version 1 … versions 3 to 6")
+    assert error == Mentions("version 1 … versions 3 to 7")
     assert error == Mentions("scenario … metadata")
 
 

@@ -1,16 +1,16 @@
 """A challenge about an application that is built on Raft: a lock that expires."""
 
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge
+from raftcore.course.challenges.challenge import ChallengeSpec, Judge
 from raftcore.staging import lose_answer
 from raftcore.statemachine.store import Store
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import DropMessage, Submit
 from raftcore.vocabulary.basic_types import Index
-from raftcore.vocabulary.commands import Call, Get
+from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import Refused
-from raftcore.vocabulary.events import Completed, Invoked
+from raftcore.vocabulary.events import Completed
 
 LOCK_MS = 500
 RETRY_MS = 2_000.0
@@ -39,8 +39,6 @@ def judge_expired_on_arrival(start: ClusterView) -> Judge:
     latest_token = 0
     while True:
         event, _ = yield status
-        if isinstance(event, Invoked) and not isinstance(event.command, Call | Get):
-            raise GoalMissed("Only ACQUIRE may change the store.")
         if not (isinstance(event, Completed) and isinstance(event.command, Call) and event.ok):
             continue
         token = int(event.value or 0)

@@ -17,7 +17,7 @@ from raftcore.custom_rules.timeout import limited
 from raftcore.statemachine.command_text import RESERVED_VERBS
 from raftcore.statemachine.store import MissingKeyError, Store, as_text
 from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
-from raftcore.vocabulary.commands import Call, CallOutcome, Command, Verdict
+from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
 from raftcore.vocabulary.keywords import short_repr, takes_one_argument
@@ -210,7 +210,9 @@ class StoreInvariants:
         self._holds: dict[str, bool] = {}
         """The latest verdict of each invariant that has had one."""
 
-    def __call__(self, kv_store: Mapping[str, str], index: Index, at_ms: float) -> list[Verdict]:
+    def __call__(
+        self, kv_store: Mapping[str, str], index: Index, at_ms: float
+    ) -> list[InvariantVerdict]:
         """The verdicts that the entry at this index has changed."""
         if index <= self._checked_index:
             return []
@@ -227,7 +229,7 @@ class StoreInvariants:
             holds = not problem
             if holds != self._holds.get(name):
                 sentence = "" if holds else self._sentence(name, problem, store, kv_store)
-                verdicts.append(Verdict(name, holds, sentence))
+                verdicts.append(InvariantVerdict(name, holds, sentence))
                 self._holds[name] = holds
         return verdicts
 

@@ -53,14 +53,14 @@ class RuleTimeout(BaseException):
     """Raised in a rule after its timeout. `except Exception` does not catch it."""
 
 
-class Call:
+class TimedCall:
     """One call of a user's function."""
 
     def __init__(self, title: str, code: CodeType | None, timeout_s: float) -> None:
         self._title = title
         self._code = code
         self._timeout_s = timeout_s
-        self.outer: Call | None = None
+        self.outer: TimedCall | None = None
         """The measured call within which this one runs."""
         self.error: RuleError | None = None
         """Set once the call has timed out."""
@@ -109,12 +109,12 @@ class Watchdog:
 
     def reset(self) -> None:
         """Forget all calls. Also needed after a fork, which does not copy threads."""
-        self._calls: dict[int, Call] = {}
+        self._calls: dict[int, TimedCall] = {}
         self._lock = Lock()
         self._is_watching = False
         self._ticked_s = 0.0
 
-    def begin(self, call: Call) -> None:
+    def begin(self, call: TimedCall) -> None:
         """Measure a call of this thread."""
         with self._lock:
             call.outer = self._calls.get(get_ident())
@@ -126,7 +126,7 @@ class Watchdog:
                     Thread(target=self._watch, name="raft-rule-watchdog", daemon=True).start()
                 self._is_watching = True
 
-    def end(self, call: Call) -> None:
+    def end(self, call: TimedCall) -> None:
         """Stop measuring a call. RuleTimeout is sent under the lock, so none arrives after this."""
         with self._lock:
             if self._calls.get(get_ident()) is not call:
@@ -208,7 +208,7 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str) -> Callable[
     @rule_wrapper
     @wraps(rule)
     def call_rule(*arguments: Any) -> Any:
-        call = Call(title, code, timeout_s)
+        call = TimedCall(title, code, timeout_s)
         answer = None
         failure = None
         try:

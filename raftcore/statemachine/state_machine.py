@@ -18,10 +18,10 @@ from raftcore.vocabulary.basic_types import ClientId, Index
 from raftcore.vocabulary.commands import (
     Call,
     CallOutcome,
+    InvariantVerdict,
     OpenSession,
     Result,
     StoreCommand,
-    Verdict,
     failure_reason,
 )
 from raftcore.vocabulary.errors import UNREADABLE, CorruptSnapshotError
@@ -37,7 +37,7 @@ _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 Commands: TypeAlias = Mapping[str, Callable[[Store, Call], CallOutcome]]
 """What runs each custom command, by its verb."""
 
-CheckStore: TypeAlias = Callable[[Mapping[str, str], Index, float], list[Verdict]]
+CheckStore: TypeAlias = Callable[[Mapping[str, str], Index, float], list[InvariantVerdict]]
 """Takes a store and the index and time of the entry that changed it; returns the new verdicts."""
 
 
@@ -60,7 +60,7 @@ class StateMachine:
         self.commands: Commands = {}
         self.check_store: CheckStore | None = None
         self.outcomes: dict[Index, CallOutcome] = {}
-        self.verdicts: dict[Index, list[Verdict]] = {}
+        self.verdicts: dict[Index, list[InvariantVerdict]] = {}
         self._session_timeout_ms = session_timeout_ms
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf

@@ -239,7 +239,7 @@ class CallOutcome(Struct, frozen=True, gc=False):
     raised: bool = False
 
 
-class Verdict(Struct, frozen=True, gc=False):
+class InvariantVerdict(Struct, frozen=True, gc=False):
     """Whether a user's invariant holds. The event `InvariantChecked` describes the fields."""
 
     name: str

@@ -23,7 +23,7 @@ def is_same_entry(one: Entry, other: Entry) -> bool:
 
 
 # with gc=False, releasing a long log would exhaust the stack: each entry releases the one before it
-class EntryNode(Struct, eq=False):
+class EntryNode(Struct, frozen=True, eq=False):
     """An entry at its place in a log.
 
     Attributes:
@@ -31,8 +31,6 @@ class EntryNode(Struct, eq=False):
         at: The trace position at which it was first appended.
         server: The server that first appended it.
         latest_configuration: The latest configuration up to this entry, after its index.
-        sibling: The next older node with the same index. The nodes of an index form a linked list.
-        variants: The entry by server, once one has appended it with another session or time.
     """
 
     index: Index
@@ -41,16 +39,10 @@ class EntryNode(Struct, eq=False):
     at: int = NO_POSITION
     server: ServerId = ""
     latest_configuration: tuple[Index, Configuration] | None = None
-    sibling: "EntryNode | None" = None
-    variants: dict[ServerId, Entry] | None = None
 
     @property
     def term(self) -> Term:
         return self.entry.term
-
-    def entry_on(self, server: ServerId) -> Entry:
-        """The entry with the session and time that it has on this server."""
-        return self.variants.get(server, self.entry) if self.variants else self.entry
 
     def may_contain(self, other: "EntryNode") -> bool:
         """Whether the log that ends here contains the other entry; True if that is unknown."""
@@ -65,13 +57,20 @@ class EntryTree:
 
     Attributes:
         root: The parent of every first entry, with index 0 and term 0.
-        with_variants: The nodes that have variants.
+        variants: A node's entry by server, once one has appended it with another session or time.
     """
 
     def __init__(self) -> None:
         self.root = EntryNode(0, Entry(0), None)
-        self.with_variants: list[EntryNode] = []
+        self.variants: dict[EntryNode, dict[ServerId, Entry]] = {}
         self._latest: dict[Index, EntryNode] = {}
+        self._older: dict[EntryNode, EntryNode | None] = {}
+        """The next older node with the same index. The nodes of an index form a linked list."""
+
+    def entry_on(self, node: EntryNode, server: ServerId) -> Entry:
+        """A node's entry with the session and time that it has on this server."""
+        variants = self.variants.get(node)
+        return variants.get(server, node.entry) if variants else node.entry
 
     def find(self, parent: EntryNode, entry: Entry) -> EntryNode | None:
         """The node of this entry after `parent`, if there is one."""
@@ -81,26 +80,24 @@ class EntryTree:
                 found.entry is entry or is_same_entry(found.entry, entry)
             ):
                 return found
-            found = found.sibling
+            found = self._older.get(found)
         return None
 
     def insert(self, parent: EntryNode, entry: Entry, at: int, server: ServerId) -> EntryNode:
         """The node of this entry after `parent`; a new one if there is none."""
         found = self.find(parent, entry)
         if found is not None:
-            if found.variants is None and found.entry != entry:
-                found.variants = {}
-                self.with_variants.append(found)
-            if found.variants is not None:
-                found.variants[server] = entry
+            if found in self.variants or found.entry != entry:
+                self.variants.setdefault(found, {})[server] = entry
             return found
         index = parent.index + 1
         command = entry.command
         latest_configuration = parent.latest_configuration
         if type(command) is Configuration:
             latest_configuration = (index, command)
-        sibling = self._latest.get(index)
-        node = EntryNode(index, entry, parent, at, server, latest_configuration, sibling)
+        node = EntryNode(index, entry, parent, at, server, latest_configuration)
+        if index in self._latest:
+            self._older[node] = self._latest[index]
         self._latest[index] = node
         return node
 
@@ -108,7 +105,7 @@ class EntryTree:
         """Another node with the same index and term, if there is one. Log Matching forbids that."""
         other = self._latest.get(node.index)
         while other is not None and (other is node or other.term != node.term):
-            other = other.sibling
+            other = self._older.get(other)
         return other
 
     def remove(self, node: EntryNode) -> None:
@@ -117,12 +114,13 @@ class EntryTree:
         here = self._latest.get(node.index)
         while here is not None and here is not node:
             newer = here
-            here = here.sibling
+            here = self._older.get(here)
         if here is None:
             return
+        older = self._older.pop(node, None)
         if newer is not None:
-            newer.sibling = here.sibling
-        elif here.sibling is not None:
-            self._latest[node.index] = here.sibling
+            self._older[newer] = older
+        elif older is not None:
+            self._latest[node.index] = older
         else:
             del self._latest[node.index]

@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from operator import attrgetter
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION, EntryNode, EntryTree
@@ -35,7 +36,7 @@ class Commitment(Struct, frozen=True, gc=False):
     server: ServerId
 
 
-class Request(Struct, gc=False, eq=False):
+class Request(Struct, frozen=True, gc=False, eq=False):
     """A command that a client has sent.
 
     Attributes:
@@ -114,7 +115,7 @@ class RunState:
     def committed_entry(self, index: Index) -> Entry:
         """The first committed version of an entry, or the appended one if that lost its client."""
         node = self.committed[index]
-        entry = node.entry_on(self.commitments[index].server)
+        entry = self.entry_tree.entry_on(node, self.commitments[index].server)
         return entry if entry.client_id else node.entry
 
     def request(self, client: ClientId, sequence_num: int) -> Request | None:
@@ -252,14 +253,14 @@ class RunState:
         self.committed.append(node)
         self.commitments.append(commitment)
         self.committed_index = index
-        entry = self.committed_entry(index) if node.variants else node.entry
+        entry = self.committed_entry(index) if node in self.entry_tree.variants else node.entry
         request = self.request(entry.client_id, entry.sequence_num)
         if request is None:
             return
         if request.index:
             self.duplicates[index] = request.index
         else:
-            request.index = index
+            self.requests[entry.client_id][entry.sequence_num] = replace(request, index=index)
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> None:

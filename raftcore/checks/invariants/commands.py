@@ -51,7 +51,8 @@ class DeterministicCommands(Invariant):
             return False
         node = state.committed[event.index]
         has_entry = state.contains(self.servers[event.server], node)
-        return has_entry and node.entry_on(first.server) == node.entry_on(event.server)
+        tree = state.entry_tree
+        return has_entry and tree.entry_on(node, first.server) == tree.entry_on(node, event.server)
 
 
 def violation_of_invariant(

@@ -117,9 +117,9 @@ class StateMachineSafety(Invariant):
         It names the latest entry up to that index that they have with different sessions or times.
         """
         state = self.state
-        for node in reversed(state.entry_tree.with_variants):
-            one = node.entry_on(first)
-            other = node.entry_on(second)
+        for node in reversed(state.entry_tree.variants):
+            one = state.entry_tree.entry_on(node, first)
+            other = state.entry_tree.entry_on(node, second)
             is_applied = node.index <= min(index, state.committed_index)
             if is_applied and state.committed[node.index] is node and one != other:
                 mine, theirs = _contrast_sessions(one, other)

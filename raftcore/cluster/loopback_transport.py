@@ -11,6 +11,7 @@ message, which is faster.
 
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
+from functools import partial
 from heapq import heappush
 from math import inf
 from random import Random
@@ -206,8 +207,10 @@ class LoopbackTransport:
 
     def distributed(self, draw: Callable[[], float]) -> Callable[[], float]:
         """Turn a source of uniform random numbers into one that follows `delay_quantiles`."""
-        quantiles = self._quantiles
-        return (lambda: quantile_at(quantiles, draw())) if quantiles else draw
+        return partial(self._draw_quantile, draw) if self._quantiles else draw
+
+    def _draw_quantile(self, draw: Callable[[], float]) -> float:
+        return quantile_at(self._quantiles, draw())
 
     def join(self, address: Address, receive: Receive | None, inbox: deque[Any] = NO_INBOX) -> None:
         """Register an address's receiver. Messages are dropped if it is None or `inbox` is full."""

@@ -14,6 +14,7 @@ The files are `wal.1`, `wal.2`, …, and the number in a file's name is its gene
 """
 
 from collections.abc import Callable
+from functools import partial
 
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal_format import (
@@ -82,18 +83,17 @@ class WriteAheadLog:
 
         `done(False)` means that some may be lost: the server must stop and recover.
         """
-        generation = self._generation
-        end = self._end
+        self.disk.sync(partial(self._finish_sync, self._generation, self._end, done))
 
-        def finish(kept: bool) -> None:
-            if kept:
-                if self._oldest < generation:
-                    self._remove_before(generation)
-                if generation == self._generation and end > self._synced_bytes:
-                    self._synced_bytes = end
-            done(kept)
-
-        self.disk.sync(finish)
+    def _finish_sync(
+        self, generation: int, end: int, done: Callable[[bool], None], kept: bool
+    ) -> None:
+        if kept:
+            if self._oldest < generation:
+                self._remove_before(generation)
+            if generation == self._generation and end > self._synced_bytes:
+                self._synced_bytes = end
+        done(kept)
 
     def _remove_before(self, generation: int) -> None:
         """Remove older files, newest first, so that recovery can never fall back to one of them."""

@@ -28,12 +28,12 @@ from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
-from raftcore.cluster.fork_point import ForkPoint
+from raftcore.cluster.fork_point import ForkPoint, has_same_past
 from raftcore.cluster.link import OTHER_VERSION, RunLink, trace_digest
 from raftcore.cluster.server_table import ServerTable
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import RequestedAction, Simulation
-from raftcore.cluster.world import Totals, client_not_found
+from raftcore.cluster.world import SimWorld, Totals, client_not_found
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.application import AnyCommands, AnyInvariants
 from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
@@ -154,12 +154,17 @@ class Cluster(ActionMethods):
         self.checks: CheckLevel = checks
         self.simulation = Simulation(scenario, self._rules, self._trace, checks)
         """The engine that executes this run. It is not part of the stable interface."""
-        self._world = self.simulation.world
         self.origin: ForkPoint | None = None
         """Where this run was forked from another one; None if it is not a fork."""
+        self._replayed: Cluster | None = None
+        """The parent of this fork, until its past has been replayed."""
         # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
         self._forks: list[weakref.ref[Cluster]] = []
         self._recording: Recording | None = None
+
+    @property
+    def _world(self) -> SimWorld:
+        return self.simulation.world
 
     def __repr__(self) -> str:
         return summary(self, "leader", servers=len(self.server_ids), now_ms=round(self.now_ms, 1))
@@ -316,8 +321,9 @@ class Cluster(ActionMethods):
     def fork(self, at_ms: float | None = None, reference: Rules | None = None) -> "Cluster":
         """Return an independent copy of this run, as it is now or as it was earlier.
 
-        The past is replayed, so any error that a custom rule raised in it is raised again. Actions
-        that were already scheduled at that time stay scheduled.
+        The past is replayed from the latest checkpoint before that time. Your own code can't be
+        copied, so all of its calls are replayed, and any error that a custom rule raised is raised
+        again. Actions that were already scheduled at that time stay scheduled.
 
         Args:
             at_ms: The simulated time at which to fork. The default is now.
@@ -339,7 +345,8 @@ class Cluster(ActionMethods):
         fork.run_to(moment)
         return fork
 
-    def _add_fork(self, fork: "Cluster") -> None:
+    def _add_fork(self, fork: Self) -> None:
+        fork._replayed = self
         with self._lock:
             alive = [reference for reference in self._forks if reference() is not None]
             self._forks = [*alive, weakref.ref(fork)]
@@ -549,18 +556,26 @@ class Cluster(ActionMethods):
                 "that continues from there"
             )
         self.simulation.run_to(at_ms)
-        if self.origin and self.origin.at_ms == at_ms:
-            self._check_past(self.origin)
+        if self._replayed and self.origin and self.origin.at_ms == at_ms:
+            self._complete_fork(self._replayed)
 
-    def _check_past(self, origin: ForkPoint) -> None:
+    def _complete_fork(self, parent: "Cluster") -> None:
+        """Check the replayed past, share it with the parent, and release the parent."""
+        self._check_past(parent)
+        if self._trace is not None:
+            self._trace.inherit_replayed(parent.trace)
+        self._replayed = None
+
+    def _check_past(self, parent: "Cluster") -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
-        assert isinstance(origin.cluster, Cluster)
-        commands = self._world.commands.differing_from(origin.cluster.simulation.world.commands)
+        commands = self._world.commands.differing_from(parent.simulation.world.commands)
         if commands:  # other custom code may have given them different entries
             raise RuleError(different_past_message(self._world.custom_rules | commands))
         custom = self._world.custom_rules | self._rules.application_code()
-        if custom and self._trace is not None and not origin.has_same_past(self._trace):
-            repeat = partial(repeat_run, origin.cluster.scenario, origin.at_ms)
+        if not custom or self._trace is None:
+            return
+        if not has_same_past(self._trace, parent.trace, self.now_ms):
+            repeat = partial(repeat_run, parent.scenario, self.now_ms)
             raise RuleError(
                 nondeterministic_node(self._rules, repeat) or different_past_message(custom)
             )
@@ -844,7 +859,7 @@ class Cluster(ActionMethods):
 def begin_fork(
     cluster: Cluster, at_ms: float, without: Container[int] = (), reference: Rules | None = None
 ) -> Cluster:
-    """Create a fork at time 0. Its `run_to(at_ms)` then replays the past, in stages if needed.
+    """Create a fork at a checkpoint or at time 0. Its `run_to(at_ms)` then replays the rest.
 
     Args:
         cluster: The run to fork.
@@ -866,11 +881,12 @@ def begin_fork(
     with simulation.lock:  # another thread may act, and swap the rules
         functions = simulation.world.rules.functions
         inherited = simulation.actions_for_fork(at_ms, without)
+        checkpoints = simulation.checkpoints_for_fork(at_ms, without)
     rules = replace(simulation.initial_rules, functions=functions, reference=reference)
     fork = cluster.from_scenario(
         simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
     )
-    fork.simulation.repeat(inherited)
+    fork.simulation.begin_replay(simulation, checkpoints, inherited)
     fork.origin = ForkPoint(cluster, at_ms, len(inherited))
     cluster._add_fork(fork)  # noqa: SLF001  private to this module
     return fork

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping
 from typing import Literal, TypeAlias
 
+from raftcore._support.copying import copy_state
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.state_invariants.state_monitor import CheckedDisk, CheckedServer, StateMonitor
 from raftcore.checks.violation import Violation
@@ -101,6 +102,15 @@ class ClusterChecks:
                 "see its violations"
             )
         return self._monitor
+
+    def copy_monitor(self) -> Monitor | None:
+        """Check all new events and return a copy of the monitor, if there is one."""
+        self.check()
+        return copy_state(self._monitor)
+
+    def continue_from(self, monitor: Monitor | None) -> None:
+        """Continue with a copy of a monitor that has checked the start of this trace."""
+        self._monitor = copy_state(monitor)
 
     def check(self) -> None:
         """Pass new events to the monitor, merging in the violations reported from elsewhere."""

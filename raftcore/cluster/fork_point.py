@@ -1,28 +1,38 @@
 """Where a run was forked from another one, and the check that both have the same past."""
 
+import weakref
 from collections.abc import Iterable
-from typing import NamedTuple
 
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Event, Printed
+from raftcore.vocabulary.reprs import summary
 
 
-class ForkPoint(NamedTuple):
+class ForkPoint:
     """A fork's parent run, the time of the fork, and the number of actions that they share."""
 
-    cluster: Run
-    at_ms: float
-    given: int
+    def __init__(self, cluster: Run, at_ms: float, given: int) -> None:
+        self._cluster = weakref.ref(cluster)
+        self.at_ms = at_ms
+        self.given = given
 
-    def has_same_past(self, fork: Trace) -> bool:
-        """Whether a fork has its origin's events before `at_ms`, apart from what nodes print."""
-        origin = self.cluster.trace
-        past = origin[: origin.position_before(self.at_ms)]
-        if fork[: len(past)] == past:
-            return True
-        expected = _not_printed(past)
-        return _not_printed(fork)[: len(expected)] == expected
+    def __repr__(self) -> str:
+        return summary(self, "cluster", "at_ms", "given")
+
+    @property
+    def cluster(self) -> Run | None:
+        """The parent run, or None once it has been freed: a fork does not keep it in memory."""
+        return self._cluster()
+
+
+def has_same_past(fork: Trace, origin: Trace, at_ms: float) -> bool:
+    """Whether a fork has its origin's events before `at_ms`, apart from what nodes print."""
+    past = origin[: origin.position_before(at_ms)]
+    if fork[: len(past)] == past:
+        return True
+    expected = _not_printed(past)
+    return _not_printed(fork)[: len(expected)] == expected
 
 
 def _not_printed(events: Iterable[Event]) -> list[Event]:

@@ -18,7 +18,7 @@ from collections.abc import Set as AbstractSet
 from contextlib import closing, suppress
 from functools import partial
 from heapq import heappop, heappush
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple, Self, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -26,6 +26,7 @@ from msgspec.structs import replace
 from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.apply_action import Handler, apply_action
+from raftcore.cluster.checkpoints import CHECKPOINT_EVERY, RunCheckpoint, copy_world, thinned
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
@@ -152,10 +153,12 @@ class Simulation:
         """A heap of the requests that are still to come."""
         self._last_order = 0
 
-        self._supervisor = RuleSupervisor(
-            self.world.custom_rules, partial(_catch_up_messages, self.world, self.taken_actions)
-        )
-        self.step_guard = StepGuard(self.world.clock, self._supervisor.explain)
+        self.checkpoints: list[RunCheckpoint] = []
+        """The states from which forks can start, oldest first."""
+        self._next_checkpoint = CHECKPOINT_EVERY
+        """The length of the trace at which a checkpoint is due."""
+
+        self._supervise_world()
         self._run_clock: RunClock = self.checks.run
         if rules.server is not Server:
             self._run_clock = _one_step_per_call(rules.with_server_limits(self.checks.run))
@@ -166,6 +169,12 @@ class Simulation:
         """Called whenever the run is asked to act or to advance. `lock` may be held then."""
         self.replayed_failure: Diagnosis | None = None
         """The failure of a test or a hunt that this run replays. Its checks may not detect it."""
+
+    def _supervise_world(self) -> None:
+        self._supervisor = RuleSupervisor(
+            self.world.custom_rules, partial(_catch_up_messages, self.world, self.taken_actions)
+        )
+        self.step_guard = StepGuard(self.world.clock, self._supervisor.explain)
 
     def __repr__(self) -> str:
         return summary(self, now_ms=round(self.world.now_ms, 1))
@@ -380,8 +389,12 @@ class Simulation:
         An action comes after all other events at the same time.
         """
         clock = self.world.clock
+        trace = self._trace
         while True:
             action_ms = self._scheduled[0].due_ms if self._scheduled else math.inf
+            is_checkpoint_due = trace is not None and len(trace) >= self._next_checkpoint
+            if is_checkpoint_due and action_ms > clock.now_ms:
+                self._take_checkpoint()
             stop_ms = min(until_ms, action_ms)
             if not self._run_clock(clock, stop_ms, limit):
                 # the steps are used up, perhaps because custom rules send messages without end
@@ -403,7 +416,39 @@ class Simulation:
             else:  # a replay has reached the time of the request
                 self._request(due.request, due.order)
 
-    # ---- actions
+    # ---- forks
+
+    @property
+    def _can_be_copied(self) -> bool:
+        """Whether the world and the monitor hold all state. Custom code may keep some anywhere."""
+        has_custom_code = self.world.custom_rules or self.initial_rules.application_code()
+        has_other_checks = self.checks.state_invariants or self.checks.comparison
+        return not has_custom_code and not has_other_checks
+
+    def _take_checkpoint(self) -> None:
+        """Add a checkpoint, if this run can be copied."""
+        assert self._trace is not None
+        self._next_checkpoint = len(self._trace) + CHECKPOINT_EVERY
+        if not self._can_be_copied:
+            return
+        checkpoint = RunCheckpoint(
+            world=copy_world(self.world, Trace(())),
+            monitor=self.checks.copy_monitor(),
+            position=len(self._trace),
+            requested=len(self.requested_actions),
+            taken=len(self.taken_actions),
+        )
+        self.checkpoints = thinned([*self.checkpoints, checkpoint])
+
+    def checkpoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunCheckpoint]:
+        """The checkpoints before `at_ms`, and before the actions at the positions `without`."""
+        undone_ms = [
+            request.action.at_ms
+            for position, request in enumerate(self.requested_actions)
+            if position in without
+        ]
+        end_ms = min([at_ms, *undone_ms])
+        return [checkpoint for checkpoint in self.checkpoints if checkpoint.world.now_ms < end_ms]
 
     def actions_for_fork(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
         """Copy the actions requested up to `at_ms`. Those at the positions `without` are undone."""
@@ -412,6 +457,39 @@ class Simulation:
             for position, request in enumerate(self.requested_actions)
             if request.requested_ms <= at_ms
         ]
+
+    def begin_replay(
+        self,
+        parent: Self,
+        checkpoints: list[RunCheckpoint],
+        requests: list[RequestedAction],
+    ) -> None:
+        """Move this new run to the last of its parent's checkpoints, and schedule what follows."""
+        if checkpoints and self._can_be_copied:  # unlike its parent, it may have reference rules
+            self.checkpoints = checkpoints
+            self._restore(parent, checkpoints[-1], requests)
+        self.repeat(requests[len(self.requested_actions) :])
+
+    def _restore(
+        self, parent: Self, checkpoint: RunCheckpoint, requests: list[RequestedAction]
+    ) -> None:
+        assert self._trace is not None
+        assert parent._trace is not None
+        self._trace.inherit(parent._trace, checkpoint.position)
+        self._next_checkpoint = checkpoint.position + CHECKPOINT_EVERY
+        self.checks.continue_from(checkpoint.monitor)
+        self.world = copy_world(checkpoint.world, self._trace)
+        # later actions may swap in functions that were not known yet
+        self.world.rules = replace(self.world.rules, functions=self.initial_rules.functions)
+        self.taken_actions = parent.taken_actions[: checkpoint.taken]
+        self._supervise_world()
+        for request in requests[: checkpoint.requested]:
+            if request.action.at_ms > self.world.now_ms:
+                self._request(request, self._next_order())
+            else:
+                self.requested_actions.append(request)
+
+    # ---- actions
 
     def repeat(self, requests: Iterable[RequestedAction]) -> None:
         """Replay another run's actions, each requested at its original time."""

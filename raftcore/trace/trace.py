@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from math import inf, nextafter
 from threading import RLock
-from typing import overload
+from typing import Self, overload
 
 import msgspec
 from msgspec.structs import replace
@@ -68,6 +68,8 @@ class Trace:
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
         self.emit = appendable.append
         """Append an event. Events must arrive in chronological order."""
+        self.inherited = 0
+        """In a fork, how many of the first events it shares with the run that it came from."""
 
     def __repr__(self) -> str:
         return summary(self, events=len(self))
@@ -94,6 +96,32 @@ class Trace:
     def subscribe(self, position: int = 0) -> "Subscription":
         """A reader that returns each event once, starting at `position`."""
         return Subscription(self, position)
+
+    # ---- forks
+
+    def inherit(self, origin: Self, position: int) -> None:
+        """Share the first `position` events of `origin`, and the keyframes that it has for them.
+
+        Those of the events that this trace has already must be equal to them.
+        """
+        assert isinstance(self._events, list)
+        self._events[self.inherited : position] = origin[self.inherited : position]
+        self.inherited = position
+        self._lock = origin._lock  # the views of both now append to the same chunks of logs
+        with self._lock:
+            keyframes = origin._keyframes[: position // self._keyframe_every + 1]
+            if len(keyframes) > len(self._keyframes):
+                self._keyframes = keyframes
+                self._latest = (len(keyframes) - 1) * self._keyframe_every, keyframes[-1]
+
+    def inherit_replayed(self, origin: Self) -> None:
+        """Also share the events that a replay has added, as far as they equal those of `origin`."""
+        position = self.inherited
+        for replayed, original in zip(self[position:], origin[position : len(self)], strict=False):
+            if replayed != original:
+                break
+            position += 1
+        self.inherit(origin, position)
 
     # ---- views
 

@@ -100,7 +100,7 @@ def test_fork_is_independent() -> None:
     fork.isolate("S1")
     fork.run_for(1_000)
     assert cluster.trace.to_bytes() == before
-    assert fork.origin == (cluster, 600, 0)
+    assert (fork.origin.cluster, fork.origin.at_ms, fork.origin.given) == (cluster, 600, 0)
     assert cluster.forks == (fork,)
     assert fork.fork().origin.cluster is fork
 

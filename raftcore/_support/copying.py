@@ -1,0 +1,115 @@
+"""Deep copies of running state, which share whatever is immutable.
+
+`copy.deepcopy` does not fit: it copies every frozen value, and silently shares closures and
+built-in methods such as `Random().random`, through which a copy would change its original.
+"""
+
+from collections import deque
+from collections.abc import Iterable
+from copy import copy as shallow_copy
+from enum import Enum
+from functools import cache, partial
+from random import Random
+from types import BuiltinMethodType, FunctionType, MethodType, ModuleType, NoneType
+from typing import Any, TypeVar
+
+from msgspec import Struct
+
+from raftcore._support.persistent_map import Map
+
+T = TypeVar("T")
+
+_IMMUTABLE = (NoneType, int, float, str, bytes, range, frozenset, Enum, type, ModuleType, Map)
+
+
+def copy_state(value: T, substitutes: Iterable[tuple[object, object]] = ()) -> T:
+    """Return a copy that can change without affecting `value`.
+
+    Frozen structs and maps are shared with all that they hold.
+
+    Args:
+        value: What to copy.
+        substitutes: Pairs of a mutable object and what the copy refers to instead.
+
+    Raises:
+        TypeError: Some part can't be copied, such as a closure, a generator or a lock.
+    """
+    copied: T = _Copier(substitutes).copy(value)
+    return copied
+
+
+@cache
+def _is_immutable(kind: type) -> bool:
+    if issubclass(kind, Struct):
+        return kind.__struct_config__.frozen
+    return issubclass(kind, _IMMUTABLE)
+
+
+def _are_immutable(values: Iterable[object]) -> bool:
+    """Judge by the types alone, which is fast even for a long log."""
+    return all(map(_is_immutable, set(map(type, values))))
+
+
+def _attribute_names(value: object) -> list[str]:
+    slots = [name for kind in type(value).__mro__ for name in vars(kind).get("__slots__", ())]
+    return [*slots, *getattr(value, "__dict__", ())]
+
+
+class _Copier:
+    """Makes one copy. It registers each mutable object before its parts, which may refer to it."""
+
+    def __init__(self, substitutes: Iterable[tuple[object, object]]) -> None:
+        self._copies = {id(original): substitute for original, substitute in substitutes}
+
+    def copy(self, value: Any) -> Any:
+        kind: type = type(value)
+        if _is_immutable(kind):
+            return value
+        if id(value) in self._copies:
+            return self._copies[id(value)]
+        if isinstance(value, tuple):
+            return self._copy_tuple(value)
+        if kind in (FunctionType, MethodType, BuiltinMethodType, partial):
+            return self._copy_function(value)
+        return self._copy_mutable(value)
+
+    def _copy_tuple(self, value: tuple[Any, ...]) -> tuple[Any, ...]:
+        if _are_immutable(value):
+            return value
+        return tuple.__new__(type(value), map(self.copy, value))
+
+    def _copy_function(self, function: Any) -> Any:
+        if isinstance(function, partial):
+            arguments = self.copy(function.args)
+            return partial(self.copy(function.func), *arguments, **self.copy(function.keywords))
+        if isinstance(function, MethodType):
+            return MethodType(function.__func__, self.copy(function.__self__))
+        if isinstance(function, BuiltinMethodType):
+            return getattr(self.copy(function.__self__), function.__name__)
+        if function.__closure__ or not _are_immutable(function.__defaults__ or ()):
+            raise TypeError(
+                f"can't copy the variables of {function.__qualname__}; use a method or a partial"
+            )
+        return function
+
+    def _copy_mutable(self, value: Any) -> Any:
+        if isinstance(value, list | deque | dict | set | bytearray | Random | Struct):
+            copied = shallow_copy(value)
+        else:
+            copied = object.__new__(type(value))  # raises TypeError for other built-in types
+        self._copies[id(value)] = copied
+        match value:
+            case list() | deque() if not _are_immutable(value):
+                copied.clear()
+                copied.extend(map(self.copy, value))
+            case set() if not _are_immutable(value):
+                copied.clear()
+                copied.update(map(self.copy, value))
+            case dict() if not _are_immutable(value) or not _are_immutable(value.values()):
+                copied.clear()
+                for key, item in value.items():
+                    copied[self.copy(key)] = self.copy(item)
+        for name in _attribute_names(value):
+            if hasattr(value, name):  # a slot may be empty
+                setattr(copied, name, self.copy(getattr(value, name)))
+        return copied

@@ -3,6 +3,7 @@
 from bisect import bisect_right
 from collections.abc import Sequence
 from functools import partial
+from typing import Self
 
 from msgspec.structs import replace
 
@@ -42,6 +43,14 @@ class LivenessChecker:
         """The times of FAULTS, and of all actions except clients' commands, in order."""
         self._views: dict[float, ClusterView] = {}
         """A cache of earlier views by their time, with at most MAX_VIEWS entries."""
+
+    @property
+    def fault_count(self) -> int:
+        return len(self._fault_times_ms)
+
+    def inherit(self, parent: Self, fault_count: int) -> None:
+        """Begin with the first faults of the run from which this one was forked."""
+        self._fault_times_ms = parent._fault_times_ms[:fault_count]
 
     def absorb(self, events: Sequence[Event]) -> None:
         for event in events:

@@ -4,13 +4,13 @@ The narration and the keyboard step through them, and the scrubber marks the fau
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
+from copy import deepcopy
 from itertools import chain
-from typing import Literal, TypeAlias, get_args
+from typing import Literal, Self, TypeAlias, get_args
 
-from msgspec import Struct
+from msgspec import Struct, field
 
-from raftcore._support.interrupts import Uninterrupted
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
@@ -18,6 +18,7 @@ from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
 from widgets.play.run_checker import ViolationReport
+from widgets.play.trace_reader import TraceReader
 
 NotableKind: TypeAlias = Literal[
     "election",
@@ -68,7 +69,31 @@ class NotableEvent(Struct, frozen=True, gc=False):
     kind: NotableKind
 
 
-class NotableEvents:
+class _Context(Struct):
+    """What earlier events decide about whether the next one is notable."""
+
+    leaders: set[ServerId] = field(default_factory=set)
+    no_op: Index = 0
+    """The index of the latest leader's no-op. The entries before it are of earlier terms."""
+    copied: dict[ServerId, Index] = field(default_factory=dict)
+    """For each follower, the last of those earlier entries that it has confirmed."""
+    committed: Index = 0
+    """The highest index that any leader has committed."""
+    unapplied: Index = 0
+    """The commit index at the latest answer to a client; 0 once a follower has reached it."""
+    refused: dict[ServerId, Index] = field(default_factory=dict)
+    """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
+    commit: NotableEvent = NotableEvent(-1, -1.0, "commit")
+    """The latest commit of a leader, `committer`. It is notable if an answer follows."""
+    committer: ServerId = ""
+
+
+class _Checkpoint(Struct, frozen=True):
+    context: _Context
+    counts: dict[NotableKind, int]
+
+
+class NotableEvents(TraceReader[_Checkpoint]):
     """An index of a run's notable events, which reads each event of the trace once.
 
     Besides the types in KINDS, these are notable:
@@ -83,38 +108,34 @@ class NotableEvents:
     """
 
     def __init__(self, trace: Trace) -> None:
-        self._trace = trace
-        self._position = 0
+        super().__init__(trace)
         self._found: dict[NotableKind, list[NotableEvent]] = {
             kind: [] for kind in get_args(NotableKind)
         }
-        self._leaders: set[ServerId] = set()
-        self._no_op: Index = 0
-        """The index of the latest leader's no-op. The entries before it are of earlier terms."""
-        self._copied: dict[ServerId, Index] = {}
-        """For each follower, the last of those earlier entries that it has confirmed."""
-        self._committed: Index = 0
-        """The highest index that any leader has committed."""
-        self._unapplied: Index = 0
-        """The commit index at the latest answer to a client; 0 once a follower has reached it."""
-        self._refused: dict[ServerId, Index] = {}
-        """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
-        self._commit = NotableEvent(-1, -1.0, "commit")
-        """The latest commit of a leader, `_committer`. It is notable if an answer follows."""
-        self._committer: ServerId = ""
+        self._context = _Context()
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
         """Read the events up to this position. violations: all that are known."""
-        with Uninterrupted():  # otherwise some events would be read twice
-            self._read_up_to(end)
+        self.read_to(end)
         found = (
             NotableEvent(violation.detected_at_position, violation.violation.at_ms, "violation")
             for violation in violations
         )
         self._found["violation"] = sorted(found, key=_position)
 
-    def _read_up_to(self, end: int) -> None:
-        for position, event in enumerate(self._trace[self._position : end], self._position):
+    def _checkpoint(self) -> _Checkpoint:
+        counts: dict[NotableKind, int] = {
+            kind: len(found) for kind, found in self._found.items() if kind != "violation"
+        }
+        return _Checkpoint(deepcopy(self._context), counts)
+
+    def _restore(self, parent: Self, checkpoint: _Checkpoint) -> None:
+        self._context = deepcopy(checkpoint.context)
+        for kind, count in checkpoint.counts.items():
+            self._found[kind] = parent._found[kind][:count]
+
+    def _absorb(self, batch: Sequence[Event]) -> None:
+        for position, event in enumerate(batch, self._position):
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
                     self._add_reply(event, event.message, position)
@@ -126,33 +147,33 @@ class NotableEvents:
             )
             if kind:
                 self._found[kind].append(NotableEvent(position, event.at_ms, kind))
-        self._position = max(self._position, end)
 
     def _absorb_cluster_event(self, event: Event) -> NotableKind | None:
         """Track leaders and refusals, and return the event's kind if it is notable."""
+        context = self._context
         match event:
             case events.RoleChanged(role=Role.LEADER, server=server):
-                self._leaders.add(server)
-                self._no_op = 0
-                self._copied = {}
+                context.leaders.add(server)
+                context.no_op = 0
+                context.copied = {}
                 return "election"
             case events.RoleChanged(role=Role.CANDIDATE):
                 return "election"
-            case events.RoleChanged(server=server) if server in self._leaders:
-                self._leaders.remove(server)
+            case events.RoleChanged(server=server) if server in context.leaders:
+                context.leaders.remove(server)
                 return "election"
             case events.VoteDenied(pre_vote=False):
                 return "refusal"
             case events.AppendRefused(server=server, prev_log_index=prev) if (
-                self._refused.get(server) != prev
+                context.refused.get(server) != prev
             ):
-                self._refused[server] = prev
+                context.refused[server] = prev
                 return "refusal"
             case events.Crashed(server=server) | events.Halted(server=server):
-                self._leaders.discard(server)
+                context.leaders.discard(server)
                 return "fault"
             case events.ConfigurationChanged(server=server, index=index) if (
-                index and server in self._leaders
+                index and server in context.leaders
             ):
                 return "membership"
             case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
@@ -161,27 +182,28 @@ class NotableEvents:
 
     def _absorb_log_event(self, event: Event, position: int) -> NotableKind | None:
         """Track replication and commits, and return the event's kind if it is notable."""
+        context = self._context
         match event:
             case events.EntriesAppended(server=server, first_index=index, entries=entries) if (
-                server in self._leaders
+                server in context.leaders
             ):
                 if entries[0].command is None:
-                    self._no_op = index
+                    context.no_op = index
                 return "copy" if entries[-1].sequence_num > 0 else None
             case events.ProgressChanged(follower=follower, match_index=index) if (
-                self._committed < index < self._no_op
+                context.committed < index < context.no_op
             ):
-                is_new = self._copied.get(follower) != index
-                self._copied[follower] = index
+                is_new = context.copied.get(follower) != index
+                context.copied[follower] = index
                 return "copy" if is_new else None
-            case events.Committed(server=server, index=index) if server in self._leaders:
-                has_earlier_terms = self._committed + 1 < self._no_op
-                self._commit = NotableEvent(position, event.at_ms, "commit")
-                self._committer = server
-                self._committed = max(self._committed, index)
+            case events.Committed(server=server, index=index) if server in context.leaders:
+                has_earlier_terms = context.committed + 1 < context.no_op
+                context.commit = NotableEvent(position, event.at_ms, "commit")
+                context.committer = server
+                context.committed = max(context.committed, index)
                 return "commit" if has_earlier_terms else None
-            case events.Committed(index=index) if 0 < self._unapplied <= index:
-                self._unapplied = 0
+            case events.Committed(index=index) if 0 < context.unapplied <= index:
+                context.unapplied = 0
                 return "apply"
         return None
 
@@ -194,10 +216,11 @@ class NotableEvents:
             return
         if reply.reason is Reason.NOT_LEADER and reply.leader_id:
             self._found["refusal"].append(NotableEvent(position, sent.at_ms, "refusal"))
-        follows = (self._committer, self._commit.at_ms) == (sent.source, sent.at_ms)
-        if follows and reply.is_answer and self._found["commit"][-1:] != [self._commit]:
-            self._found["commit"].append(self._commit)
-            self._unapplied = self._committed
+        context = self._context
+        follows = (context.committer, context.commit.at_ms) == (sent.source, sent.at_ms)
+        if follows and reply.is_answer and self._found["commit"][-1:] != [context.commit]:
+            self._found["commit"].append(context.commit)
+            context.unapplied = context.committed
 
     def before(self, position: int) -> NotableEvent | None:
         """The latest notable event before this position of the trace; None if there is none."""

@@ -1,15 +1,19 @@
 """Checks a run while it continues: invariants, linearizability and convergence."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from math import inf
+from typing import Self
 
 from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
-from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
-from raftcore.checks.linearizability.client_history import ClientHistory, Operation
+from raftcore.checks.linearizability.client_history import (
+    ClientHistory,
+    HistoryCheckpoint,
+    Operation,
+)
 from raftcore.checks.liveness.convergence import NotConverged
 from raftcore.checks.vacuity import unchecked_invariants
 from raftcore.checks.violation import Violation
@@ -21,6 +25,7 @@ from raftcore.vocabulary.facts import Facts
 from widgets.play.application_checks import ApplicationCheck, ApplicationChecks
 from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_adapter import adapt_run
+from widgets.play.trace_reader import TraceReader
 
 BUDGET = 100_000
 """Steps of the linearizability checker for one history: about 50 ms."""
@@ -156,10 +161,16 @@ class HistoryChecker:
         return self._result
 
 
-class RunChecker:
+class _Checkpoint(Struct, frozen=True):
+    history: HistoryCheckpoint
+    fault_count: int
+
+
+class RunChecker(TraceReader[_Checkpoint]):
     """Checks one run. Each event is read once. A player's lock guards it."""
 
     def __init__(self, run: Run) -> None:
+        super().__init__(run.trace)
         self.run = run
         self._adapter = adapt_run(run)
         self._known = known_in(run)
@@ -173,8 +184,6 @@ class RunChecker:
         self._application = ApplicationChecks(run.scenario)
         self._not_linearizable: tuple[ViolationReport, ...] = ()
         """The latest violation of linearizability that was found; empty if there is none."""
-        self._position = 0
-        """The number of events that have been read."""
         self._history_checker = HistoryChecker()
         self._strict_history_checker = HistoryChecker()
         """Checks the history as if no lease read were exempt."""
@@ -236,14 +245,27 @@ class RunChecker:
             application=self._application.at(position) if has_invariants else (),
         )
 
+    def inherit(self, parent: Self, shared: int) -> None:
+        """A run with custom commands or invariants is read from the start, as it is simulated."""
+        scenario = self.run.scenario
+        if not scenario.commands and not scenario.invariants:
+            super().inherit(parent, shared)
+
+    def _checkpoint(self) -> _Checkpoint:
+        return _Checkpoint(self._history.checkpoint(), self._liveness.fault_count)
+
+    def _restore(self, parent: Self, checkpoint: _Checkpoint) -> None:
+        self._history.inherit(parent._history, checkpoint.history, self._trace)
+        self._liveness.inherit(parent._liveness, checkpoint.fault_count)
+
+    def _absorb(self, batch: Sequence[Event]) -> None:
+        self._history.absorb(batch)
+        self._liveness.absorb(batch)
+        self._application.absorb(batch, self._position)
+
     def _catch_up(self) -> bool:
         """Read the new events, and return whether this run's invariants are checked."""
-        events = self.run.trace[self._position :]
-        with Uninterrupted():  # otherwise some events would be read twice
-            self._history.absorb(events)
-            self._liveness.absorb(events)
-            self._application.absorb(events, self._position)
-            self._position += len(events)
+        self.read_to(len(self._trace))
         results = self._adapter.invariant_results()
         if results is None:
             return False

@@ -2,8 +2,9 @@
 
 from bisect import bisect_left
 from collections.abc import Iterable
+from copy import deepcopy
 from math import inf
-from typing import Any
+from typing import Any, Self
 
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
@@ -13,6 +14,7 @@ from raftcore.checks.linearizability.executions import CommandId, Execution, Exe
 from raftcore.checks.reference_kv import observed_value
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.run import Run, require_run
+from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Call, Get, OpenSession, ReadMode, StoreCommand
 from raftcore.vocabulary.config import Config
@@ -96,6 +98,13 @@ class ExemptRead(Struct, frozen=True):
     why: str
 
 
+class HistoryCheckpoint(Struct, frozen=True):
+    """The state of a history after `position` events that its operations don't show."""
+
+    position: int
+    leases: LeasePolicy
+
+
 class ClientHistory:
     """Collects the operations of a run event by event, from the first one on.
 
@@ -139,6 +148,31 @@ class ClientHistory:
 
     def first(self, count: int) -> tuple[Operation, ...]:
         return tuple(self._operations[:count])
+
+    def checkpoint(self) -> HistoryCheckpoint:
+        return HistoryCheckpoint(self._position, deepcopy(self._leases))
+
+    def inherit(self, parent: Self, checkpoint: HistoryCheckpoint, trace: Trace) -> None:
+        """Make this new history what `parent` was at a checkpoint, sharing the answered operations.
+
+        `trace` must have the parent's events up to there, and no custom commands.
+        """
+        assert self._executions is None
+        position = checkpoint.position
+        self._position = position
+        self._leases = deepcopy(checkpoint.leases)
+        self.exempt_reads = parent.exempt_reads[: parent.count_exempt_reads(position)]
+        begun = parent.count_begun(position)
+        self._initial_entries = {
+            entry: number for entry, number in parent._initial_entries.items() if number < begun
+        }
+        for operation in parent._operations[:begun]:
+            began = int(operation.began)
+            was_open = operation.ended >= position
+            if was_open and type(call := trace[began]) is Invoked:
+                self._begin(began, call)
+            else:
+                self._operations.append(operation)
 
     def absorb(self, events: Iterable[Event]) -> None:
         """Read the next events of the trace."""

@@ -173,4 +173,4 @@ def test_each_event_is_read_once_and_look_ups_read_none():
         notable.update(len(cluster.trace))
         notable.before(len(cluster.trace))
         notable.after(0)
-    assert reads == [len(cluster.trace), 0, 0]
+    assert reads == [len(cluster.trace)]

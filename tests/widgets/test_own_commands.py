@@ -6,7 +6,7 @@ import pytest
 
 from raftcore import Call, Cluster, Recording, Refused, StartWorkload
 from raftcore.trace.run import Run
-from widgets import CommandBar, LivePlot
+from widgets import CommandBar, Lab, LivePlot
 from widgets.models.stores import StoreKeys
 from widgets.page.html_export import invariants_text
 from widgets.play.frame import Frame
@@ -118,6 +118,18 @@ def test_divergence_breaks_no_property_of_raft():
     cluster.run_for(20_000)
     assert checks_that_are("broken", cluster) == {DETERMINISM}
     assert frame_of(cluster).check_report.overdue is None
+
+
+def test_undoing_a_divergence_clears_its_notice():
+    numbers = count()
+    cluster = Cluster(3, 1, commands={"draw": lambda store: store.update(x=next(numbers))})
+    cluster.client().run("DRAW")
+    cluster.run_for(1_000)
+    with Lab(cluster, playing=False) as lab:
+        assert DETERMINISM in lab.notice
+        lab.undo()
+        assert not lab.cluster.violations
+        assert lab.notice == ""
 
 
 def test_changing_the_rate_of_a_load_keeps_its_requests():

@@ -541,6 +541,7 @@ class Player:
         if builder.pending_action is not None:
             branch.execute(builder.pending_action)
         if builder.undone and branch.parent:
+            self.dismiss()  # the notice is about the run that is no longer shown
             self.confirmation = (
                 f"Taken back: {builder.undone.text}. “{branch.parent.name}” still has it: "
                 "select it to return."

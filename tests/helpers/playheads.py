@@ -26,6 +26,6 @@ def recorded(cluster: Cluster) -> Recorded:
 def forked(head: Playhead) -> Cluster:
     """A fork of the selected run at the moment that is shown."""
     fork = ForkBuilder(head.main.branch, head.shown_ms)
-    assert fork.advance()
+    fork.complete()
     head.add_fork(fork)
     return fork.cluster

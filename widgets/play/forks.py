@@ -4,7 +4,6 @@ A fork executes the past of its run again, in portions: meanwhile the lab contin
 can cancel it.
 """
 
-import math
 import time
 from _thread import RLock
 from collections.abc import Callable
@@ -75,7 +74,11 @@ class ForkBuilder:
         left_out = range(undone.first, undone.first + undone.count) if undone else ()
         self.cluster = origin.adapter.begin_fork(at_ms, left_out)
 
-    def advance(self, real_s: float = math.inf) -> bool:
+    def complete(self) -> None:
+        """Replay the past in one call, which shows its progress in the cell if it takes long."""
+        self.cluster.run_to(self.at_ms)
+
+    def advance(self, real_s: float) -> bool:
         """Replay the past for this many real seconds; return whether it is complete."""
         end_s = time.monotonic() + real_s
         while True:

@@ -317,7 +317,7 @@ class Player:
         """Take back the latest action up to the moment shown, and return when that is done."""
         self._forks.require_none()
         builder = undo_fork(self.playhead.moments[0])
-        builder.advance()
+        builder.complete()
         with self._lock:
             self._add_fork(builder)
         self._pacer.wake()

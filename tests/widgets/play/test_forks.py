@@ -1,11 +1,14 @@
 """Forks are made in portions, while the lab continues."""
 
+import sys
+
 import pytest
 from helpers.mentions import Mentions
 from helpers.playheads import forked
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
+from raftcore.cluster import run_progress
 from raftcore.recording import InMemorySource, Recording
 from raftcore.vocabulary.actions import Crash, Restart
 from raftcore.vocabulary.errors import ControlError
@@ -44,6 +47,18 @@ def test_the_progress_of_a_fork_has_a_text(cluster: Cluster):
     for _ in range(5):
         assert not fork.advance(0.0)
     assert (fork.progress.done, fork.progress.text) == (0.25, Mentions("2,000 ms … 25 %"))
+
+
+def test_undo_in_a_cell_shows_the_progress_of_the_whole_replay(monkeypatch, capsys):
+    cluster = Cluster(size=3, seed=2, checks="full")
+    cluster.start_workload(rate=40)
+    cluster.run_for(7_000)
+    cluster.crash("S1")
+    monkeypatch.setattr(run_progress, "QUIET_S", 0.0)
+    monkeypatch.setattr(sys, "ps1", ">>> ", raising=False)
+    with Lab(cluster, playing=False) as lab:
+        lab.undo()
+    assert "of 7.0 s" in capsys.readouterr().out
 
 
 def fork_done(player: Player) -> float:

@@ -15,6 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raftcore.trace.fold import DEFAULTS, FOLDS, apply_event, empty_view
+from raftcore.trace.selection import EventTypes, Selection
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
@@ -65,6 +66,7 @@ class Trace:
 
         They are one tuple, so that an interrupt can't leave one updated without the other.
         """
+        self._selections: dict[EventTypes, Selection] = {}
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
         self.emit = appendable.append
         """Append an event. Events must arrive in chronological order."""
@@ -93,6 +95,15 @@ class Trace:
     def __getitem__(self, position: int | slice) -> Event | Sequence[Event]:
         return self._events[position]
 
+    def select(self, types: EventTypes, start: int, end: int) -> list[Event]:
+        """The events of these types in `trace[start:end]`.
+
+        The trace and its forks remember them, so this is meant for rare types.
+        """
+        with self._lock:
+            selection = self._selections.setdefault(types, Selection(types))
+            return selection.between(self._events, start, end)
+
     def subscribe(self, position: int = 0) -> "Subscription":
         """A reader that returns each event once, starting at `position`."""
         return Subscription(self, position)
@@ -100,7 +111,7 @@ class Trace:
     # ---- forks
 
     def inherit(self, origin: Self, position: int) -> None:
-        """Share the first `position` events of `origin`, and the keyframes that it has for them.
+        """Share the first `position` events of `origin`, with their keyframes and selections.
 
         Those of the events that this trace has already must be equal to them.
         """
@@ -109,6 +120,9 @@ class Trace:
         self.inherited = position
         self._lock = origin._lock  # the views of both now append to the same chunks of logs
         with self._lock:
+            self._selections = {
+                types: selection.prefix(position) for types, selection in origin._selections.items()
+            }
             keyframes = origin._keyframes[: position // self._keyframe_every + 1]
             if len(keyframes) > len(self._keyframes):
                 self._keyframes = keyframes

@@ -32,7 +32,7 @@ from widgets.figures.panels import (
 )
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.samples import commit_indexes
-from widgets.models.series import FULL_BANDS, Retention, TimelineSeries
+from widgets.models.series import BAND_EVENTS, FULL_BANDS, Retention, TimelineSeries
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
 from widgets.text.labels import commit_title
@@ -145,7 +145,7 @@ class CommitIndexes(Lines):
             self._folded = trace, 0, TimelineSeries(first.servers, first.config, ONLY_BANDS)
         _, position, series = self._folded
         end = max(position, trace.position_at(frame.view.at_ms))
-        series.absorb(*trace[position:end])
+        series.absorb(*trace.select(BAND_EVENTS, position, end))
         self._folded = trace, end, series
         return series
 

@@ -61,6 +61,24 @@ STEP_MS = 10.0
 FULL_BANDS = 1_000
 FULL_STEPS = 2_000
 
+BAND_EVENTS = frozenset(
+    {
+        ClockRateChanged,
+        ConfigChanged,
+        Crashed,
+        Created,
+        DiskChanged,
+        Halted,
+        LinkChanged,
+        Paused,
+        Restarted,
+        Resumed,
+        RoleChanged,
+        Started,
+    }
+)
+"""The events that determine the bands of servers and faults."""
+
 LABEL_PARTS = 3
 """The maximum number of simultaneous faults that a label names."""
 
@@ -285,7 +303,7 @@ def partition_texts(groups: list[list[ServerId]]) -> list[str]:
 class TimelineSeries:
     """The data of a run's timeline.
 
-    It must absorb every event, in order.
+    It must absorb every event, in order. If only the bands are needed, BAND_EVENTS are enough.
 
     Attributes:
         servers: The timeline of each server that has existed.

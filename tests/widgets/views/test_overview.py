@@ -35,12 +35,13 @@ def test_a_term_begins_with_its_first_server_and_is_led_until_the_leader_stops()
 def test_each_event_is_read_once(monkeypatch):
     cluster, overview, read = Cluster(size=3, seed=1), Overview(), []
     cluster.run_for(1_500)
-    read_slices = Trace.__getitem__
-    monkeypatch.setattr(
-        Trace,
-        "__getitem__",
-        lambda trace, places: (found := read_slices(trace, places), read.append(len(found)))[0],
-    )
+    select = Trace.select
+
+    def counted(trace, types, start, end):
+        read.append(end - start)
+        return select(trace, types, start, end)
+
+    monkeypatch.setattr(Trace, "select", counted)
     for at_ms in (500, 1_000, 1_500):
         overview.follow(cluster.trace, at_ms)
     assert sum(read) == len(cluster.trace)

@@ -14,6 +14,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
 
 MAX_TERMS = 200
+ROLE_EVENTS = frozenset({RoleChanged, Crashed, Halted})
 
 
 class TermSpan(Struct):
@@ -45,7 +46,7 @@ class Overview:
     def follow(self, trace: Trace, end_ms: float) -> None:
         """Read the new events of the trace, up to this time."""
         end = trace.position_at(end_ms)
-        for event in trace[self._position : end]:
+        for event in trace.select(ROLE_EVENTS, self._position, end):
             if type(event) is RoleChanged:
                 self._end_leadership(event)
                 self._begin_role(event)

@@ -1,6 +1,6 @@
 """The runs of a lab: the one that it was opened with, its forks, and runs to compare with."""
 
-from typing import cast
+from typing import Self, cast
 
 from msgspec import Struct
 
@@ -67,6 +67,12 @@ class Branch:
         self.recipe = ""
         self.checker = RunChecker(run)
         self._notable_events = NotableEvents(run.trace)
+
+    def inherit(self, origin: Self) -> None:
+        """Take what `origin` has computed from the past that this new fork shares with it."""
+        shared = self.run.trace.inherited
+        self.checker.inherit(origin.checker, shared)
+        self._notable_events.inherit(origin._notable_events, shared)
 
     @property
     def cluster(self) -> Cluster | None:

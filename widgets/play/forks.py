@@ -1,7 +1,7 @@
 """Forks of a run.
 
-A fork executes the past of its run again, in portions: meanwhile the lab continues, and a person
-can cancel it.
+A fork replays its run from a checkpoint, which may be time 0. It does so in portions: meanwhile the
+lab continues, and a person can cancel it.
 """
 
 import time
@@ -55,7 +55,7 @@ class ForkBuilder:
     """Makes the fork of a branch at a moment. Raises what RunAdapter.begin_fork raises.
 
     Attributes:
-        cluster: The fork. It starts at time 0, and is complete once `advance` returns True.
+        cluster: The fork. It starts at a checkpoint, and is complete once `advance` returns True.
         pending_action: The command to execute in the complete fork, if any.
         undone: For an Undo, the command that the fork leaves out.
     """

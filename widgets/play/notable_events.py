@@ -5,12 +5,12 @@ The narration and the keyboard step through them, and the scrubber marks the fau
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
-from copy import deepcopy
 from itertools import chain
 from typing import Literal, Self, TypeAlias, get_args
 
 from msgspec import Struct, field
 
+from raftcore._support.copying import copy_state
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
@@ -127,10 +127,10 @@ class NotableEvents(TraceReader[_Checkpoint]):
         counts: dict[NotableKind, int] = {
             kind: len(found) for kind, found in self._found.items() if kind != "violation"
         }
-        return _Checkpoint(deepcopy(self._context), counts)
+        return _Checkpoint(copy_state(self._context), counts)
 
     def _restore(self, parent: Self, checkpoint: _Checkpoint) -> None:
-        self._context = deepcopy(checkpoint.context)
+        self._context = copy_state(checkpoint.context)
         for kind, count in checkpoint.counts.items():
             self._found[kind] = parent._found[kind][:count]
 

@@ -219,6 +219,7 @@ class Playhead:
                 fork.at_ms,
                 inherited=len(fork.cluster.simulation.requested_actions),
             )
+            branch.inherit(fork.origin)
             self.branches.append(branch)
             self.select(fork.origin.number)
             self.select(branch.number)
@@ -240,6 +241,7 @@ class Playhead:
             len(fork.cluster.simulation.requested_actions),
         )
         branch.is_undo = True
+        branch.inherit(origin)
         self.branches.append(branch)
         self.main.branch = branch
         self.is_comparing = False
@@ -348,6 +350,8 @@ class Playhead:
             parent = known.get(id(origin.cluster)) if origin else None
             at_ms, inherited = (origin.at_ms, origin.given) if origin and parent else (0.0, 0)
             known[id(run)] = Branch(next(self._numbers), run, parent, at_ms, inherited=inherited)
+            if parent:
+                known[id(run)].inherit(parent)
             self.branches.append(known[id(run)])
         return known[id(run)]
 

@@ -131,7 +131,7 @@ class RunAdapter:
         return [RequestedAction(action.at_ms, action) for action in self.run.scenario.actions]
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> Cluster:
-        """A cluster at time 0 that will repeat this run up to `at_ms`.
+        """A cluster at a checkpoint, or at time 0, that will repeat this run up to `at_ms`.
 
         `without` has the positions of the actions to leave out. Raises ControlError and
         UnknownRulesError.

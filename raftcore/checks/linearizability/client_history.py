@@ -2,13 +2,13 @@
 
 from bisect import bisect_left
 from collections.abc import Iterable
-from copy import deepcopy
 from math import inf
 from typing import Any, Self
 
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
+from raftcore._support.copying import copy_state
 from raftcore.checks.leases import LEASE_EVENTS, LeasePolicy, is_read
 from raftcore.checks.linearizability.executions import CommandId, Execution, Executions
 from raftcore.checks.reference_kv import observed_value
@@ -150,7 +150,7 @@ class ClientHistory:
         return tuple(self._operations[:count])
 
     def checkpoint(self) -> HistoryCheckpoint:
-        return HistoryCheckpoint(self._position, deepcopy(self._leases))
+        return HistoryCheckpoint(self._position, copy_state(self._leases))
 
     def inherit(self, parent: Self, checkpoint: HistoryCheckpoint, trace: Trace) -> None:
         """Make this new history what `parent` was at a checkpoint, sharing the answered operations.
@@ -160,7 +160,7 @@ class ClientHistory:
         assert self._executions is None
         position = checkpoint.position
         self._position = position
-        self._leases = deepcopy(checkpoint.leases)
+        self._leases = copy_state(checkpoint.leases)
         self.exempt_reads = parent.exempt_reads[: parent.count_exempt_reads(position)]
         begun = parent.count_begun(position)
         self._initial_entries = {

@@ -1,0 +1,163 @@
+"""A fork inherits what its lab has computed, and shows the same as a new lab on a replay."""
+
+from collections import Counter
+from random import Random
+
+import pytest
+from helpers.playheads import forked
+from msgspec.structs import replace
+
+from raftcore import PRODUCTION, Cluster, ReadMode
+from raftcore.checks.monitor import Monitor
+from raftcore.trace.fold import FOLDS
+from raftcore.trace.selection import Selection
+from raftcore.vocabulary.events import MessageSent
+from widgets import Lab, LivePlot
+from widgets.play import trace_reader
+from widgets.play.branch import Branch
+from widgets.play.notable_events import NotableEvents
+from widgets.play.pane import latest_events
+from widgets.play.playhead import Playhead
+from widgets.play.run_checker import RunChecker
+from widgets.views.base import View
+
+
+@pytest.fixture
+def many_checkpoints(monkeypatch):
+    monkeypatch.setattr(trace_reader, "CHECKPOINT_EVERY", 97)
+
+
+def eventful(seed: int) -> Cluster:
+    """A run with faults, unanswered commands and exempt lease reads."""
+    config = replace(PRODUCTION, reads=ReadMode.LEASE, client_limit_ms=600)
+    cluster = Cluster(size=3, seed=seed, config=config)
+    cluster.start_workload(rate=40)
+    cluster.start_nemesis(every_ms=900)
+    cluster.run_for(1_500)
+    cluster.set_clock_rate("S2", 1.5)
+    cluster.run_for(1_500)
+    cluster.set_clock_rate("S2", 1.0)
+    cluster.run_for(1_000)
+    return cluster
+
+
+def replay_of(cluster: Cluster) -> Cluster:
+    replay = Cluster.from_scenario(cluster.scenario)
+    replay.run_to(cluster.now_ms)
+    assert replay.trace.to_bytes() == cluster.trace.to_bytes()
+    return replay
+
+
+def computed(branch: Branch) -> dict[str, object]:
+    checker = branch.checker
+    trace = branch.run.trace
+    report = checker.report_at(len(trace), paused=True, view=trace.view())
+    return {
+        "report": replace(report, result=None),  # several orders may explain one history
+        "verdict": report.result.verdict,
+        "operations": checker._history.first(len(trace)),
+        "exempt reads": checker._history.exempt_reads,
+        "faults": checker._liveness._fault_times_ms,
+        "notable": list(branch.notable_events.all()),
+    }
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_forks_of_forks_equal_their_replays_after_all_have_continued(seed, many_checkpoints):
+    chance = Random(seed)
+    head = Playhead(eventful(seed))
+    assert computed(head.main.branch)["exempt reads"]
+    for _ in range(3):
+        head.go_to(chance.uniform(0.4, 1.0) * head.main.branch.run.now_ms)
+        fork = forked(head)
+        assert head.main.branch.checker._position > 0
+        fork.isolate(chance.choice(fork.server_ids))
+        for branch in head.branches:
+            branch.run.run_for(700)
+            computed(branch)
+    for branch in head.branches:
+        assert computed(branch) == computed(Branch(1, replay_of(branch.run)))
+
+
+def shown(lab: Lab) -> dict[str, object]:
+    """The data of all views, also of closed panels, apart from names of runs and counters."""
+    about_the_lab = {"ForkTree", "RunTitle", "StatusLine"}
+    counters = {"frame", "drawing", "discontinuity"}
+    player = lab._player
+    data: dict[str, object] = {}
+    with player._lock:
+        player.flush()
+        pane = player.playhead.main
+        frame = pane._frame
+        events = latest_events(lab.run, frame.position)
+        reopened = replace(frame, events=events, discontinuity=-frame.number)
+        for view in pane.observers:
+            name = type(view).__name__
+            if not isinstance(view, View) or name in about_the_lab:
+                continue
+            if isinstance(view, LivePlot):  # its own thread sends its state later
+                data[name] = view.figure.to_dict()["data"]
+                continue
+            if not view.watched:
+                view.show(reopened)
+            for key, value in view.state.items():
+                if key not in counters:
+                    data[f"{name} {key}"] = value
+            for trait in ("drawing", "overview"):
+                data[f"{name}.{trait}"] = getattr(view, trait, None)
+    return data
+
+
+def test_after_two_undos_a_lab_shows_the_same_as_a_new_lab_on_a_replay(many_checkpoints):
+    cluster = eventful(1)
+    cluster.isolate("S1")
+    cluster.run_for(1_000)
+    with Lab(cluster, playing=False) as lab:
+        plot = LivePlot(cluster, "commit_index")
+        for _ in range(2):
+            shown(lab)
+            lab.undo()
+        inherited = shown(lab)
+        plot.close()
+        replay = replay_of(lab.cluster)
+    with Lab(replay, playing=False) as lab:
+        plot = LivePlot(replay, "commit_index")
+        assert shown(lab) == inherited
+        plot.close()
+
+
+def test_undo_does_not_simulate_check_or_fold_a_long_run_again(monkeypatch):
+    cluster = Cluster(size=5, seed=2)
+    cluster.start_workload(rate=40)
+    cluster.run_for(120_000)
+    cluster.crash("S1")
+    work = Counter[str]()
+
+    def counting(function, amount):
+        def counted(*arguments):
+            work[function.__qualname__] += amount(*arguments)
+            return function(*arguments)
+
+        return counted
+
+    def batch_size(_reader, events):
+        return len(events)
+
+    def unsearched(selection, _events, _start, end):
+        return max(0, end - selection._searched)
+
+    with Lab(cluster, playing=False) as lab:
+        lab._player.flush()
+        for owner, name, amount in [
+            (Monitor, "absorb", batch_size),  # checks each event that is simulated
+            (RunChecker, "_absorb", batch_size),
+            (NotableEvents, "_absorb", batch_size),
+            (Selection, "between", unsearched),
+        ]:
+            monkeypatch.setattr(owner, name, counting(getattr(owner, name), amount))
+        monkeypatch.setitem(FOLDS, MessageSent, counting(FOLDS[MessageSent], lambda *_: 1))
+        lab.undo()
+        lab._player.flush()
+        assert lab.view.servers["S1"].alive
+    assert len(work) == 5
+    assert max(work.values()) < len(cluster.trace) / 5, work

@@ -1,18 +1,24 @@
 """Costs that must not grow with the length of the run, or with that of the log."""
 
+import tracemalloc
 from collections.abc import Callable
+from functools import partial
+from statistics import median
 
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Set
-from tools.bench.measurement import Measurement, best_of, processor_s
+from tools.bench.measurement import Measurement, at_most, best_of, processor_s
 from widgets import Lab
+from widgets.play.forks import ForkBuilder
 from widgets.play.player import Player
 
 ROUNDS = 5
 CALLS = 20
 FRAMES = 10
 FRAME_GROWTH = 1.2
+LONG_MINUTES = 30
+MINUTE_MS = 60_000
 
 
 def idle_second(events: int) -> Callable[[], object]:
@@ -87,9 +93,84 @@ def frame() -> Measurement:
     )
 
 
+def write(player: Player) -> None:
+    player.cluster.client("C99").set("x", "1")
+    player.publish()
+
+
+def fork(player: Player, at_ms: float) -> None:
+    """Fork the lab's first run, and show both side by side."""
+    builder = ForkBuilder(player.playhead.branches[0], at_ms)
+    builder.complete()
+    player.playhead.add_fork(builder)
+    player.publish()
+
+
+def act_later(player: Player) -> None:
+    """Take an action after a few seconds, so that the distance to a checkpoint varies."""
+    player.cluster.run_for(3_300)
+    player.cluster.isolate("S1")
+    player.publish()
+
+
+def undo(player: Player) -> None:
+    player.undo_now()
+    player.publish()
+
+
+def added_mb(work: Callable[[], object]) -> float:
+    """The memory that a call allocates and keeps."""
+    tracemalloc.start()
+    work()
+    kept_bytes, _ = tracemalloc.get_traced_memory()
+    tracemalloc.stop()
+    return kept_bytes / 1e6
+
+
+def long_run(minutes: int) -> list[Measurement]:
+    """What a paused lab does on a long run with load and faults, each up to the next frame."""
+    cluster = Cluster(size=5, seed=2)
+    cluster.start_workload(rate=40)
+    cluster.start_nemesis()
+    minute_s = processor_s(lambda: cluster.run_for(minutes * MINUTE_MS)) / minutes
+    cluster.stop_nemesis()  # a write would also simulate the wait for a leader
+    cluster.run_for(5_000)
+
+    with Lab(cluster, playing=False), Player.of(cluster).playhead.lock:
+        player = Player.of(cluster)
+        writes_s = [processor_s(partial(write, player)) for _ in range(ROUNDS)]
+        undos_s = []
+        for _ in range(ROUNDS):
+            act_later(player)
+            undos_s.append(processor_s(partial(undo, player)))
+        act_later(player)
+        undo_mb = added_mb(partial(undo, player))
+        moments_ms = [cluster.now_ms * number / ROUNDS for number in range(1, ROUNDS + 1)]
+        forks_s = [processor_s(partial(fork, player, at_ms)) for at_ms in moments_ms]
+
+    def row(name: str, seconds: float, limit: float) -> Measurement:
+        ratio = seconds / minute_s
+        return Measurement(
+            f"after {minutes} minutes: {name}",
+            f"{seconds * 1_000:,.0f} ms",
+            f"simulating a minute {minute_s:.2f} s",
+            ratio,
+            f"≤ {limit:g}",
+            ratio <= limit,
+        )
+
+    return [
+        row(f"a fork, slowest of {ROUNDS}", max(forks_s), 1),
+        row(f"Undo, slowest of {ROUNDS}", max(undos_s), 0.5),
+        row("a write while paused, median", median(writes_s), 0.05),
+        at_most(f"after {minutes} minutes: memory of an Undo", undo_mb, 20, "{:.0f} MB"),
+    ]
+
+
 def measurements() -> list[Measurement]:
     return [
         growth("1 s without commands, by events so far", idle_second, 1_000_000),
         growth("a command, by entries in the log", command, 100_000),
         frame(),
+        *long_run(LONG_MINUTES),
     ]

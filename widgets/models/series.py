@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.explain.connectivity import connected_groups
 from raftcore.trace.run import Run, require_run
+from raftcore.trace.selection import EventTypes
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, Role, ServerId, Term
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
@@ -61,7 +62,7 @@ STEP_MS = 10.0
 FULL_BANDS = 1_000
 FULL_STEPS = 2_000
 
-BAND_EVENTS = frozenset(
+BAND_EVENTS: EventTypes = frozenset(
     {
         ClockRateChanged,
         ConfigChanged,

@@ -9,12 +9,13 @@ from operator import attrgetter
 
 from msgspec import Struct
 
+from raftcore.trace.selection import EventTypes
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
 
 MAX_TERMS = 200
-ROLE_EVENTS = frozenset({RoleChanged, Crashed, Halted})
+ROLE_EVENTS: EventTypes = frozenset({RoleChanged, Crashed, Halted})
 
 
 class TermSpan(Struct):

@@ -5,10 +5,12 @@ built-in methods such as `Random().random`, through which a copy would change it
 """
 
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from copy import copy as shallow_copy
+from dis import get_instructions
 from enum import Enum
 from functools import cache, partial
+from inspect import isfunction, ismemberdescriptor, unwrap
 from random import Random
 from types import BuiltinMethodType, FunctionType, MethodType, ModuleType, NoneType
 from typing import Any, TypeVar
@@ -25,7 +27,8 @@ _IMMUTABLE = (NoneType, int, float, str, bytes, range, frozenset, Enum, type, Mo
 def copy_state(value: T, substitutes: Iterable[tuple[object, object]] = ()) -> T:
     """Return a copy that can change without affecting `value`.
 
-    Frozen structs and maps are shared with all that they hold.
+    Frozen structs and maps are shared with all that they hold. An object must get its attributes
+    from its own methods, or have slots.
 
     Args:
         value: What to copy.
@@ -50,9 +53,25 @@ def _are_immutable(values: Iterable[object]) -> bool:
     return all(map(_is_immutable, set(map(type, values))))
 
 
-def _attribute_names(value: object) -> list[str]:
-    slots = [name for kind in type(value).__mro__ for name in vars(kind).get("__slots__", ())]
-    return [*slots, *getattr(value, "__dict__", ())]
+@cache
+def _attribute_names(kind: type) -> list[str]:
+    """The attributes that an instance may have: its slots, and those that its methods assign.
+
+    Reading an object's `__dict__` instead would slow it down for good, and a run by a quarter.
+    """
+    members = {name: one for base in reversed(kind.__mro__) for name, one in vars(base).items()}
+    slots = [name for name, member in members.items() if ismemberdescriptor(member)]
+    assigned = {name for base in kind.__mro__ for name in _assigned_names(base)}
+    methods_and_properties = {name for name, one in members.items() if hasattr(one, "__get__")}
+    return slots + sorted(assigned - methods_and_properties)
+
+
+def _assigned_names(kind: type) -> Iterator[str]:
+    """Like `__static_attributes__`, which needs Python 3.13."""
+    for method in filter(isfunction, vars(kind).values()):
+        for instruction in get_instructions(unwrap(method)):
+            if instruction.opname == "STORE_ATTR":
+                yield instruction.argval
 
 
 class _Copier:
@@ -93,10 +112,12 @@ class _Copier:
         return function
 
     def _copy_mutable(self, value: Any) -> Any:
+        kind: type = type(value)
+        copied: Any
         if isinstance(value, list | deque | dict | set | bytearray | Random | Struct):
             copied = shallow_copy(value)
         else:
-            copied = object.__new__(type(value))  # raises TypeError for other built-in types
+            copied = object.__new__(kind)  # raises TypeError for other built-in types
         self._copies[id(value)] = copied
         match value:
             case list() | deque() if not _are_immutable(value):
@@ -109,7 +130,7 @@ class _Copier:
                 copied.clear()
                 for key, item in value.items():
                     copied[self.copy(key)] = self.copy(item)
-        for name in _attribute_names(value):
-            if hasattr(value, name):  # a slot may be empty
+        for name in _attribute_names(kind):
+            if hasattr(value, name):
                 setattr(copied, name, self.copy(getattr(value, name)))
         return copied

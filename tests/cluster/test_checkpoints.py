@@ -1,0 +1,277 @@
+"""A fork that starts from a checkpoint equals one that replays the run from time 0."""
+
+import gc
+import weakref
+from collections import Counter
+from collections.abc import Container
+from copy import copy
+from enum import Enum
+from itertools import pairwise
+from random import Random
+from types import BuiltinFunctionType, FunctionType, ModuleType, NoneType
+from typing import Any
+from unittest.mock import patch
+
+import pytest
+from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from msgspec import UNSET, Struct
+
+from raftcore import Cluster, Config, Rules
+from raftcore.cluster import checkpoints, simulation
+from raftcore.cluster.cluster import begin_fork
+from raftcore.consensus import election
+from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.workload import RandomRun
+from raftcore.statemachine.store import Store
+from raftcore.trace.trace import KEYFRAME_EVERY, Trace
+from raftcore.vocabulary import actions as act
+from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
+
+EVERY = 300
+
+SEEDS = [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 18))]
+
+
+@pytest.fixture(autouse=True)
+def frequent_checkpoints(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(simulation, "CHECKPOINT_EVERY", EVERY)
+    monkeypatch.setattr(checkpoints, "CHECKPOINT_EVERY", EVERY)
+
+
+def busy(**options: Any) -> Cluster:
+    cluster = Cluster(3, 2, **options)
+    cluster.start_workload(rate=40)
+    cluster.run_to(1_000)
+    return cluster
+
+
+def random_run(seed: int) -> Cluster:
+    run = RandomRun(seed, checks=True)
+    run.run_faults(rounds=30)
+    run.cluster.start_workload(rate=40, read_share=0)
+    run.cluster.start_nemesis()
+    while len(run.cluster.simulation.checkpoints) < 3:
+        run.cluster.run_for(200)
+    run.cluster.run_for(200)
+    return run.cluster
+
+
+def assert_equal_runs(one: Cluster, other: Cluster) -> None:
+    assert one.trace.to_bytes() == other.trace.to_bytes()
+    assert one.view == copy(other.trace).view_at(other.now_ms)  # folded from the start
+    assert one.violations == other.violations
+    assert one.situations == other.situations
+    assert one.scenario == other.scenario
+    assert one.totals == other.totals
+    assert one.simulation.requested_actions == other.simulation.requested_actions
+    assert list(map(one.files, one.server_ids)) == list(map(other.files, other.server_ids))
+
+
+def checked_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> Cluster:
+    """A fork from a checkpoint, compared with a replay after it and its parent have continued."""
+    cluster.trace.view()  # so that there are keyframes to inherit
+    fork = begin_fork(cluster, at_ms, without)
+    with patch.object(cluster.simulation, "checkpoints", []):
+        replay = begin_fork(cluster, at_ms, without)
+    assert fork.now_ms > replay.now_ms == 0
+    cluster.run_for(100)
+    for run in (fork, replay):
+        run.run_to(at_ms)
+        run.submit("SET fork 1")
+        run.run_for(500)
+    assert_equal_runs(fork, replay)
+    return fork
+
+
+def replayed(cluster: Cluster) -> Cluster:
+    again = Cluster.from_scenario(cluster.scenario)
+    again.run_to(cluster.now_ms)
+    return again
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_forks_of_forks_of_random_runs_equal_replays(seed: int):
+    cluster = random_run(seed)
+    first_ms = cluster.simulation.checkpoints[0].world.now_ms
+    random = Random(seed)
+    fork = cluster
+    for _ in range(2):
+        fork = checked_fork(fork, random.uniform(first_ms, fork.now_ms))
+    checked_fork(cluster, cluster.now_ms)
+    assert cluster.trace.to_bytes() == replayed(cluster).trace.to_bytes()
+    expected = replayed(fork).recording
+    for table in ("events", "log", "entries", "operations", "violations"):
+        assert getattr(fork.recording, table).equals(getattr(expected, table))
+
+
+def reachable(*roots: object) -> dict[int, object]:
+    """All data that these objects refer to, apart from traces and rulebooks."""
+    found: dict[int, object] = {}
+    waiting = list(roots)
+    while waiting:
+        value = waiting.pop()
+        is_code = isinstance(value, type | FunctionType | ModuleType | Enum | Rulebook)
+        is_trace = isinstance(value, Trace) or getattr(value, "__name__", "") == "append"
+        if id(value) in found or is_code or is_trace:
+            continue
+        found[id(value)] = value
+        if isinstance(value, Struct):  # some are hidden from the garbage collector
+            waiting += [getattr(value, name) for name in value.__struct_fields__]
+        else:
+            waiting += gc.get_referents(value)
+    return found
+
+
+def is_mutable(value: object) -> bool:
+    if isinstance(value, Struct):
+        return not value.__struct_config__.frozen
+    plain = NoneType | int | float | str | bytes | tuple | frozenset | BuiltinFunctionType
+    return value is not UNSET and not isinstance(value, plain)
+
+
+def attributes(objects: dict[int, object]) -> Counter[tuple[type, str]]:
+    owners = filter(is_mutable, objects.values())
+    return Counter((type(one), name) for one in owners for name in getattr(one, "__dict__", ()))
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_copy_has_every_field_and_shares_nothing_mutable(seed: int):
+    run = random_run(seed).simulation
+    original = reachable(run.world, run.checks.update_monitor())
+    copied = reachable(checkpoints.copy_world(run.world, Trace(())), run.checks.copy_monitor())
+    shared = (original.keys() & copied.keys()) - {id(run.world.scenario.logs)}
+    assert [original[key] for key in shared if is_mutable(original[key])] == []
+    assert attributes(copied) == attributes(original)
+
+
+def test_scheduled_actions_stay_scheduled_unless_they_are_undone():
+    cluster = busy(config=Config(delay_quantiles=(0, 0.1, 1)))
+    cluster.act(act.Crash(2_000, "S1"))
+    cluster.run_to(3_000)
+    assert not checked_fork(cluster, 1_900).servers["S1"].alive
+    undone = checked_fork(cluster, 3_000, without={1})
+    assert undone.servers["S1"].alive
+    assert checked_fork(undone, 1_900).servers["S1"].alive
+
+
+def test_an_action_that_was_refused_later_is_tried_again():
+    cluster = busy()
+    cluster.act(act.Crash(2_000, "S1"))
+    cluster.run_to(1_900)
+    cluster.crash("S1")
+    with pytest.raises(ControlError):
+        cluster.run_to(3_000)
+    cluster.run_to(3_000)
+    assert checked_fork(cluster, 1_800).scenario.actions[-1] == act.Crash(2_000, "S1")
+    checked_fork(cluster, 3_000)
+
+
+def test_actions_at_the_instant_of_a_checkpoint_are_taken_once():
+    cluster = busy(config=Config(delay_ms=(0, 0), sync_ms=0))
+    for number in range(30):
+        cluster.submit(f"SET x {number}")
+    assert cluster.simulation.checkpoints[-1].world.now_ms == 1_000
+    cluster.run_for(1)
+    checked_fork(cluster, 1_000, without={1})
+    checked_fork(checked_fork(cluster, 1_001), 1_001)
+    checked_fork(replayed(cluster), 1_001)
+
+
+def test_a_held_message_keeps_its_id():
+    cluster = busy()
+    cluster.run_until(lambda view: view.messages)
+    message = max(cluster.view.messages)
+    cluster.hold_message(message)
+    cluster.run_for(1_000)
+    cluster.release_message(message)
+    checked_fork(cluster, cluster.now_ms)
+
+
+def test_a_fork_has_only_the_violations_of_its_own_past():
+    cluster = busy()
+    for server in cluster.server_ids:
+        cluster.set_disk(server, loses_writes=True)
+    cluster.run_to(2_000)
+    for server in cluster.server_ids:
+        cluster.crash(server)
+        cluster.restart(server)
+    cluster.run_to(4_000)
+    assert checked_fork(cluster, 4_000).violations
+    assert not checked_fork(cluster, 999).violations
+
+
+def my_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
+    return election.answer_request_vote(me, request)
+
+
+def count_keys(store: Store) -> int:
+    return len(store)
+
+
+def test_swapped_rules_are_replayed_from_the_checkpoint_before_the_swap():
+    cluster = busy()
+    cluster.swap_rules(Rules(answer_request_vote=my_vote))
+    cluster.run_to(2_000)
+    assert begin_fork(cluster, 2_000).now_ms <= 1_000
+    assert begin_fork(cluster, 2_000, reference=Rules()).now_ms == 0
+    checked_fork(cluster, 2_000)
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"rules": Rules(answer_request_vote=my_vote)},
+        {"commands": [count_keys]},
+        {"invariants": [count_keys]},
+        {"checks": "full"},
+        {"trace": False},
+    ],
+)
+def test_runs_that_cannot_be_copied_are_replayed_from_the_start(options: dict[str, Any]):
+    cluster = busy(**options)
+    assert begin_fork(cluster, 1_000).now_ms == 0
+    assert cluster.fork().totals == cluster.totals
+
+
+@pytest.mark.parametrize("checks", [True, False, "full"])
+def test_a_fork_shares_the_past_but_does_not_keep_the_future(checks: Any):
+    cluster = busy(checks=checks)
+    cluster.run_to(2_000)
+    cluster.trace.view()
+    fork = cluster.fork(1_000)
+    assert fork.trace.inherited == len(fork.trace)
+    assert all(mine is theirs for mine, theirs in zip(fork.trace, cluster.trace, strict=False))
+    assert fork.trace.view_after(KEYFRAME_EVERY) is cluster.trace.view_after(KEYFRAME_EVERY)
+    parts = [weakref.ref(part) for part in (cluster, cluster.trace, cluster.simulation.world)]
+    last = cluster.trace[-1]
+    del cluster
+    gc.collect()
+    assert [part() for part in parts] == [None] * 3
+    assert not any(isinstance(holder, list) for holder in gc.get_referrers(last))
+
+
+def test_old_checkpoints_are_thinned_evenly(monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(checkpoints, "MAX_CHECKPOINTS", 10)
+    cluster = busy()
+    cluster.run_for(10_000)
+    positions = [checkpoint.position for checkpoint in cluster.simulation.checkpoints]
+    assert len(positions) == 10
+    assert max(end - start for start, end in pairwise([0, *positions])) < len(cluster.trace) / 4
+
+
+@pytest.mark.slow
+def test_an_interrupt_leaves_usable_checkpoints():
+    def run_and_fork(cluster: Cluster) -> None:
+        cluster.run_for(600)
+        cluster.fork()
+
+    measured = busy()
+    run_and_fork(busy())  # fills the caches, which would add lines
+    lines = lines_of(lambda: run_and_fork(measured))
+    for line in range(1, lines, lines // 15 + 1):
+        cluster = busy()
+        with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
+            run_and_fork(cluster)
+        checked_fork(cluster, cluster.now_ms)

@@ -4,6 +4,8 @@ A checkpoint never changes and refers to nothing after its time, so runs can sha
 docs/decisions/0026-checkpoints.md has the reasons and the costs.
 """
 
+from typing import TypeVar
+
 from msgspec import Struct
 
 from raftcore._support.copying import copy_state
@@ -14,11 +16,15 @@ from raftcore.trace.trace import Trace
 CHECKPOINT_EVERY = 40_000
 """The number of events between two checkpoints. Most runs are shorter, and pay nothing."""
 
-MAX_CHECKPOINTS = 48
-"""A checkpoint grows with the run, so the memory of all of them would grow quadratically."""
+MONITOR_EVERY = 3 * CHECKPOINT_EVERY
+"""Copies of the monitor are rarer: they are larger, and checking is faster than simulating."""
 
-RECENT_CHECKPOINTS = 3
-"""How many of the latest checkpoints are always kept, for Undo."""
+MAX_CHECKPOINTS = 96
+MAX_MONITORS = 16
+"""Copies can grow with the run, so without these limits their memory would grow quadratically."""
+
+RECENT_COPIES = 2
+"""How many of the latest copies are always kept, for Undo."""
 
 
 class RunCheckpoint(Struct, frozen=True, kw_only=True):
@@ -26,17 +32,18 @@ class RunCheckpoint(Struct, frozen=True, kw_only=True):
 
     Attributes:
         world: A copy of the world, with an empty trace.
-        monitor: A copy of the monitor, if the run has one.
         position: The number of events so far.
         requested: The number of actions requested so far.
         taken: The number of actions taken so far.
     """
 
     world: SimWorld
-    monitor: Monitor | None
     position: int
     requested: int
     taken: int
+
+
+Copy = TypeVar("Copy", RunCheckpoint, Monitor)
 
 
 def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
@@ -44,15 +51,15 @@ def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
     return copy_state(world, [(world.trace, trace), (world.emit, trace.emit)])
 
 
-def thinned(checkpoints: list[RunCheckpoint]) -> list[RunCheckpoint]:
-    """If there is one too many, drop the older checkpoint that leaves the smallest gap."""
-    if len(checkpoints) <= MAX_CHECKPOINTS:
-        return checkpoints
+def thinned(copies: list[Copy], limit: int) -> list[Copy]:
+    """If there is one too many, drop the older copy that leaves the smallest gap."""
+    if len(copies) <= limit:
+        return copies
+    positions = [0, *(copy.position for copy in copies)]
 
     def gap_without(number: int) -> int:
-        start = checkpoints[number - 1].position if number else 0
         # rounded, so that the oldest of similar gaps is chosen and the spacing stays even
-        return round((checkpoints[number + 1].position - start) / CHECKPOINT_EVERY)
+        return round((positions[number + 2] - positions[number]) / CHECKPOINT_EVERY)
 
-    dropped = min(range(len(checkpoints) - RECENT_CHECKPOINTS), key=gap_without)
-    return checkpoints[:dropped] + checkpoints[dropped + 1 :]
+    dropped = min(range(len(copies) - RECENT_COPIES), key=gap_without)
+    return copies[:dropped] + copies[dropped + 1 :]

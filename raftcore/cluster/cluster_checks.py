@@ -1,12 +1,13 @@
 """Checks a cluster: its events in batches, and its servers' state after each step."""
 
 from collections.abc import Callable, Mapping
-from typing import Literal, TypeAlias
+from typing import Literal, Self, TypeAlias
 
 from raftcore._support.copying import copy_state
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.state_invariants.state_monitor import CheckedDisk, CheckedServer, StateMonitor
 from raftcore.checks.violation import Violation
+from raftcore.cluster.checkpoints import MAX_MONITORS, MONITOR_EVERY, thinned
 from raftcore.cluster.clock import VirtualClock
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import RuleComparison
@@ -53,6 +54,8 @@ class ClusterChecks:
         self._config = config
         self._trace = trace
         self._monitor = Monitor(trace.server_ids, config) if trace is not None and checks else None
+        self._monitor_copies: list[Monitor] = []
+        """Earlier states of the monitor, oldest first. They never change, and forks share them."""
         self._reported: list[Violation] = []
         """What `comparison` and `state_invariants` have found, in the order of the evidence."""
         self._merged = 0
@@ -103,14 +106,19 @@ class ClusterChecks:
             )
         return self._monitor
 
-    def copy_monitor(self) -> Monitor | None:
-        """Check all new events and return a copy of the monitor, if there is one."""
+    def take_checkpoint(self) -> None:
+        """Keep a copy of the monitor, unless there is a recent one."""
         self.check()
-        return copy_state(self._monitor)
+        copies = self._monitor_copies
+        latest = copies[-1].position if copies else 0
+        if self._monitor and self._monitor.position >= latest + MONITOR_EVERY:
+            self._monitor_copies = thinned([*copies, copy_state(self._monitor)], MAX_MONITORS)
 
-    def continue_from(self, monitor: Monitor | None) -> None:
-        """Continue with a copy of a monitor that has checked the start of this trace."""
-        self._monitor = copy_state(monitor)
+    def inherit(self, parent: Self, position: int) -> None:
+        """Continue from the parent's last copy of its monitor up to this position, if any."""
+        self._monitor_copies = [one for one in parent._monitor_copies if one.position <= position]
+        if self._monitor_copies:
+            self._monitor = copy_state(self._monitor_copies[-1])
 
     def check(self) -> None:
         """Pass new events to the monitor, merging in the violations reported from elsewhere."""

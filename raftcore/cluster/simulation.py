@@ -26,7 +26,13 @@ from msgspec.structs import replace
 from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.apply_action import Handler, apply_action
-from raftcore.cluster.checkpoints import CHECKPOINT_EVERY, RunCheckpoint, copy_world, thinned
+from raftcore.cluster.checkpoints import (
+    CHECKPOINT_EVERY,
+    MAX_CHECKPOINTS,
+    RunCheckpoint,
+    copy_world,
+    thinned,
+)
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
@@ -433,12 +439,12 @@ class Simulation:
             return
         checkpoint = RunCheckpoint(
             world=copy_world(self.world, Trace(())),
-            monitor=self.checks.copy_monitor(),
             position=len(self._trace),
             requested=len(self.requested_actions),
             taken=len(self.taken_actions),
         )
-        self.checkpoints = thinned([*self.checkpoints, checkpoint])
+        self.checkpoints = thinned([*self.checkpoints, checkpoint], MAX_CHECKPOINTS)
+        self.checks.take_checkpoint()
 
     def checkpoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunCheckpoint]:
         """The checkpoints before `at_ms`, and before the actions at the positions `without`."""
@@ -477,7 +483,7 @@ class Simulation:
         assert parent._trace is not None
         self._trace.inherit(parent._trace, checkpoint.position)
         self._next_checkpoint = checkpoint.position + CHECKPOINT_EVERY
-        self.checks.continue_from(checkpoint.monitor)
+        self.checks.inherit(parent.checks, checkpoint.position)
         self.world = copy_world(checkpoint.world, self._trace)
         # later actions may swap in functions that were not known yet
         self.world.rules = replace(self.world.rules, functions=self.initial_rules.functions)

@@ -111,12 +111,25 @@ class Trace:
     # ---- forks
 
     def inherit(self, origin: Self, position: int) -> None:
-        """Share the first `position` events of `origin`, with their keyframes and selections.
-
-        Those of the events that this trace has already must be equal to them.
-        """
+        """Replace the events of this new trace with the first `position` events of `origin`."""
         assert isinstance(self._events, list)
-        self._events[self.inherited : position] = origin[self.inherited : position]
+        self._events.clear()
+        self._events.extend(islice(origin, position))  # a slice would be a second large list
+        self._inherit_computed(origin, position)
+
+    def inherit_replayed(self, origin: Self) -> None:
+        """Also share the events that a replay has added, as far as they equal those of `origin`."""
+        assert isinstance(self._events, list)
+        position = self.inherited
+        for original in origin[position : len(self)]:
+            if self._events[position] != original:
+                break
+            self._events[position] = original
+            position += 1
+        self._inherit_computed(origin, position)
+
+    def _inherit_computed(self, origin: Self, position: int) -> None:
+        """Share the keyframes and selections of the first `position` events, which both have."""
         self.inherited = position
         self._lock = origin._lock  # the views of both now append to the same chunks of logs
         with self._lock:
@@ -127,15 +140,6 @@ class Trace:
             if len(keyframes) > len(self._keyframes):
                 self._keyframes = keyframes
                 self._latest = (len(keyframes) - 1) * self._keyframe_every, keyframes[-1]
-
-    def inherit_replayed(self, origin: Self) -> None:
-        """Also share the events that a replay has added, as far as they equal those of `origin`."""
-        position = self.inherited
-        for replayed, original in zip(self[position:], origin[position : len(self)], strict=False):
-            if replayed != original:
-                break
-            position += 1
-        self.inherit(origin, position)
 
     # ---- views
 

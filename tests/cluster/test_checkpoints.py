@@ -17,7 +17,9 @@ from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from msgspec import UNSET, Struct
 
 from raftcore import Cluster, Config, Rules
-from raftcore.cluster import checkpoints, simulation
+from raftcore._support.copying import copy_state
+from raftcore.checks.monitor import Monitor
+from raftcore.cluster import checkpoints, cluster_checks, simulation
 from raftcore.cluster.cluster import begin_fork
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
@@ -38,6 +40,7 @@ SEEDS = [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in ran
 def frequent_checkpoints(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(simulation, "CHECKPOINT_EVERY", EVERY)
     monkeypatch.setattr(checkpoints, "CHECKPOINT_EVERY", EVERY)
+    monkeypatch.setattr(cluster_checks, "MONITOR_EVERY", 2 * EVERY)
 
 
 def busy(**options: Any) -> Cluster:
@@ -139,8 +142,9 @@ def attributes(objects: dict[int, object]) -> Counter[tuple[type, str]]:
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_copy_has_every_field_and_shares_nothing_mutable(seed: int):
     run = random_run(seed).simulation
-    original = reachable(run.world, run.checks.update_monitor())
-    copied = reachable(checkpoints.copy_world(run.world, Trace(())), run.checks.copy_monitor())
+    monitor = run.checks.update_monitor()
+    original = reachable(run.world, monitor)
+    copied = reachable(checkpoints.copy_world(run.world, Trace(())), copy_state(monitor))
     shared = (original.keys() & copied.keys()) - {id(run.world.scenario.logs)}
     assert [original[key] for key in shared if is_mutable(original[key])] == []
     assert attributes(copied) == attributes(original)
@@ -202,6 +206,15 @@ def test_a_fork_has_only_the_violations_of_its_own_past():
     assert not checked_fork(cluster, 999).violations
 
 
+def test_a_fork_checks_only_recent_events_again():
+    cluster = busy()
+    cluster.run_to(8_000)
+    with patch.object(Monitor, "absorb", autospec=True, side_effect=Monitor.absorb) as absorb:
+        cluster.fork()
+    checked = sum(len(call.args[1]) for call in absorb.call_args_list)
+    assert checked < len(cluster.trace) / 4
+
+
 def my_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
     return election.answer_request_vote(me, request)
 
@@ -253,7 +266,7 @@ def test_a_fork_shares_the_past_but_does_not_keep_the_future(checks: Any):
 
 
 def test_old_checkpoints_are_thinned_evenly(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(checkpoints, "MAX_CHECKPOINTS", 10)
+    monkeypatch.setattr(simulation, "MAX_CHECKPOINTS", 10)
     cluster = busy()
     cluster.run_for(10_000)
     positions = [checkpoint.position for checkpoint in cluster.simulation.checkpoints]

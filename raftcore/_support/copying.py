@@ -5,12 +5,11 @@ built-in methods such as `Random().random`, through which a copy would change it
 """
 
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from copy import copy as shallow_copy
-from dis import get_instructions
 from enum import Enum
 from functools import cache, partial
-from inspect import isfunction, ismemberdescriptor, unwrap
+from inspect import isfunction, ismemberdescriptor
 from random import Random
 from types import BuiltinMethodType, FunctionType, MethodType, ModuleType, NoneType
 from typing import Any, TypeVar
@@ -20,6 +19,8 @@ from msgspec import Struct
 from raftcore._support.persistent_map import Map
 
 T = TypeVar("T")
+
+_MISSING = object()
 
 _IMMUTABLE = (NoneType, int, float, str, bytes, range, frozenset, Enum, type, ModuleType, Map)
 
@@ -55,23 +56,18 @@ def _are_immutable(values: Iterable[object]) -> bool:
 
 @cache
 def _attribute_names(kind: type) -> list[str]:
-    """The attributes that an instance may have: its slots, and those that its methods assign.
+    """The attributes that an instance may have: its slots, and those that its methods name.
 
     Reading an object's `__dict__` instead would slow it down for good, and a run by a quarter.
     """
     members = {name: one for base in reversed(kind.__mro__) for name, one in vars(base).items()}
     slots = [name for name, member in members.items() if ismemberdescriptor(member)]
-    assigned = {name for base in kind.__mro__ for name in _assigned_names(base)}
+    if "__dict__" not in members:
+        return slots
+    methods = [one for base in kind.__mro__ for one in vars(base).values() if isfunction(one)]
+    named = {name for method in methods for name in method.__code__.co_names}
     methods_and_properties = {name for name, one in members.items() if hasattr(one, "__get__")}
-    return slots + sorted(assigned - methods_and_properties)
-
-
-def _assigned_names(kind: type) -> Iterator[str]:
-    """Like `__static_attributes__`, which needs Python 3.13."""
-    for method in filter(isfunction, vars(kind).values()):
-        for instruction in get_instructions(unwrap(method)):
-            if instruction.opname == "STORE_ATTR":
-                yield instruction.argval
+    return slots + sorted(named - methods_and_properties)
 
 
 class _Copier:
@@ -131,6 +127,8 @@ class _Copier:
                 for key, item in value.items():
                     copied[self.copy(key)] = self.copy(item)
         for name in _attribute_names(kind):
-            if hasattr(value, name):
-                setattr(copied, name, self.copy(getattr(value, name)))
+            attribute = getattr(value, name, _MISSING)
+            is_own = attribute is not _MISSING and attribute is not getattr(kind, name, _MISSING)
+            if is_own:
+                setattr(copied, name, self.copy(attribute))
         return copied

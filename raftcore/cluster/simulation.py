@@ -437,6 +437,7 @@ class Simulation:
         self._next_checkpoint = len(self._trace) + CHECKPOINT_EVERY
         if not self._can_be_copied:
             return
+        self._trace.chunks_before(len(self._trace))  # so that the first Undo need not build all
         checkpoint = RunCheckpoint(
             world=copy_world(self.world, Trace(())),
             position=len(self._trace),

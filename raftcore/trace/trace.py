@@ -14,7 +14,9 @@ from typing import Self, overload
 import msgspec
 from msgspec.structs import replace
 
+from raftcore._support.interrupts import Uninterrupted
 from raftcore.trace.fold import DEFAULTS, FOLDS, apply_event, empty_view
+from raftcore.trace.fork_events import CHUNK_LENGTH, EventChunk, ForkEvents
 from raftcore.trace.selection import EventTypes, Selection
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
@@ -56,8 +58,9 @@ class Trace:
         self.server_ids = tuple(server_ids)
         self._config = config
         self._has_fates = has_fates
-        appendable = list(events)
-        self._events: Sequence[Event] = appendable
+        self._own_events = list(events)
+        self._events: Sequence[Event] = self._own_events
+        self._chunks: list[EventChunk] = []
         self._keyframe_every = KEYFRAME_EVERY
         self._keyframes = [empty_view(self.server_ids, config, has_fates)]
         """Keyframe n is the view after `n * _keyframe_every` events."""
@@ -68,7 +71,7 @@ class Trace:
         """
         self._selections: dict[EventTypes, Selection] = {}
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
-        self.emit = appendable.append
+        self.emit = self._own_events.append
         """Append an event. Events must arrive in chronological order."""
         self.inherited = 0
         """In a fork, how many of the first events it shares with the run that it came from."""
@@ -110,29 +113,29 @@ class Trace:
 
     # ---- forks
 
+    def chunks_before(self, position: int) -> list[EventChunk]:
+        """The complete chunks before this position, for forks to share. Each is built once."""
+        count = position // CHUNK_LENGTH
+        for number in range(len(self._chunks), count):
+            start = number * CHUNK_LENGTH
+            # not append: another thread may have stored this chunk meanwhile
+            self._chunks[number : number + 1] = [tuple(self[start : start + CHUNK_LENGTH])]
+        return self._chunks[:count]
+
     def inherit(self, origin: Self, position: int) -> None:
-        """Replace the events of this new trace with the first `position` events of `origin`."""
-        assert isinstance(self._events, list)
-        self._events.clear()
-        self._events.extend(islice(origin, position))  # a slice would be a second large list
-        self._inherit_computed(origin, position)
+        """Share the first `position` events of `origin`, with their keyframes and selections.
 
-    def inherit_replayed(self, origin: Self) -> None:
-        """Also share the events that a replay has added, as far as they equal those of `origin`."""
-        assert isinstance(self._events, list)
-        position = self.inherited
-        for original in origin[position : len(self)]:
-            if self._events[position] != original:
-                break
-            self._events[position] = original
-            position += 1
-        self._inherit_computed(origin, position)
-
-    def _inherit_computed(self, origin: Self, position: int) -> None:
-        """Share the keyframes and selections of the first `position` events, which both have."""
-        self.inherited = position
+        Those of the events that this trace has already must be equal to them.
+        """
+        chunks = origin.chunks_before(position)
+        own_events = [*origin[len(chunks) * CHUNK_LENGTH : position], *self[position:]]
         self._lock = origin._lock  # the views of both now append to the same chunks of logs
-        with self._lock:
+        with self._lock, Uninterrupted():
+            self._chunks = chunks
+            self._own_events[:] = own_events  # in place, since `emit` appends to this list
+            if chunks:
+                self._events = ForkEvents(chunks, self._own_events)
+            self.inherited = position
             self._selections = {
                 types: selection.prefix(position) for types, selection in origin._selections.items()
             }
@@ -140,6 +143,15 @@ class Trace:
             if len(keyframes) > len(self._keyframes):
                 self._keyframes = keyframes
                 self._latest = (len(keyframes) - 1) * self._keyframe_every, keyframes[-1]
+
+    def inherit_replayed(self, origin: Self) -> None:
+        """Also share the events that a replay has added, as far as they equal those of `origin`."""
+        position = self.inherited
+        for replayed, original in zip(self[position:], origin[position : len(self)], strict=False):
+            if replayed != original:
+                break
+            position += 1
+        self.inherit(origin, position)
 
     # ---- views
 

@@ -8,7 +8,7 @@ from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
 from raftcore.checks.causes import Diagnosis
-from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
+from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.linearizability.client_history import (
     ClientHistory,
     HistoryCheckpoint,
@@ -23,15 +23,13 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.facts import Facts
 from widgets.play.application_checks import ApplicationCheck, ApplicationChecks
+from widgets.play.history_checker import HistoryChecker
 from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_adapter import adapt_run
 from widgets.play.trace_reader import TraceReader
 
-BUDGET = 100_000
-"""Steps of the linearizability checker for one history: about 50 ms."""
-
 MAX_OPERATIONS = 20_000
-"""The longest history that is checked at the end of a run: about 100 ms, once a pause."""
+"""The longest history that is checked at the end of a run: about 100 ms the first time."""
 
 MAX_PAST_OPERATIONS = 3_000
 """The longest history that is checked at an earlier moment: a person who scrubs sees many moments
@@ -146,21 +144,6 @@ class CheckReport(Struct, frozen=True):
         return frozenset(begin.servers if begin and begin.at_ms <= at_ms else ())
 
 
-class HistoryChecker:
-    """Checks histories for linearizability, and keeps the latest result."""
-
-    def __init__(self) -> None:
-        self._operations: tuple[Operation, ...] = ()
-        self._result = check(())
-
-    def check(self, operations: tuple[Operation, ...]) -> LinearizabilityResult:
-        """Whether this history is linearizable, as far as BUDGET allows."""
-        if operations != self._operations:
-            # One statement, so that an interrupt can't pair a history with an older result.
-            self._operations, self._result = operations, check(operations, BUDGET)
-        return self._result
-
-
 class _Checkpoint(Struct, frozen=True):
     history: HistoryCheckpoint
     fault_count: int
@@ -256,6 +239,7 @@ class RunChecker(TraceReader[_Checkpoint]):
 
     def _restore(self, parent: Self, checkpoint: _Checkpoint) -> None:
         self._history.inherit(parent._history, checkpoint.history, self._trace)
+        self._history_checker.inherit(parent._history_checker)
         self._liveness.inherit(parent._liveness, checkpoint.fault_count)
 
     def _absorb(self, batch: Sequence[Event]) -> None:

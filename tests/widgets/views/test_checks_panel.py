@@ -14,9 +14,10 @@ from raftcore.vocabulary.messages import RequestVoteReply
 from widgets import Lab
 from widgets.play import run_checker as checking_module
 from widgets.play.frame import Frame
+from widgets.play.history_checker import BUDGET
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
-from widgets.play.run_checker import BUDGET, CheckReport, RunChecker
+from widgets.play.run_checker import CheckReport, RunChecker
 from widgets.text.error_text import violation_text
 from widgets.views.checks.checks_panel import ChecksPanel, linearizability_name
 from widgets.views.drawer.drawer import checks_note

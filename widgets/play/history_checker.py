@@ -1,0 +1,99 @@
+"""Checks a growing history for linearizability, without searching all of it each time.
+
+The start of the last legal order is kept, and only the other operations are searched. If they can
+follow it, the history is linearizable. If not, that proves nothing, and all of it is searched.
+"""
+
+from collections.abc import Mapping, Sequence
+from math import inf
+from typing import Self
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check
+from raftcore.checks.linearizability.client_history import EARLIER_CLIENTS, Operation
+from raftcore.checks.linearizability.model import Impossible, value_after
+from raftcore.checks.reference_kv import KeyState
+from raftcore.vocabulary.commands import Call, Set
+
+BUDGET = 100_000
+"""Steps of the linearizability checker for one history: about 50 ms."""
+
+RECENT_OPERATIONS = 200
+"""This many operations at the end of an order are searched again: new answers may reorder them."""
+
+
+class _Prefix(Struct, frozen=True):
+    """Operations in a legal order, the store after them, and the position of their latest call."""
+
+    order: tuple[Operation, ...] = ()
+    store: Mapping[str, KeyState] = {}
+    latest_call: float = -inf
+
+    def extended(self, operations: tuple[Operation, ...]) -> "_Prefix":
+        store = dict(self.store)
+        latest_call = self.latest_call
+        for operation in operations:
+            assert not isinstance(operation.command, Call)
+            value = value_after(store.get(operation.command.key), operation)
+            assert not isinstance(value, Impossible)
+            store[operation.command.key] = value
+            latest_call = max(latest_call, operation.began)
+        return _Prefix(self.order + operations, store, latest_call)
+
+    def complete(self, history: Sequence[Operation]) -> LinearizabilityResult | None:
+        """A legal order of the history that starts with this prefix; None if none is found."""
+        ordered = set(self.order)
+        # An operation that has been answered since then is no longer equal to the ordered one.
+        if not ordered or ordered.difference(history):
+            return None
+        rest = [operation for operation in history if operation not in ordered]
+
+        initial_writes = {}
+        for operation in rest:
+            if operation.stale:
+                continue
+            if isinstance(operation.command, Call) or operation.ended < self.latest_call:
+                return None
+            key = operation.command.key
+            value = self.store.get(key)
+            if value is not None:
+                initial_writes[key] = Operation(EARLIER_CLIENTS, Set(key, value), -inf, -inf, True)
+
+        result = check([*initial_writes.values(), *rest], BUDGET)
+        if result.verdict is not Verdict.LINEARIZABLE:
+            return None
+        order = self.order + result.longest_prefix[len(initial_writes) :]
+        return replace(result, longest_prefix=order)
+
+
+class HistoryChecker:
+    """Checks histories for linearizability, and keeps the latest result."""
+
+    def __init__(self) -> None:
+        self._operations: tuple[Operation, ...] = ()
+        self._result = check(())
+        self._prefix = _Prefix()
+
+    def inherit(self, parent: Self) -> None:
+        """Try the order that `parent` has found first."""
+        self._prefix = parent._prefix
+
+    def check(self, operations: tuple[Operation, ...]) -> LinearizabilityResult:
+        """Whether this history is linearizable, as far as BUDGET allows."""
+        if operations != self._operations:
+            # One statement, so that an interrupt can't pair a history with an older result.
+            self._operations, self._result = operations, self._search(operations)
+        return self._result
+
+    def _search(self, operations: tuple[Operation, ...]) -> LinearizabilityResult:
+        prefix = self._prefix
+        result = prefix.complete(operations)
+        if result is None:
+            prefix = _Prefix()
+            result = check(operations, BUDGET)
+        if result.verdict is Verdict.LINEARIZABLE and not result.by_log_order:
+            older = result.longest_prefix[len(prefix.order) : -RECENT_OPERATIONS]
+            self._prefix = prefix.extended(older)
+        return result

@@ -6,8 +6,9 @@ All others only change what is shown.
 """
 
 from _thread import RLock
+from collections import Counter
 from contextlib import suppress
-from itertools import count
+from itertools import count, pairwise
 
 from raftcore import Cluster
 from raftcore.trace.diff import Difference
@@ -32,6 +33,9 @@ CATCH_UP_MS = 200.0
 
 NOTABLE_WITHIN_MS = 1_000.0
 """Simulated time that a cluster may continue until something notable happens."""
+
+MAX_LEFT_BY_UNDO = 3
+"""How many runs are kept that one Undo created and a later Undo left."""
 
 END_OF_RECORDING = "the recording ends here; only a fork of a simulated run continues"
 
@@ -248,7 +252,22 @@ class Playhead:
         self.go_to(fork.at_ms)
         if is_replaced and not any(one.parent is origin for one in self.branches):
             self.delete(origin.number)
+        self._remove_left_by_undo(branch)
         return branch
+
+    def _remove_left_by_undo(self, selected: Branch) -> None:
+        """Remove the oldest runs in a series of Undos, except those that have another fork."""
+        fork_counts = Counter(one.parent for one in self.branches)
+        left = [
+            (fork, origin)
+            for fork, origin in pairwise(selected.ancestry)
+            if fork.is_undo and origin.is_undo and fork_counts[origin] == 1
+        ]
+        for fork, origin in reversed(left[MAX_LEFT_BY_UNDO:]):
+            fork.parent = origin.parent
+            fork.at_ms = min(fork.at_ms, origin.at_ms)
+            self._divergence = None
+            self.delete(origin.number)
 
     def add_recipe(self, cluster: Cluster, name: str) -> None:
         """Select this new run, shown alone.

@@ -20,6 +20,9 @@ from raftcore.workers import count_cores
 if sys.platform == "darwin":
     os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", "/tmp")
 
+# The memory that earlier tests have used must not pause a lab.
+os.environ["RAFT_LAB_MEMORY_MB"] = "1000000"
+
 # A slow machine is no failure, and a test that is run twice finds the same thing.
 settings.register_profile(
     "steady", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]

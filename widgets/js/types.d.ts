@@ -904,6 +904,7 @@ Attributes:
 interface StatusState {
   notice: string;
   confirmation: string;
+  memory_warning: string;
   question: string;
   forking: ForkProgressState | null;
   past: boolean;

@@ -71,6 +71,7 @@ class LabState(Struct, frozen=True, kw_only=True):
         speed: Simulated milliseconds per real millisecond.
         notice: The latest error, or "".
         confirmation: What the latest command did, or "".
+        memory_warning: Why the memory limit has paused the lab, or "".
         fork_prompt: The offer to fork for an action in the past or on a recording, or "".
         clipboard: The latest text to be copied.
         submitted: How many commands the user has submitted with the lab's controls.
@@ -83,6 +84,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     speed: float = DEFAULT_SPEED
     notice: str = ""
     confirmation: str = ""
+    memory_warning: str = ""
     fork_prompt: str = ""
     story: StoryProgress | None = None
     fork_progress: ForkProgress | None = None

@@ -40,6 +40,7 @@ from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
 from widgets.play.hidden_run import HIDDEN_RUN, warn_of_hidden_run
 from widgets.play.introduction import Introduction, rehearse
 from widgets.play.known_violations import KnownViolations
+from widgets.play.memory_limit import MemoryLimit
 from widgets.play.pacer import start_pacer
 from widgets.play.pane import FrameObserver, Pane, RunMoment
 from widgets.play.playhead import Playhead
@@ -72,7 +73,7 @@ class PlayState(Enum):
     PAUSED = auto()
     """Time stands still. A frame is sent only when something has changed."""
     PLAYING = auto()
-    """Time passes, until a pause, a new violation, an error of a rule or the end of a recording."""
+    """Time passes, until a pause, a violation, an error, the memory limit or a recording's end."""
     SUSPENDED = auto()
     """Time stands still only because no browser shows the run. It resumes when one does."""
 
@@ -121,6 +122,7 @@ class Player:
         """Of two players on one cluster, the one with the higher number was started later."""
         self._known_violations = KnownViolations()
         self._forks = Forks()
+        self._memory_limit = MemoryLimit()
         self.story: StoryProgress | None = None
         """The lab's story, if it has one. In the mode "story", playing stops at its step."""
         self._introduction: Introduction | None = None
@@ -131,6 +133,8 @@ class Player:
         """The latest error or violation, or "". The next command clears it."""
         self.confirmation = ""
         """What the latest command did, or "". The next command clears it."""
+        self._memory_warning = ""
+        """Why the memory limit has paused the lab, or "". It stays until `play` or `dismiss`."""
         self._open_question: OpenQuestion | None = None
         self._submitted = 0
         """Counts the typed commands. When it changes, views scroll to their newest data."""
@@ -203,6 +207,7 @@ class Player:
         with self._lock:
             self._known_violations.accept(self.playhead.moments[0])
             self._forks.pending = None
+            self._memory_warning = ""
             if self.notice == PLAYED_ELSEWHERE:
                 self.notice = ""
             self._play_order = next(_play_orders)
@@ -334,7 +339,8 @@ class Player:
             self._forks.builder = None
 
     def dismiss(self) -> None:
-        """Remove the notice, and forget the pending action."""
+        """Remove the notice and the memory warning, and forget the pending action."""
+        self._memory_warning = ""
         self.notice = ""
         self._forks.pending = None
 
@@ -464,6 +470,7 @@ class Player:
                 self.guard(self._publish_if_changed)
         beat = schedule.take_heartbeat()
         if beat is not None:
+            self.guard(self._pause_at_memory_limit)
             self.guard(lambda: self._beat(beat))
         return 0.0 if self._forks.builder else schedule.wait_s(self.playing)
 
@@ -495,6 +502,20 @@ class Player:
                 self._report_error(error)
             if self.notice:  # the introduction's caption would cover the status line
                 self.end_introduction()
+
+    def _pause_at_memory_limit(self) -> None:
+        """Pause if the limit is reached and playing makes a run longer."""
+        with self._lock:
+            is_growing = self.playing and any(
+                moment.branch.cluster is not None and moment.at_ms >= moment.end_ms
+                for moment in self.playhead.moments
+            )
+            if not is_growing:
+                return
+            self._memory_warning = self._memory_limit.take_warning()
+            if self._memory_warning:
+                self.end_introduction()  # its caption would cover the warning
+                self._stop()
 
     def _is_superseded(self) -> bool:
         """Whether a player that was started later plays one of these clusters.
@@ -597,6 +618,7 @@ class Player:
             speed=self.speed,
             notice=self.notice,
             confirmation=self.confirmation,
+            memory_warning=self._memory_warning,
             fork_prompt=self.fork_prompt,
             story=self._introduction.story if self._introduction else self.story,
             fork_progress=builder.progress if builder else None,

@@ -22,6 +22,7 @@ class StatusState(TypedDict):
 
     notice: str
     confirmation: str
+    memory_warning: str
     question: str
     forking: ForkProgressState | None
     past: bool

@@ -37,6 +37,7 @@ def status_state(frame: Frame) -> StatusState:
     return {
         "notice": frame.lab.notice,
         "confirmation": frame.lab.confirmation,
+        "memory_warning": frame.lab.memory_warning,
         "question": frame.lab.fork_prompt,
         "forking": {"share": fork.done, "text": fork.text} if fork else None,
         "past": frame.past and frame.can_continue,

@@ -60,23 +60,57 @@ function makeForkProgress(send) {
   return { node, update };
 }
 
-/** @param {Send} send */
-function makeNotice(send) {
-  const text = html("span");
+/** @param {Send} send @param {string} name */
+function closeButton(send, name) {
   const label = {
-    "data-do": "dismiss",
+    "data-do": name,
     "aria-label": "Close the notice",
     title: "Close the notice",
     class: "rl-plain",
   };
   // Only the kernel hides it: if the same notice came again, no state might show the difference.
-  const close = button("", { ...label, onclick: () => send({ type: "Dismiss" }) }, icon("close"));
+  return button("", { ...label, onclick: () => send({ type: "Dismiss" }) }, icon("close"));
+}
+
+/** @param {Send} send */
+function makeMemoryWarning(send) {
+  const text = html("span");
+  const save = button("Save", {
+    "data-do": "save-at-limit",
+    class: "rl-main",
+    onclick: () => send({ type: "SaveRun" }),
+  });
+  const resume = button("Continue", {
+    "data-do": "continue-at-limit",
+    onclick: () => send({ type: "PlayRun" }),
+  });
+  const node = html(
+    "div",
+    { class: "rl-toast rl-memory", role: "alert", hidden: true },
+    text,
+    save,
+    resume,
+    closeButton(send, "dismiss-at-limit"),
+  );
+
+  /** @param {string} warning */
+  function update(warning) {
+    setAttributes(text, { text: warning });
+    setHidden(node, warning === "");
+  }
+
+  return { node, update };
+}
+
+/** @param {Send} send */
+function makeNotice(send) {
+  const text = html("span");
   const node = html(
     "div",
     { class: "rl-toast rl-notice", role: "alert", hidden: true },
     icon("warn"),
     text,
-    close,
+    closeButton(send, "dismiss"),
   );
 
   /** @param {string} notice */
@@ -107,10 +141,11 @@ function makeShortText(name) {
 export function makeToasts(root, send) {
   const question = makeQuestion(send);
   const forkProgress = makeForkProgress(send);
+  const memoryWarning = makeMemoryWarning(send);
   const notice = makeNotice(send);
   const confirmation = makeShortText("rl-note");
   const refusal = makeShortText("rl-refusal");
-  const parts = [question, forkProgress, notice, confirmation, refusal];
+  const parts = [question, forkProgress, memoryWarning, notice, confirmation, refusal];
   root.append(html("div", { class: "rl-toasts" }, ...parts.map((part) => part.node)));
   root.addEventListener("rl-refused", (/** @type {any} */ event) => refusal.show(event.detail));
   let confirmed = "";
@@ -119,6 +154,7 @@ export function makeToasts(root, send) {
   function update(state) {
     question.update(state.question);
     forkProgress.update(state.forking);
+    memoryWarning.update(state.memory_warning);
     notice.update(state.notice);
     if (state.confirmation !== confirmed) confirmation.show(state.confirmation);
     confirmed = state.confirmation;

@@ -1,0 +1,71 @@
+"""A playing lab pauses before the memory runs out."""
+
+import sys
+
+import pytest
+from helpers.waiting import wait_until
+
+from raftcore import Cluster
+from raftcore.vocabulary.errors import ConfigError
+from widgets import Lab
+from widgets.play import memory_limit
+from widgets.play.memory_limit import LIMIT_VARIABLE, MemoryLimit, used_mb
+from widgets.play.player_commands import handle_command
+from widgets.views.status.status_line import status_state
+
+
+def warning(lab: Lab) -> str:
+    lab._player.flush()
+    return status_state(lab._player.playhead.main._frame)["memory_warning"]
+
+
+def test_a_lab_pauses_at_the_limit_saves_continues_and_pauses_again(monkeypatch, tmp_path):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv(LIMIT_VARIABLE, raising=False)
+    monkeypatch.setattr(memory_limit, "used_mb", lambda: 1_234)
+    with Lab(Cluster(size=3)) as lab:
+        wait_until(lambda: not lab.playing)
+        handle_command(lab._player, {"type": "SaveRun"})
+        assert {file.suffix for file in tmp_path.iterdir()} == {".json", ".parquet"}
+        assert "1,234 MB" in warning(lab)
+
+        handle_command(lab._player, {"type": "PlayRun"})
+        lab._player._pause_at_memory_limit()
+        assert lab.playing
+        assert not warning(lab)
+
+        monkeypatch.setattr(memory_limit, "used_mb", lambda: 1_500)
+        wait_until(lambda: not lab.playing)
+        assert "1,500 MB" in warning(lab)
+
+
+def test_playing_the_past_is_not_limited(monkeypatch):
+    monkeypatch.setenv(LIMIT_VARIABLE, "1")
+    cluster = Cluster(size=3)
+    cluster.run_for(10_000)
+    with Lab(cluster, playing=False) as lab:
+        lab.shown_ms = 0
+        lab.play()
+        lab._player._pause_at_memory_limit()
+        assert lab.playing
+
+
+def test_large_values_count():
+    before_mb = used_mb()
+    value = "x" * 100_000_000
+    assert used_mb() - before_mb > len(value) / 2e6
+
+
+def test_pyodide_needs_no_psutil_and_never_pauses(monkeypatch):
+    monkeypatch.setenv(LIMIT_VARIABLE, "1")
+    assert MemoryLimit().take_warning()
+    monkeypatch.setattr(sys, "platform", "emscripten")
+    monkeypatch.setitem(sys.modules, "psutil", None)
+    assert not MemoryLimit().take_warning()
+
+
+@pytest.mark.parametrize("text", ["2 GB", "0", "-1"])
+def test_an_invalid_limit_is_refused(monkeypatch, text: str):
+    monkeypatch.setenv(LIMIT_VARIABLE, text)
+    with pytest.raises(ConfigError, match=LIMIT_VARIABLE):
+        Lab(Cluster(size=3))

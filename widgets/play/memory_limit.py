@@ -1,0 +1,60 @@
+"""Decides when a playing lab pauses because of the memory that the kernel uses.
+
+The process is measured, because the size of an event depends on its values, and because all runs
+and labs of a kernel share the memory. In Pyodide it can't be measured, so a lab never pauses.
+"""
+
+import os
+import sys
+
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import short_repr
+
+LIMIT_VARIABLE = "RAFT_LAB_MEMORY_MB"
+
+DEFAULT_LIMIT_MB = 1_200
+"""In a container of 2 GB, this leaves room for Jupyter's server, for forks and for saving."""
+
+GROWTH = 1.2
+"""Beyond the limit, a lab pauses whenever the memory in use has grown by this factor."""
+
+
+def used_mb() -> float:
+    """The resident memory of this process; 0 where it can't be measured."""
+    if sys.platform == "emscripten":
+        return 0.0
+    import psutil  # noqa: PLC0415  Pyodide does not have it
+
+    try:
+        return float(psutil.Process().memory_info().rss) / 1e6
+    except (psutil.Error, OSError):  # a sandbox may hide /proc
+        return 0.0
+
+
+def _configured_limit_mb() -> float:
+    text = os.environ.get(LIMIT_VARIABLE) or str(DEFAULT_LIMIT_MB)
+    if not text.isdecimal() or float(text) == 0:
+        raise ConfigError(
+            f"{LIMIT_VARIABLE}={short_repr(text)} is not a memory limit; "
+            "give a positive whole number of megabytes, such as 4000"
+        )
+    return float(text)
+
+
+class MemoryLimit:
+    """The memory at which one lab pauses next. Raises ConfigError if the setting is invalid."""
+
+    def __init__(self) -> None:
+        self._limit_mb = _configured_limit_mb()
+
+    def take_warning(self) -> str:
+        """If the limit is reached, raise it and return the reason to pause. Otherwise ""."""
+        now_mb = used_mb()
+        if now_mb < self._limit_mb:
+            return ""
+        self._limit_mb = now_mb * GROWTH
+        return (
+            f"Paused, because the kernel uses {now_mb:,.0f} MB of memory, and a run grows as it "
+            "plays. If the memory runs out, an unsaved run is lost. "
+            f"The next pause is at {self._limit_mb:,.0f} MB."
+        )

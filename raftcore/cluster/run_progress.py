@@ -11,9 +11,10 @@ QUIET_S = 2.0
 
 
 class RunProgress:
-    """The progress of one call that runs until `until_ms`."""
+    """The progress of one call that simulates or reads a run up to `until_ms`."""
 
-    def __init__(self, until_ms: float) -> None:
+    def __init__(self, until_ms: float, verb: str = "simulated") -> None:
+        self._verb = verb
         self._until_ms = until_ms
         self._watch = Stopwatch()
         self._line: ProgressLine | None = None
@@ -23,7 +24,7 @@ class RunProgress:
         is_watched = hasattr(sys, "ps1") and current_thread() is main_thread()
         if is_watched and self._watch.seconds >= QUIET_S:
             self._line = self._line or ProgressLine(sys.stdout)
-            self._line(f"simulated {now_ms / 1_000:,.1f} of {self._until_ms / 1_000:,.1f} s")
+            self._line(f"{self._verb} {now_ms / 1_000:,.1f} of {self._until_ms / 1_000:,.1f} s")
 
     def close(self) -> None:
         """Erase what was shown."""

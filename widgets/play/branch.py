@@ -1,10 +1,12 @@
 """The runs of a lab: the one that it was opened with, its forks, and runs to compare with."""
 
+from contextlib import closing
 from typing import Self, cast
 
 from msgspec import Struct
 
 from raftcore import Cluster, diff
+from raftcore.cluster.run_progress import RunProgress
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
@@ -16,6 +18,7 @@ from widgets.play.frame import BranchInfo
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import RunChecker
+from widgets.play.trace_reader import CHECKPOINT_EVERY
 from widgets.text.commands import action_text, done_text
 
 
@@ -73,6 +76,19 @@ class Branch:
         shared = self.run.trace.inherited
         self.checker.inherit(origin.checker, shared)
         self._notable_events.inherit(origin._notable_events, shared)
+
+    def read_past(self) -> None:
+        """Do most of the work for the first frame, with progress in the cell if it takes long."""
+        trace = self.run.trace
+        end_ms = self.adapter.end_ms
+        with closing(RunProgress(end_ms, "opening the run: read")) as progress:
+            for position in range(CHECKPOINT_EVERY, trace.position_at(end_ms), CHECKPOINT_EVERY):
+                self.adapter.check_to(position)
+                self.checker.read_to(position)
+                self._notable_events.read_to(position)
+                if self.adapter.can_continue:  # a recording opens at its beginning
+                    trace.view_after(position)
+                progress.show(trace[position].at_ms)
 
     @property
     def cluster(self) -> Cluster | None:

@@ -49,6 +49,7 @@ class Playhead:
     def __init__(self, run: Run) -> None:
         self._numbers = count(1)
         self.branches = [Branch(next(self._numbers), run)]
+        self.branches[0].read_past()
         self.main = Pane(self.branches[0])
         self.compared = Pane(self.branches[0])
         self.is_comparing = False
@@ -371,6 +372,7 @@ class Playhead:
             known[id(run)] = Branch(next(self._numbers), run, parent, at_ms, inherited=inherited)
             if parent:
                 known[id(run)].inherit(parent)
+            known[id(run)].read_past()
             self.branches.append(known[id(run)])
         return known[id(run)]
 

@@ -176,8 +176,12 @@ class RunAdapter:
 
     def invariant_results(self) -> InvariantResults | None:
         """The results of the invariants for all events so far; None if the run is not checked."""
-        self._monitor.absorb(self.run.trace[self._monitor.position :])
+        self.check_to(len(self.run.trace))
         return InvariantResults(tuple(self._monitor.violations), self._monitor.coverage.first_seen)
+
+    def check_to(self, end: int) -> None:
+        """Check the invariants for the events before this position."""
+        self._monitor.absorb(self.run.trace[self._monitor.position : end])
 
     @cached_property
     def _monitor(self) -> Monitor:
@@ -241,6 +245,9 @@ class ClusterAdapter(RunAdapter):
     @property
     def recording(self) -> "Recording":
         return self._cluster.recording
+
+    def check_to(self, end: int) -> None:
+        """A cluster checks its events itself."""
 
     def invariant_results(self) -> InvariantResults | None:
         try:

@@ -18,6 +18,11 @@ EMPTY = pa.Table.from_batches([], SCHEMA)
 MAX_PARTS = 32
 """Small parts are joined early, since the process does not return their memory to the system."""
 
+PART_BYTES = 1 << 22
+"""The size that a part of a file should not exceed. Only large values reach it."""
+
+FIRST_PART_EVENTS = 256
+
 
 class IncrementalColumns:
     """The columns of the events so far.
@@ -60,7 +65,7 @@ class IncrementalColumns:
             if self._finished or self._count:
                 self._convert_new_events()
                 return list(self._parts)
-        return map(EventEncoder().table, event_chunks(self._run.trace, 0))
+        return _small_parts(self._run.trace)
 
     def _convert_new_events(self) -> None:
         if self._finished:
@@ -80,6 +85,23 @@ class IncrementalColumns:
             self._parts = []
             self._count = 0
             raise
+
+
+def _small_parts(trace: Trace) -> Iterator[pa.Table]:
+    """The columns of all events. The size of each part determines the length of the next.
+
+    Events share a large value, but the columns have a copy for each of them.
+    """
+    encoder = EventEncoder()
+    end = len(trace)
+    position = 0
+    count = FIRST_PART_EVENTS
+    while position < end:
+        part = encoder.table(trace[position : min(position + count, end)])
+        position += len(part)
+        fitting = max(1, len(part) * PART_BYTES // part.nbytes)
+        count = min(fitting, 2 * count, CHUNK_EVENTS)
+        yield part
 
 
 def event_chunks(trace: Trace, position: int) -> Iterator[list[Event]]:

@@ -47,6 +47,9 @@ _UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while 
 ROW_GROUP_EVENTS = 1 << 16
 """The events that are in memory as columns while a file is written."""
 
+ROW_GROUP_BYTES = 1 << 24
+"""With large values, a row group ends at this size instead."""
+
 READ_AT_ONCE_EVENTS = 1_500_000
 """The columns of a longer file are copied into the system's memory.
 
@@ -114,16 +117,19 @@ def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header]) -> 
 
 
 def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:
-    """These tables, combined so that each has at least ROW_GROUP_EVENTS rows, except the last."""
+    """These tables, combined until they reach ROW_GROUP_EVENTS or ROW_GROUP_BYTES."""
     found = []
     rows = 0
+    size_bytes = 0
     for part in parts:
         found.append(part)
         rows += len(part)
-        if rows >= ROW_GROUP_EVENTS:
+        size_bytes += part.nbytes
+        if rows >= ROW_GROUP_EVENTS or size_bytes >= ROW_GROUP_BYTES:
             yield pa.concat_tables(found).unify_dictionaries()
             found = []
             rows = 0
+            size_bytes = 0
     if found:
         yield pa.concat_tables(found).unify_dictionaries()
 

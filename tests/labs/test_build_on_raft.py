@@ -52,7 +52,7 @@ def test_get_and_set_lose_money_although_raft_is_correct():
 
 
 def test_a_refused_transfer_is_committed_and_changes_nothing():
-    cluster = names_after(code_of(2, 3))["cluster"]
+    cluster = names_after(code_of(2, 3, 4))["cluster"]
     committed = cluster.servers[cluster.leader].commit_index
     answer = cluster.client("C1").run("TRANSFER ada bo 500")
     assert (answer.ok, answer.index) == (False, committed + 1)
@@ -61,7 +61,7 @@ def test_a_refused_transfer_is_committed_and_changes_nothing():
 
 @pytest.mark.parametrize("after_ms", [0, 20, 35, 50])
 def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
-    cluster = names_after(code_of(2, 3))["cluster"]
+    cluster = names_after(code_of(2, 3, 4))["cluster"]
     cluster.submit("C1", "TRANSFER ada bo 5")
     cluster.run_for(after_ms)
     cluster.crash(cluster.leader)
@@ -71,7 +71,7 @@ def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
 
 
 def test_the_hunt_finds_a_transfer_to_the_same_account_on_one_server():
-    cluster = names_after(code_of(2, 3, 4))["found"].cluster()
+    cluster = names_after(code_of(2, 3, 5, 6))["found"].cluster()
     assert len(cluster.servers) == 1
     # a timeout only starts the first election earlier
     _, _, transfer = (it for it in cluster.scenario.actions if not isinstance(it, TimeOut))
@@ -81,29 +81,29 @@ def test_the_hunt_finds_a_transfer_to_the_same_account_on_one_server():
 
 
 def test_the_corrected_transfer_passes_the_hunt():
-    assert hunt_after_correction(code_of(4)) is None
+    assert hunt_after_correction(code_of(5, 6)) is None
 
 
 def test_a_negative_amount_overdraws_an_account():
     invariant = '{"no_debt": lambda store: min(store["ada"], store["bo"]) >= 0}'
-    cell = code_of(4).replace("500)", "500, -500)").replace("[money_is_kept]", invariant)
+    cell = code_of(5, 6).replace("500)", "500, -500)").replace("[money_is_kept]", invariant)
     assert "-500" in hunt_after_correction(cell).violation.sentence
 
 
 def test_the_clock_gives_equal_logs_and_different_stores():
-    cluster = names_after(code_of(5))["cluster"]
+    cluster = names_after(code_of(7))["cluster"]
     assert len({tuple(server.log) for server in cluster.servers.values()}) == 1
     assert len({store["login"] for store in stores(cluster)}) == 3
     assert [violation.property for violation in cluster.violations] == ["Deterministic Commands"]
 
 
 def test_the_time_of_the_entry_gives_equal_stores():
-    cluster = names_after(code_of(5).replace("time.perf_counter()", "store.now_ms"))["cluster"]
+    cluster = names_after(code_of(7).replace("time.perf_counter()", "store.now_ms"))["cluster"]
     assert len({store["login"] for store in stores(cluster)}) == 1
     assert not cluster.violations
 
 
-@pytest.mark.parametrize("cells, text", [((6,), "old"), ((6, 7), "new")])
+@pytest.mark.parametrize("cells, text", [((8, 9), "old"), ((8, 9, 10), "new")])
 def test_only_the_fencing_token_stops_the_paused_holder(cells: tuple[int, ...], text: str):
     cluster = names_after(code_of(*cells))["cluster"]
     assert cluster.client().get("file").value == text

@@ -112,6 +112,8 @@ def test_decorated_function_keeps_its_signature() -> None:
         "logs",
         "term",
         "node",
+        "commands",
+        "invariants",
     ]
     assert hunt.__doc__
     assert hunt.__name__ == "hunt"

@@ -30,6 +30,8 @@ SILENT = (
     ev.RecognitionEnded,
     ev.UnsafeStep,
     ev.Departed,
+    ev.Called,
+    ev.InvariantChecked,
 )
 """Events that only accompany others."""
 

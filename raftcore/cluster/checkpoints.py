@@ -28,7 +28,7 @@ RECENT_COPIES = 2
 
 
 class RunCheckpoint(Struct, frozen=True, kw_only=True):
-    """A run between two steps, at a time for which no more actions were scheduled.
+    """A run between two steps, with no action due at that instant. Later ones may be scheduled.
 
     Attributes:
         world: A copy of the world, with an empty trace.

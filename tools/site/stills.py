@@ -42,7 +42,11 @@ def _way_in(lab: Lab) -> dict[str, str]:
     except ControlError:  # it has the notebook's own code, or real servers
         if not isinstance(run, Cluster) or adapt_run(run).ending_error:
             return {"replay": page_html(run)}
-        with run.fork() as continued:
+        try:
+            continued = run.fork()
+        except RuleError:  # a run with a command that is not deterministic can't be repeated
+            return {"replay": page_html(run)}
+        with continued:
             with suppress(RuleError):  # the replay shows it
                 continued.run_for(CONTINUED_MS)
             return {"replay": page_html(continued)}

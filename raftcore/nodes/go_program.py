@@ -20,6 +20,8 @@ GO_VERSIONS = ("1.25", "1.26")
 DEBIAN_GO_PATH = Path("/usr/share/gocode")
 """Where Debian installs the source of Go libraries."""
 
+_RECORD_LOCK = "runtime.LabLocking({}); defer runtime.LabLocked();"
+
 RUNTIME_CHANGES = (
     # Nothing preempts a goroutine.
     ("proc.go", "const haveSysmon = ", "const haveSysmon = false && "),
@@ -42,8 +44,16 @@ RUNTIME_CHANGES = (
         waitReasonSyncRWMutexRLock: true, waitReasonSyncWaitGroupWait: true,
         waitReasonChanReceive: true, waitReasonChanSend: true, waitReasonSelect: true,""",
     ),
+    # Mutexes record where they were taken. An RWMutex goes by the address of its inner mutex.
+    ("../sync/mutex.go", "import (", 'import ("runtime"'),
+    ("../sync/mutex.go", "m.mu.Lock()", _RECORD_LOCK.format("m") + "m.mu.Lock()"),
+    ("../sync/mutex.go", "m.mu.Unlock()", "runtime.LabUnlocking(m); m.mu.Unlock()"),
+    ("../sync/rwmutex.go", "import (", 'import ("runtime"'),
+    ("../sync/rwmutex.go", "rw.w.Lock()", _RECORD_LOCK.format("&rw.w") + "rw.w.mu.Lock()"),
+    ("../sync/rwmutex.go", ") RLock() {", ") RLock() {" + _RECORD_LOCK.format("&rw.w")),
+    ("../sync/rwmutex.go", ") RUnlock() {", ") RUnlock() { runtime.LabUnlocking(&rw.w)"),
 )
-"""A file of Go's package runtime, a text that occurs exactly once in it, and its replacement."""
+"""A path from Go's package runtime, a text that occurs exactly once there, and its replacement."""
 
 # All nodes have the same flags, so that Go compiles its standard library only once.
 _BUILD = (
@@ -208,8 +218,10 @@ def why_no_go() -> str:
 def _write_overlay(folder: Path) -> Path:
     """Add changed copies of the runtime's files to the folder, and return the file for -overlay."""
     runtime = Path(_go(["env", "GOROOT"]).stdout.strip(), "src", "runtime")
+    replaced = {str(runtime / file.name): str(file) for file in folder.iterdir()}
     for name, old, new in RUNTIME_CHANGES:
-        copy = folder / name
+        copy = folder / name.replace("../", "").replace("/", "_")
+        replaced[os.path.normpath(runtime / name)] = str(copy)
         text = (copy if copy.exists() else runtime / name).read_text(encoding="utf-8")
         if text.count(old) != 1:
             raise RuleError(
@@ -217,7 +229,6 @@ def _write_overlay(folder: Path) -> Path:
                 f"{runtime / name}. {_INSTALL_GO}"
             )
         copy.write_text(text.replace(old, new), encoding="utf-8")
-    replaced = {str(runtime / file.name): str(file) for file in folder.iterdir()}
     overlay = folder / "overlay.json"
     overlay.write_text(json.dumps({"Replace": replaced}), encoding="utf-8")
     return overlay

@@ -39,6 +39,7 @@ _NOT_IN_COURSE_PERSISTER = re.compile(
 """A branch, a loop or an added method. The course's file differs by year, but only copies bytes."""
 
 _IMPORTS = re.compile(rb"^import\s*\((?s:.*?)^\)|^import\b.*", re.MULTILINE)
+_GO_FILE = re.compile(r"(?<!\S)\S+\.go(?=:)")
 _LABRPC = re.compile(rb'^[^/\n]*"([^"\n]*)labrpc"', re.MULTILINE)
 
 
@@ -69,8 +70,7 @@ class MitRaft(GoProgram):
         try:
             self.build()
         except RuleError as error:
-            message = re.sub(r"(?m)(?<!\S)\S+\.go(?=:)", self._own_path, str(error))
-            raise RuleError(message) from None
+            raise RuleError(_with_own_paths(str(error), self)) from None
         self.recognition = recognise(self)
         """Print it to see whether the lab can read this Raft's log and messages, or why not."""
 
@@ -79,9 +79,6 @@ class MitRaft(GoProgram):
 
     def __call__(self) -> ProgramProcess:
         return _MitProcess(self)
-
-    def _own_path(self, found: re.Match[str]) -> str:
-        return str(self.own_paths.get(found[0], found[0]))
 
     def sources(self) -> dict[str, bytes]:
         """The stand-ins, the student's package, and the student's packages that it imports."""
@@ -158,9 +155,9 @@ class _MitProcess(ProgramProcess):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
             if panic[1].startswith("deadlock: "):
-                problem = (
-                    f"is in a {panic[1]}; goroutines wait at {'; at '.join(sorted(set(stacks)))}"
-                )
+                problem = f"is in a {_with_own_paths(panic[1], self._raft)}"
+                if stacks:
+                    problem += f". Goroutines wait at {'; at '.join(sorted(set(stacks)))}"
             elif stacks:
                 place = stacks[0]
                 problem += f", at {place}"
@@ -187,6 +184,11 @@ class _MitProcess(ProgramProcess):
             for stack in printed.split("\n\n")
         ]
         return [", called from ".join(stack[:2]) for stack in stacks if stack]
+
+
+def _with_own_paths(text: str, raft: MitRaft) -> str:
+    """The text with the paths of the student's files in place of those that were built."""
+    return _GO_FILE.sub(lambda file: str(raft.own_paths.get(file[0], file[0])), text)
 
 
 def _shown(message: Opaque) -> Opaque:

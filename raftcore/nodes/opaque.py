@@ -4,6 +4,7 @@ The lab does not know such a node's log. The mirror's log is what the node has a
 started, so views, tables and the store work as they do for other Rafts.
 """
 
+from math import inf
 from typing import Any, cast
 
 import msgspec
@@ -16,12 +17,14 @@ from raftcore.nodes.errors import node_error
 from raftcore.nodes.figure2.observer import Observer
 from raftcore.nodes.mirror import WRONG_APPLY
 from raftcore.nodes.protocol import Input, OpaqueApply, OpaqueOutput
+from raftcore.nodes.steps.findings import REPEAT_MS
 from raftcore.nodes.translation import entry_of_node
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
 from raftcore.vocabulary.messages import ClientRequest, Entry, Opaque, Rpc
 from raftcore.vocabulary.node_format import ClientCommand, CommandWithTerm
 from raftcore.vocabulary.persistent_state import Checkpoint, OpaqueDisk, Snapshot, is_snapshot_data
+from raftcore.vocabulary.step_rules import ProgressRule
 
 
 class OpaqueAdapter(NodeAdapter):
@@ -37,6 +40,7 @@ class OpaqueAdapter(NodeAdapter):
         # Until the sync, a crash can undo what it applies. So that does not count yet.
         self._waiting: list[OpaqueApply] = []
         self._next_index = 1
+        self._stall_noted_ms = -inf
         recognition = getattr(self._attachment.launch, "recognition", None)  # of a MitRaft
         self._observer = Observer(self.state, recognition) if recognition else None
 
@@ -80,6 +84,8 @@ class OpaqueAdapter(NodeAdapter):
                 last_log_index=0,
             )
         )
+        if state.mit and state.mit.stall:
+            self._note_stall(state.mit.stall)
         if output.save:
             self._save(given, output.save)
         for applied in output.apply or ():
@@ -93,6 +99,13 @@ class OpaqueAdapter(NodeAdapter):
                     f"peers as the target: {', '.join(me.peers)}"
                 )
             me.send(send.target, replace(send.message, sender_id=me.id))
+
+    def _note_stall(self, text: str) -> None:
+        me = self.state
+        if me.now_ms >= self._stall_noted_ms + REPEAT_MS:
+            self._stall_noted_ms = me.now_ms
+            rule = ProgressRule.RELEASE_LOCK
+            me.emit(ev.Departed(me.now_ms, me.id, rule, f"{me.id} {text}", me.current_term, None))
 
     def _save(self, given: Input, records: list[protocol.SaveBytes]) -> None:
         """Write the bytes as a checkpoint, which replaces all that the disk had."""

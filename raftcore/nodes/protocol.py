@@ -274,12 +274,14 @@ class LogChange(_Value, frozen=True):
 class MitReport(_Value, frozen=True):
     """What the lab's stand-ins for MIT's course have seen in a step. Other nodes leave it out.
 
+    stall: if GetState has waited long, a sentence without its subject that says who has the lock.
     is_locked: GetState has not returned. is_unreadable: they don't know the saved entries.
     """
 
     is_locked: bool = False
     is_unreadable: bool = False
     change: LogChange | None = None
+    stall: str = ""
 
 
 class OpaqueState(_Value, frozen=True, omit_defaults=True, repr_omit_defaults=True):

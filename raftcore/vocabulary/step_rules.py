@@ -34,6 +34,7 @@ class ProgressRule(StrEnum):
     ANSWER_CANDIDATE = "answer a candidate"
     ANSWER_LEADER = "answer a leader"
     APPLY = "apply what is committed"
+    RELEASE_LOCK = "release its lock"
     # elections
     GRANT_VOTE = "grant the vote"
     KEEP_ELECTION_TIMER = "keep an election timer"

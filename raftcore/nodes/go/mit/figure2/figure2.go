@@ -50,13 +50,16 @@ func Saved(state, newSnapshot []byte) {
 }
 
 // Report returns a MitReport of protocol.py.
-func Report(isLocked bool) any {
+func Report(isLocked bool, stall string) any {
 	if !hasChanged && isKnown && !isLocked {
 		return nil
 	}
 	report := wire.Object{"is_locked": isLocked, "is_unreadable": !isKnown}
 	if hasChanged && isKnown {
 		report["change"] = change()
+	}
+	if stall != "" {
+		report["stall"] = stall
 	}
 	hasChanged = false
 	return report

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log"
 	"reflect"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +22,6 @@ import (
 const (
 	// A solution's timeouts are constants. Its clock runs so fast that this is the lab's shortest.
 	usualTimeoutMs = 450
-	deadlockAfter  = 10 * time.Second
 	idleInterval   = 10 * time.Millisecond
 )
 
@@ -44,7 +42,7 @@ type service struct {
 	snapshotIndex uint64
 	term          int
 	leads         bool
-	watchdog      *time.Timer // runs while GetState has not returned
+	watchdog      *watchdog // runs while GetState has not returned
 	reader
 }
 
@@ -135,21 +133,6 @@ func (s *service) load(data []byte, source string) {
 	lockstep.Apply(wire.Object{"snapshot": snapshot})
 }
 
-// watch reports a deadlock in a call of this method, unless the timer is stopped.
-func (s *service) watch(method string) *time.Timer {
-	return time.AfterFunc(deadlockAfter, func() {
-		if s.isInSnapshot {
-			method = "Snapshot"
-		}
-		problem := fmt.Sprintf("deadlock: %s has not returned for %v", method, deadlockAfter)
-		if method != "GetState" {
-			problem += ", and the service does not read applyCh until it does"
-		}
-		debug.SetTraceback("all")
-		panic(problem)
-	})
-}
-
 // Report repeats the last answer of GetState while a goroutine keeps the Raft's lock.
 func (s *service) Report() any {
 	if s.raft != nil && s.watchdog == nil {
@@ -164,5 +147,5 @@ func (s *service) Report() any {
 			s.shortenPause()
 		}
 	}
-	return wire.Object{"current_term": s.term, "leads": s.leads, "mit": figure2.Report(s.watchdog != nil)}
+	return wire.Object{"current_term": s.term, "leads": s.leads, "mit": figure2.Report(s.watchdog != nil, s.stall())}
 }

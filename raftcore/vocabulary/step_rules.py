@@ -1,5 +1,6 @@
 """The rules of Figures 2 and 13 against which each step of a node is checked (nodes/steps)."""
 
+from collections.abc import Sequence
 from enum import StrEnum
 
 
@@ -23,6 +24,25 @@ class SafetyRule(StrEnum):
     def section(self) -> str:
         """The section of the paper that states the rule."""
         return "Figure 13" if self is SafetyRule.LOG_AFTER_SNAPSHOT else "Figure 2"
+
+
+VOTE_ONCE = "Vote Once"
+
+OBSERVABLE_RULES = (
+    VOTE_ONCE,
+    *(rule.value for rule in SafetyRule if rule is not SafetyRule.MATCH_INDEX),
+)
+"""The rules that can be checked in an opaque node, if its messages and its log are recognised."""
+
+
+def observed_rules_text(checked: Sequence[str]) -> str:
+    """Say which of OBSERVABLE_RULES are checked in an opaque node."""
+    if not checked:
+        return "Steps are not checked, so only outcomes are judged."
+    text = f"Steps are checked for: {', '.join(checked)}."
+    if others := [rule for rule in OBSERVABLE_RULES if rule not in checked]:
+        text += f" They are not checked for: {', '.join(others)}."
+    return text
 
 
 class ProgressRule(StrEnum):

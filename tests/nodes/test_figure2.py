@@ -7,8 +7,9 @@ from helpers.needs import needs_go
 from raftcore import PRODUCTION, Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.nodes import MitRaft
+from raftcore.nodes.figure2.needs import Fields, checked_rules
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.step_rules import SafetyRule
+from raftcore.vocabulary.step_rules import OBSERVABLE_RULES, VOTE_ONCE, SafetyRule
 from widgets.text.events import event_text
 from widgets.views.event_feed.line_kinds import HEARTBEATS, LineKinds
 from widgets.views.log.log_grid import log_state
@@ -102,3 +103,39 @@ def test_an_unusual_but_correct_raft_passes(tmp_path, changes, is_recognised: bo
     node = MitRaft(changed_article(tmp_path, changes))
     assert (not node.recognition.problem) == is_recognised
     assert result_of(node, "restarts").passed
+
+
+def test_every_observable_rule_says_which_fields_it_needs():
+    assert checked_rules(Fields.NONE) == OBSERVABLE_RULES
+    assert checked_rules(Fields.ALL) == ()
+
+
+def with_odd_name(folder, field: str, changes) -> MitRaft:
+    file = changed_article(folder, changes)
+    file.write_text(file.read_text().replace(field, "Odd"))
+    return MitRaft(file)
+
+
+TRUNCATES = "always-truncates", "overtaken-messages", SafetyRule.DELETE_ON_CONFLICT
+COUNTS_OLD_VOTES = "old-votes-count", "late-votes", SafetyRule.COUNT_VOTES
+
+
+@with_go
+@pytest.mark.parametrize(
+    "field, lost, still_found",
+    [
+        ("LastIncludedIndex", SafetyRule.LOG_AFTER_SNAPSHOT, TRUNCATES),
+        ("LastLogTerm", SafetyRule.ELECTION_RESTRICTION, COUNTS_OLD_VOTES),
+        ("VoteGranted", VOTE_ONCE, TRUNCATES),
+        ("LeaderCommit", SafetyRule.FOLLOWER_COMMIT, TRUNCATES),
+        ("Success", SafetyRule.LEADER_COMMIT, TRUNCATES),
+        ("PrevLogTerm", SafetyRule.CONSISTENCY_CHECK, COUNTS_OLD_VOTES),
+    ],
+)
+def test_an_odd_field_turns_off_only_the_checks_that_need_it(tmp_path, field, lost, still_found):
+    correct = with_odd_name(tmp_path, field, {})
+    assert lost not in correct.recognition.checked_rules
+    assert result_of(correct, "late-snapshot-replies").passed
+    mistake, scenario, rule = still_found
+    wrong = with_odd_name(tmp_path, field, MISTAKES[mistake])
+    assert result_of(wrong, scenario).found.violation.property == rule

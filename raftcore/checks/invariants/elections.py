@@ -16,6 +16,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Opaque, RequestVote, RequestVoteReply
 from raftcore.vocabulary.opaque_notes import read_reply
 from raftcore.vocabulary.quorum import groups_without_majority
+from raftcore.vocabulary.step_rules import VOTE_ONCE
 
 
 class ElectionSafety(Invariant):
@@ -75,7 +76,7 @@ class VoteOnce(Invariant):
     granted to it.
     """
 
-    name = "Vote Once"
+    name = VOTE_ONCE
     section = "§5.2"
     premise = vote_granted
     needs = Facts.ELECTIONS | Facts.DISK

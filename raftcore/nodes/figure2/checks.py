@@ -3,6 +3,8 @@
 from typing import cast
 
 from raftcore.nodes import protocol
+from raftcore.nodes.figure2.needs import Fields, can_check
+from raftcore.nodes.figure2.rpcs import is_unknown_snapshot
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.steps.check import StepCheck
 from raftcore.nodes.steps.findings import Findings
@@ -20,8 +22,6 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.opaque_notes import Reply
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
-
-VISIBLE_DEPARTURES = ProgressRule.LEAD, ProgressRule.ACCEPT_ENTRIES, ProgressRule.INSTALL_SNAPSHOT
 
 
 class ObservedStep(CheckedStep):
@@ -41,15 +41,31 @@ class ObservedStep(CheckedStep):
 
 
 class ObservedFindings(Findings):
-    """Leaves out the rules of progress that can't be judged without the Raft's variables."""
+    """Leaves out the rules that need the Raft's variables, or a field that is not recognised."""
+
+    unknown = Fields.NONE
+
+    def violate(self, rule: SafetyRule, text: str) -> None:
+        if can_check(rule, self.unknown):
+            super().violate(rule, text)
 
     def depart(self, rule: ProgressRule, text: str, about_source: bool = True) -> None:
-        if rule in VISIBLE_DEPARTURES:
+        if can_check(rule, self.unknown):
             super().depart(rule, text, about_source)
 
 
 class ObservedFollowerCheck(FollowerCheck):
     """Also compares the saved entries with the leader's."""
+
+    def check_request(
+        self, request: AppendEntries | InstallSnapshot, reply: Message | None
+    ) -> None:
+        if is_unknown_snapshot(request):  # it may commit or contradict any entry
+            self.may_commit = max(self.may_commit, self.me.log.last_index)
+            self.conflict = self.me.log.base_index + 1
+            self.step.before.kept = 0, 0
+        else:
+            super().check_request(request, reply)
 
     def _check_append_entries(self, request: AppendEntries, reply: Message | None) -> None:
         """The invariant Log Matching does not see saved logs, so compare the entries here."""
@@ -74,12 +90,15 @@ class ObservedStepCheck(StepCheck):
     compared with the highest index that it could have committed since it started.
     """
 
+    findings: ObservedFindings
+
     step_type = ObservedStep
     findings_type = ObservedFindings
     follower_type = ObservedFollowerCheck
 
-    def __init__(self, me: Mirror, may_commit: Index) -> None:
+    def __init__(self, me: Mirror, may_commit: Index, unknown: Fields) -> None:
         super().__init__(me)
+        self.findings.unknown = unknown
         self.follower.may_commit = may_commit
         self._stale_reply = ""
         """Describes the latest successful reply to a request of another term."""
@@ -155,7 +174,8 @@ class ObservedStepCheck(StepCheck):
         )
 
     def _check_sent(self, target: ServerId, sent: Message) -> None:
-        if type(sent) is not RequestVote:  # a candidate that understates its log is safe
+        # a candidate that understates its log is safe
+        if type(sent) is not RequestVote and not is_unknown_snapshot(sent):
             super()._check_sent(target, sent)
 
     def _misstatement(self, sent: AppendEntries | InstallSnapshot) -> str:

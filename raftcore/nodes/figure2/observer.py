@@ -9,6 +9,7 @@ from typing import Any, cast
 from raftcore.nodes import protocol
 from raftcore.nodes.figure2 import rpcs
 from raftcore.nodes.figure2.checks import ObservedStepCheck
+from raftcore.nodes.figure2.needs import Fields
 from raftcore.nodes.figure2.trial import Recognition
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import Input, LogChange, OpaqueOutput
@@ -16,7 +17,13 @@ from raftcore.nodes.translation import entry_of_node
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, Index, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-from raftcore.vocabulary.messages import AppendEntries, Entry, Opaque, RequestVote
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    Opaque,
+    RequestVote,
+)
 from raftcore.vocabulary.node_format import CommandWithTerm
 from raftcore.vocabulary.opaque_notes import Reply, is_heartbeat, read_reply
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
@@ -38,8 +45,10 @@ class Observer:
         self._items: list[tuple[Term, CommandWithTerm | None]] = []  # with the placeholder
         self._first_index = 0  # of those items
         self._reads_log = bool(recognition.placeholders)
-        self._may_check = not recognition.problem
+        self._may_check = bool(recognition.checked_rules)
         self._check: ObservedStepCheck | None = None  # until the log is known
+        if not self._reads_log:
+            self._check = ObservedStepCheck(self._me, 0, recognition.unknown)
 
     def observe(self, given: Input, output: OpaqueOutput) -> None:
         """Observe one step, and annotate each reply in the output with its request."""
@@ -49,17 +58,17 @@ class Observer:
         me.events = []
         me.outbox = []
         me.records = []
-        received = self._receive(given, output)
+        received = self._if_confirmed(self._receive(given, output))
         if self._reads_log and (problem := self._why_unreadable(report)):
             self._reads_log = self._may_check = False
             self._server.emit(ev.RecognitionEnded(me.now_ms, me.id, problem, hides_log=True))
-        if not self._reads_log:
+        if not self._reads_log and not self._may_check:
             return
         if self._check is None:
             if report.change:
                 self._save(report.change)
                 may_commit = me.log.last_index if self._recognition.saves_commit else 0
-                self._check = ObservedStepCheck(me, may_commit)
+                self._check = ObservedStepCheck(me, may_commit, self._recognition.unknown)
             if output.send:
                 self._stop_checks("it sent a message before its log was known")
             return
@@ -89,7 +98,7 @@ class Observer:
         received = self._read(message, given.source)
         if not isinstance(received, rpcs.Request):
             return received
-        if self._recognition.problem and type(received) is RequestVote:
+        if type(received) is RequestVote and Fields.VOTE_GRANTED in self._recognition.unknown:
             return None  # it may be a pre-vote, so the reply must not count as a vote
         for send in output.send or ():
             is_same_call = send.message.body["_call"] == message.body["_call"]
@@ -102,10 +111,14 @@ class Observer:
     def _read(self, message: Opaque, sender: ServerId) -> Known | None:
         read = read_reply if message.is_reply else rpcs.read_request
         known = read(message, sender)
-        is_irrelevant = message.is_reply and "snap" in message.label.lower()  # it commits nothing
-        if known is None and not is_irrelevant:
+        if rpcs.unknown_fields(message, known) not in self._recognition.unknown:
             self._stop_checks(f"{message.label} of {sender} is not recognised")
         return known
+
+    def _if_confirmed(self, known: Known | None) -> Known | None:
+        """The message, or None if the trial has left its meaning in doubt."""
+        is_replication = isinstance(known, (AppendEntries, AppendEntriesReply))
+        return None if is_replication and Fields.ENTRIES in self._recognition.unknown else known
 
     def _sent(self, output: OpaqueOutput, received: Known | None) -> list[tuple[ServerId, Known]]:
         """The recognised messages in the output, except replies whose errors are harmless."""
@@ -115,7 +128,7 @@ class Observer:
             for send in output.send or ()
             # some leaders ignore the replies to their heartbeats
             if not (send.message.is_reply and (may_repeat_vote or is_heartbeat(send.message)))
-            if (known := self._read(send.message, self._me.id))
+            if (known := self._if_confirmed(self._read(send.message, self._me.id)))
         ]
 
     # ---- role, term and vote
@@ -178,7 +191,7 @@ class Observer:
         return base_index + 1 - self._recognition.placeholders[base_index > 0]
 
     def _save(self, change: LogChange | None) -> Saves:
-        if not change:
+        if not change or not self._reads_log:
             return []
         me = self._me
         index, term = change.base

@@ -8,6 +8,7 @@ import re
 from functools import lru_cache
 from typing import Any, TypeAlias
 
+from raftcore.nodes.figure2.needs import Fields
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import (
@@ -16,9 +17,12 @@ from raftcore.vocabulary.messages import (
     Opaque,
     RequestVote,
 )
+from raftcore.vocabulary.opaque_notes import Reply
 
 Request: TypeAlias = RequestVote | AppendEntries | InstallSnapshot
 
+UNKNOWN = -1
+"""Stands for an index or a term whose field is not recognised."""
 
 _TERM = "(leader|candidate|current|cur)?term"
 _APPEND = "prev?(ious)?(log)?(index|idx)|indexbefore.*", "prev?(ious)?(log)?term|termbefore.*"
@@ -28,20 +32,50 @@ _SUCCESS = "(is)?(success|succeeded|ok|accepted|(vote)?grant(ed)?)"
 
 
 def read_request(message: Opaque, sender: ServerId) -> Request | None:
-    """The request, or None if it is not recognised. Its entries have only their terms."""
+    """The request, or None if it is not recognised.
+
+    Its entries have only their terms. A field that only some checks need may be UNKNOWN.
+    """
     label = message.label.lower()
     fields = _flat(message)
-    if "_terms" in message.body and (found := _numbers(fields, _TERM, *_APPEND, ".*commit.*")):
-        term, index, log_term, commit = found
+    if "_terms" in message.body and (found := _numbers(fields, _TERM, *_APPEND)):
+        term, index, log_term = found
+        [commit] = _numbers(fields, ".*commit.*") or [UNKNOWN]
         entries = tuple(map(Entry, message.body["_terms"]))
         return AppendEntries(term, sender, index, log_term if index else 0, entries, commit)
-    if "vote" in label and (found := _numbers(fields, _TERM, *_VOTE)):
-        term, index, log_term = found
+    if not (found := _numbers(fields, _TERM)):
+        return None
+    [term] = found
+    if "vote" in label:
+        index, log_term = _numbers(fields, *_VOTE) or [UNKNOWN, UNKNOWN]
         return RequestVote(term, sender, index, log_term if index else 0)
-    if "snap" in label and (found := _numbers(fields, _TERM, *_SNAPSHOT)):
-        term, index, log_term = found
+    if "snap" in label:
+        index, log_term = _numbers(fields, *_SNAPSHOT) or [UNKNOWN, UNKNOWN]
         return InstallSnapshot(term, sender, index, log_term)
     return None
+
+
+def unknown_fields(message: Opaque, read: Request | Reply | None) -> Fields:
+    """The fields that the message may have under other names. read: what it was read as."""
+    if type(read) is AppendEntries and read.leader_commit == UNKNOWN:
+        return Fields.LEADER_COMMIT
+    if type(read) is RequestVote and read.last_log_index == UNKNOWN:
+        return Fields.LAST_LOG
+    if is_unknown_snapshot(read):
+        return Fields.LAST_INCLUDED
+    if read is not None:
+        return Fields.NONE
+    label = message.label.lower()
+    if "vote" in label:
+        return Fields.VOTE_GRANTED
+    if not message.is_reply:
+        return Fields.ENTRIES | Fields.SUCCESS  # it may change the log in any way
+    return Fields.NONE if "snap" in label else Fields.SUCCESS  # a snapshot commits nothing
+
+
+def is_unknown_snapshot(message: object) -> bool:
+    """Whether this is an InstallSnapshot whose last index and term are not recognised."""
+    return type(message) is InstallSnapshot and message.last_included_index == UNKNOWN
 
 
 def note_reply(reply: Opaque, request: Request) -> None:

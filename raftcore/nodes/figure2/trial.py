@@ -12,7 +12,8 @@ from math import inf
 from msgspec import Struct
 
 from raftcore.nodes import protocol
-from raftcore.nodes.figure2.rpcs import Request, note_reply, read_request
+from raftcore.nodes.figure2.needs import Fields, checked_rules
+from raftcore.nodes.figure2.rpcs import Request, note_reply, read_request, unknown_fields
 from raftcore.nodes.protocol import OpaqueOutput, RunningNode
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import RuleError
@@ -20,11 +21,20 @@ from raftcore.vocabulary.messages import AppendEntries, Opaque, RequestVote
 from raftcore.vocabulary.node_format import CommandWithTerm
 from raftcore.vocabulary.opaque_notes import first_commands, read_reply
 from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.step_rules import observed_rules_text
 
 SERVERS = "S1", "S2", "S3"
 TIMING = protocol.NodeConfig((150, 300), 50, pre_vote=False, check_quorum=False)
 LATENCY_MS = 1.0
 PATIENCE_MS = 2_000.0
+
+PAPER_NAMES = {
+    Fields.LAST_LOG: "the numbers LastLogIndex and LastLogTerm",
+    Fields.VOTE_GRANTED: "the bool VoteGranted",
+    Fields.LEADER_COMMIT: "the number LeaderCommit",
+    Fields.SUCCESS: "the bool Success",
+    Fields.LAST_INCLUDED: "the numbers LastIncludedIndex and LastIncludedTerm",
+}
 
 
 class Recognition(Struct, frozen=True):
@@ -34,21 +44,30 @@ class Recognition(Struct, frozen=True):
         placeholders: How many items precede the entries in the saved log, by whether there is a
             snapshot. Empty if the log is not recognised.
         saves_commit: Whether a restarted server applies entries before it hears from a leader.
-        problem: Why steps can't be checked, or "".
+        unknown: The fields that are not recognised.
+        problem: Why they are not, or "".
     """
 
     placeholders: dict[bool, int] = {}
     saves_commit: bool = False
+    unknown: Fields = Fields.ALL
     problem: str = ""
+
+    @property
+    def checked_rules(self) -> tuple[str, ...]:
+        """The names of the rules for which steps are checked."""
+        return checked_rules(self.unknown)
 
     def __str__(self) -> str:
         if not self.problem:
-            return "Figure 2 is recognised: the lab shows the saved log, and checks steps."
+            result = "recognised"
+        elif self.checked_rules:
+            result = f"partly recognised, since {self.problem}"
+        else:
+            result = f"not recognised, since {self.problem}"
         shown = "the saved log" if self.placeholders else "what is applied"
-        return (
-            f"Figure 2 is not recognised, since {self.problem}. The lab shows {shown}, and judges "
-            "only outcomes."
-        )
+        checked = observed_rules_text(self.checked_rules)
+        return f"Figure 2 is {result}. The lab shows {shown}. {checked}"
 
 
 def recognise(launch: Callable[[], RunningNode]) -> Recognition:
@@ -93,7 +112,8 @@ class _Trial:
         self._in_flight: deque[tuple[ServerId, protocol.OnMessage]] = deque()
         self._now_ms = 0.0
         self._steps_left = 50_000
-        self._problem = ""
+        self._unknown = Fields.NONE
+        self._problems: list[str] = []
         self._applied: dict[CommandWithTerm, Index] = {}
         self._requests: dict[str, Request | None] = {}  # the latest with each label
         self._sent: set[tuple[CommandWithTerm, Index]] = set()
@@ -124,12 +144,23 @@ class _Trial:
     def result(self, saves_commit: bool) -> Recognition:
         placeholders = dict(self._placeholders)
         if not placeholders:
-            return Recognition(problem="its entries were not found in what it saves with labgob")
+            self._give_up(Fields.LOG, "its entries were not found in what it saves with labgob")
         if len(placeholders) < len(self._placeholders) or set(placeholders.values()) - {0, 1}:
-            return Recognition(problem="its saved entries are not at the indexes that it applies")
+            self._give_up(Fields.LOG, "its saved entries are not at the indexes that it applies")
         if any(self._applied.get(command, index) != index for command, index in self._sent):
-            return Recognition(problem="it sends entries with other indexes than it applies")
-        return Recognition(placeholders, saves_commit, self._problem)
+            problem = "it sends entries with other indexes than it applies"
+            self._give_up(Fields.LOG | Fields.ENTRIES, problem)
+        if sum(type(request) is RequestVote for request in self._requests.values()) != 1:
+            self._give_up(Fields.VOTE_GRANTED, "it is unclear which of its RPCs is RequestVote")
+        if Fields.LOG in self._unknown:
+            placeholders = {}
+        return Recognition(placeholders, saves_commit, self._unknown, ", and ".join(self._problems))
+
+    def _give_up(self, fields: Fields, problem: str) -> None:
+        """Note that these fields are not recognised. Only the first reason is kept."""
+        if fields not in self._unknown:
+            self._unknown |= fields
+            self._problems.append(problem)
 
     def _start(self, name: ServerId, disk: protocol.Bytes | None) -> None:
         self._servers[name] = server = _Server(self._launch())
@@ -183,8 +214,7 @@ class _Trial:
         for send in output.send or ():
             arrival = protocol.OnMessage(self._now_ms + LATENCY_MS, name, send.message)
             self._in_flight.append((send.target, arrival))
-            if not self._is_recognised(send.message, name) and not self._problem:
-                self._problem = f"the fields of its {send.message.label} differ from the paper's"
+            self._read(send.message, name)
         for applied in output.apply or ():
             if command := applied.command:
                 self._applied[command] = server.last_applied = applied.index
@@ -192,17 +222,29 @@ class _Trial:
                 extra = server.saved.index(command) - (applied.index - server.base_index - 1)
                 self._placeholders.add((server.base_index > 0, extra))
 
-    def _is_recognised(self, message: Opaque, sender: ServerId) -> bool:
+    def _read(self, message: Opaque, sender: ServerId) -> None:
         if message.is_reply:
             if request := self._requests.get(message.label.removesuffix(" reply")):
                 note_reply(message, request)
-            return read_reply(message, sender) is not None
+                self._note_missing(message, unknown_fields(message, read_reply(message, sender)))
+            return
         self._requests[message.label] = request = read_request(message, sender)
+        unknown = unknown_fields(message, request)
+        if request is None:
+            self._give_up(unknown, f"the fields of its {message.label} differ from the paper's")
+            return
+        self._note_missing(message, unknown)
         if isinstance(request, AppendEntries):
             commands = enumerate(first_commands(message), request.prev_log_index + 1)
             self._sent |= {(command, index) for index, command in commands if command}
         elif isinstance(request, RequestVote) and request.term <= 1:
-            # a pre-vote is not in its sender's term, and some Rafts send the length of the log
             is_own_term = 0 < request.term <= self._servers[sender].state.current_term
-            return is_own_term and not request.last_log_index
-        return request is not None
+            if not is_own_term:
+                self._give_up(Fields.VOTE_GRANTED, f"its {message.label} may be a pre-vote")
+            if request.last_log_index > 0:  # some Rafts send the length of the log
+                problem = f"the last index in its {message.label} is not 0 for an empty log"
+                self._give_up(Fields.LAST_LOG, problem)
+
+    def _note_missing(self, message: Opaque, fields: Fields) -> None:
+        if fields:
+            self._give_up(fields, f"its {message.label} lacks {PAPER_NAMES[fields]}")

@@ -1,0 +1,63 @@
+"""What the lab must recognise in a Raft in order to check each rule."""
+
+from collections.abc import Mapping
+from enum import Flag, auto
+
+from raftcore.vocabulary.step_rules import OBSERVABLE_RULES, VOTE_ONCE, ProgressRule, SafetyRule
+
+
+class Fields(Flag):
+    """A set of fields of Figures 2 and 13."""
+
+    NONE = 0
+    LOG = auto()
+    """The saved log."""
+    LAST_LOG = auto()
+    """lastLogIndex and lastLogTerm."""
+    VOTE_GRANTED = auto()
+    ENTRIES = auto()
+    """The entries of AppendEntries, with prevLogIndex and prevLogTerm."""
+    LEADER_COMMIT = auto()
+    SUCCESS = auto()
+    LAST_INCLUDED = auto()
+    """lastIncludedIndex and lastIncludedTerm."""
+
+    ALL = LOG | LAST_LOG | VOTE_GRANTED | ENTRIES | LEADER_COMMIT | SUCCESS | LAST_INCLUDED
+
+
+_REPLICATION = Fields.LOG | Fields.ENTRIES
+# a server may apply in one role what it has committed in the other
+_COMMITMENT = _REPLICATION | Fields.LEADER_COMMIT | Fields.SUCCESS
+
+NEEDS: Mapping[str, Fields] = {
+    VOTE_ONCE: Fields.VOTE_GRANTED,
+    SafetyRule.ADOPT_TERM: Fields.NONE,
+    SafetyRule.REFUSE_EARLIER_TERM: Fields.NONE,
+    SafetyRule.ELECTION_RESTRICTION: Fields.LOG | Fields.LAST_LOG | Fields.VOTE_GRANTED,
+    SafetyRule.COUNT_VOTES: Fields.VOTE_GRANTED,
+    # only the votes show that a server has led and stepped down within one step
+    SafetyRule.TRUE_REQUEST: Fields.ENTRIES | Fields.LEADER_COMMIT | Fields.VOTE_GRANTED,
+    SafetyRule.CONSISTENCY_CHECK: _REPLICATION,
+    SafetyRule.DELETE_ON_CONFLICT: _REPLICATION,
+    SafetyRule.TRUE_REPLY: _REPLICATION | Fields.SUCCESS,
+    SafetyRule.FOLLOWER_COMMIT: _COMMITMENT,
+    SafetyRule.LEADER_COMMIT: _COMMITMENT,
+    SafetyRule.LOG_AFTER_SNAPSHOT: _REPLICATION | Fields.LAST_INCLUDED,
+    ProgressRule.LEAD: Fields.VOTE_GRANTED,
+    ProgressRule.ACCEPT_ENTRIES: _REPLICATION | Fields.SUCCESS,
+    ProgressRule.INSTALL_SNAPSHOT: Fields.LOG | Fields.LAST_INCLUDED,
+}
+"""The other rules can't be judged without the Raft's private variables."""
+
+
+def can_check(rule: str, unknown: Fields) -> bool:
+    """Whether the rule can be checked without the unknown fields."""
+    return rule in NEEDS and not NEEDS[rule] & unknown
+
+
+def checked_rules(unknown: Fields) -> tuple[str, ...]:
+    """The names of the rules of safety that can be checked without the unknown fields."""
+    sees_acceptance = Fields.ENTRIES not in unknown and Fields.LOG | Fields.SUCCESS not in unknown
+    if Fields.VOTE_GRANTED in unknown and not sees_acceptance:
+        return ()  # even the rules about terms need a request whose result is visible
+    return tuple(rule for rule in OBSERVABLE_RULES if can_check(rule, unknown))

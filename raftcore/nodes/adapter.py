@@ -4,6 +4,7 @@ The adapter handles everything except consensus: it redirects clients, answers s
 keeps the timers. All other reads go through the log.
 """
 
+from collections import deque
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeAlias
 
@@ -47,6 +48,9 @@ from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.reasons import Reason
 
 OutputFilter: TypeAlias = Callable[[Mirror, Input, Output], Output]
+
+MAX_OFFERS = 32
+"""How many of the store's latest snapshots are recognised if a node saves them in a later step."""
 
 
 class Attachment(NamedTuple):
@@ -95,6 +99,7 @@ class NodeAdapter:
         self._emit = emit
         self._node: RunningNode | None = None
         self._error: RuleError | None = None
+        self._offers: deque[Snapshot] = deque(maxlen=MAX_OFFERS)
         self._reported_commit = self._given_to_store = self.state.commit_index
 
     def start(self, now_ms: float) -> Ready:
@@ -201,8 +206,11 @@ class NodeAdapter:
 
     def _offer_snapshot(self, ready: SnapshotReady) -> None:
         me = self.state
+        while self._offers and self._offers[0].last_included_index < me.snapshot_index:
+            self._offers.popleft()
         if me.snapshot_index < ready.index <= me.log.last_index:
             snapshot = Snapshot(ready.index, me.log.term_at(ready.index), data=ready.data)
+            self._offers.append(snapshot)
             self._call(protocol.OnSnapshot(me.own_ms(me.now_ms), snapshot))
 
     def _note_vote(self, reply: lab.Rpc) -> None:
@@ -278,9 +286,7 @@ class NodeAdapter:
             elif isinstance(record, protocol.SaveTermAndVote):
                 me.save_term_and_vote(record)
             else:
-                is_offered = (
-                    type(given) is protocol.OnSnapshot and given.snapshot == record.snapshot
-                )
+                is_offered = self._is_offered(record.snapshot, request)
                 applies = me.note_applied_before(record.snapshot, applies)
                 me.save_snapshot(record, is_offered)
         me.check_log_end(state)
@@ -295,6 +301,12 @@ class NodeAdapter:
         source = given.source if type(given) is protocol.OnMessage else None
         for send in output.send:
             self._send(send.target, send.message, request if send.target == source else None)
+
+    def _is_offered(self, saved: Snapshot, request: lab.Rpc | None) -> bool:
+        """Whether a snapshot comes from the store. The leader's may be equal to one that does."""
+        index = saved.last_included_index
+        is_received = type(request) is ext.InstallSnapshot and request.last_included_index == index
+        return saved in self._offers and not is_received
 
     def _send(self, target: ServerId, given: protocol.Message, request: lab.Rpc | None) -> None:
         me = self.state

@@ -163,7 +163,7 @@ class Mirror(NodeState):
         self.records.append(LogSuffix(first_index, entries))
 
     def save_snapshot(self, record: protocol.SaveSnapshot, is_offered: bool) -> None:
-        """Compact the log. A snapshot that the store has not just offered replaces the store."""
+        """Compact the log. A snapshot that the store has not offered replaces the store."""
         given = record.snapshot
         log = self.log
         index = given.last_included_index

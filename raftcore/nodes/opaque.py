@@ -4,6 +4,7 @@ The lab does not know such a node's log. The mirror's log is what the node has a
 started, so views, tables and the store work as they do for other Rafts.
 """
 
+from base64 import b64encode
 from math import inf
 from typing import Any, cast
 
@@ -116,12 +117,23 @@ class OpaqueAdapter(NodeAdapter):
         me.hard_state = self._disk = OpaqueDisk(me.current_term, None, records[-1].state, snapshot)
         me.records = [Checkpoint(self._disk, None, ())]
         self._is_synced = False
-        if type(given) is protocol.OnSnapshot and snapshot != before:
-            me.snapshot = taken = given.snapshot
+        if snapshot != before and (taken := self._saved_offer(given, snapshot)):
+            me.snapshot = taken
             index = taken.last_included_index
             term = taken.last_included_term
             me.log.compact(index)
             me.emit(ev.SnapshotTaken(me.now_ms, me.id, index, term, len(taken.data)))
+
+    def _saved_offer(self, given: Input, saved: bytes) -> Snapshot | None:
+        """The store's snapshot that these new bytes hold, if the lab can tell."""
+        if type(given) is protocol.OnSnapshot:
+            return given.snapshot
+        log = self.state.log
+        for offer in reversed(self._offers):
+            is_in_log = log.base_index < offer.last_included_index <= log.last_index
+            if is_in_log and (offer.data in saved or b64encode(offer.data) in saved):
+                return offer
+        return None
 
     def _check_order(self, applied: OpaqueApply) -> None:
         """Raise RuleError if a command or snapshot is applied out of order."""

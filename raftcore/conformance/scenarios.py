@@ -9,7 +9,7 @@ from itertools import permutations
 from typing import NamedTuple
 
 from raftcore.conformance.premises import Premise, is_reply, is_snapshot
-from raftcore.conformance.script import Script
+from raftcore.conformance.script import SLOWEST_RATE, Script
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.events import MessageSent
@@ -152,7 +152,7 @@ def rival_candidates(script: Script) -> None:
 
 @scenario(ELECTIONS, 3, Premise.LATE_VOTE)
 def late_votes(script: Script) -> None:
-    """A candidate gets the votes of its previous election, and a rival gets the current ones."""
+    """A candidate gets the votes of its previous election, loses to a rival, and follows it."""
     candidate, rival, voter = script.random.sample(script.servers, 3)
     with script.slowing(*script.servers):
         requests = script.nominate(candidate)
@@ -162,12 +162,29 @@ def late_votes(script: Script) -> None:
         script.release(votes, 0)
         script.cluster.isolate(candidate)
         script.release(script.nominate(rival))
+    with script.slowing(candidate):
+        leader = script.leader([rival, voter])
+        _ask_winner(script, candidate, leader, requests)
+    script.expect_candidate_follows(candidate, leader)
+    script.cluster.isolate(candidate)
     leader = script.leader([rival, voter])
     for request in () if script.is_opaque else requests:
         if script.cluster.view.messages[request].target != leader:
             script.expect_timer_runs(request)
     script.cluster.heal()
     script.leader()
+
+
+def _ask_winner(script: Script, loser: ServerId, winner: ServerId, requests: list[int]) -> None:
+    """An isolated candidate asks the leader for its vote, and hears nothing but the reply."""
+    cluster = script.cluster
+    cluster.set_link(loser, winner, up=True)
+    with script.holding(lambda sent: sent.target == loser and is_reply(sent.message)) as replies:
+        script.repeat(requests, 20)
+    cluster.set_link(winner, loser, up=True)
+    script.release(replies, 0)
+    cluster.isolate(loser)
+    script.run(50)
 
 
 @scenario(ELECTIONS, 7, Premise.REPLACED)
@@ -642,6 +659,7 @@ def restart_from_snapshot(script: Script) -> None:
     """All servers restart with a snapshot and the entries after it."""
     for _ in range(3):
         script.commit(3, clients=4)
+        script.compact_beyond(0, script.leader())
         script.reboot(*script.servers)
     script.commit()
     script.expect_compacted()
@@ -667,9 +685,11 @@ def vote_after_snapshot(script: Script) -> None:
     script.expect_compacted()
     leader = script.leader()
     lagging, voter = script.others(leader)
+    shared = script.cluster.view.servers[leader].last_applied
     script.cluster.crash(lagging)
     script.commit(2, [leader, voter])
     script.compact(voter)
+    script.compact_beyond(shared, voter, [leader, voter])
     script.cluster.crash(leader)
     script.run(50)  # its last messages arrive
     script.reboot(voter)  # with a new timeout, so that the candidate asks first
@@ -685,7 +705,10 @@ def snapshot_over_conflict(script: Script) -> None:
     script.commit(clients=4)
     old = script.leader()
     clients = _append_in_minority(script, [old], 25)
-    script.commit(10, script.others(old))
+    majority = script.others(old)
+    script.commit(10, majority)
+    shared = script.cluster.view.servers[old].last_applied
+    script.compact_beyond(shared, script.leader(majority), majority)
     script.cluster.partition(clients)
     script.expect_applied()
     script.recover()
@@ -732,15 +755,13 @@ def late_snapshot_replies(script: Script) -> None:
     def answers(sent: MessageSent) -> bool:
         return sent.source == lagging and isinstance(sent.message, InstallSnapshotReply | Opaque)
 
-    script.cluster.crash(lagging)
-    script.commit(3, script.others(lagging), clients=4)
+    _miss_snapshot(script, lagging, 3)
     with script.copying(lambda sent: arrives(sent) or answers(sent)) as copies:
         script.cluster.restart(lagging)
         script.expect_applied()
         script.run(50)
-    script.cluster.crash(lagging)
     with script.copying(arrives) as missed:
-        script.commit(7, script.others(lagging), clients=4)
+        _miss_snapshot(script, lagging, 7)
     script.repeat(copies)  # while the follower lacks the newer snapshot
     script.cluster.restart(lagging)
     for server in script.others(lagging):
@@ -756,6 +777,15 @@ def late_snapshot_replies(script: Script) -> None:
     script.expect_compacted()
 
 
+def _miss_snapshot(script: Script, follower: ServerId, rounds: int) -> None:
+    """Crash a follower, and let the leader commit and drop entries that it lacks."""
+    others = script.others(follower)
+    shared = script.cluster.view.servers[follower].last_applied
+    script.cluster.crash(follower)
+    script.commit(rounds, others, clients=4)
+    script.compact_beyond(shared, script.leader(others), others)
+
+
 @scenario(SNAPSHOTS, 3, Premise.APPLIED_SNAPSHOT)
 def overtaken_snapshot(script: Script) -> None:
     """A snapshot arrives when the follower has applied more, but has not compacted its log."""
@@ -766,15 +796,28 @@ def overtaken_snapshot(script: Script) -> None:
     def is_request(sent: MessageSent) -> bool:
         return (sent.source, sent.target) == (leader, follower)
 
-    with script.slowing(follower):
-        with script.holding(is_request) as late:
-            script.commit(1, [leader, other])
-        with script.holding(lambda sent: is_snapshot(sent.message)) as snapshots:
-            script.compact(leader)
-            script.run(300, lambda _: snapshots)
+    def may_have_entries(sent: MessageSent) -> bool:
+        return is_request(sent) and not is_snapshot(sent.message)
+
+    shared = script.cluster.view.servers[leader].last_applied
+    late = []
+    script.cluster.set_link(leader, follower, up=False)
+    with script.slowing(follower, rate=SLOWEST_RATE):
+        for _ in range(2 * script.cluster.config.snapshot_every):  # it may decline the first offers
+            with script.holding(may_have_entries) as requests:
+                script.commit(1, [leader, other])
+            late.append(requests)
+            with script.holding(lambda sent: is_snapshot(sent.message)) as snapshots:
+                script.compact(leader)
+                script.run(300, lambda _: snapshots)
+            if script.has_compacted_beyond(shared, leader):
+                break
         with script.holding(is_request) as heartbeats:
             script.run(100)
-        script.release(late)
+    script.cluster.set_link(leader, follower, up=True)
+    with script.slowing(follower):
+        for requests in late:
+            script.release(requests)
     index = script.cluster.view.servers[leader].last_applied
     script.submit()
     script.run(1_000, lambda view: view.servers[follower].last_applied > index)
@@ -823,8 +866,7 @@ def unreliable_install(script: Script) -> None:
     script.commit(clients=4)
     for _ in range(3):
         lagging = script.random.choice(script.servers)
-        script.cluster.crash(lagging)
-        script.commit(4, script.others(lagging), clients=4)
+        _miss_snapshot(script, lagging, 4)
         script.make_unreliable(150)
         script.cluster.restart(lagging)
         for _ in range(2):

@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import partial
-from itertools import combinations, count, pairwise, permutations
+from itertools import combinations, count, pairwise, permutations, takewhile
 from random import Random
 
 from msgspec import msgpack
@@ -30,16 +30,17 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.mit import MitRaft
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.basic_types import ClientId, Role, ServerId
+from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
 from raftcore.vocabulary.commands import Append, Get, Set
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.events import MessageSent, Synced
+from raftcore.vocabulary.events import MessageDelivered, MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 from raftcore.vocabulary.node_format import quoted
 
 NOT_DEPOSED = "Leader does not step down"
+NOT_FOLLOWING = "Candidate does not follow"
 NOT_SAVED = "Term is not saved"
 NOT_COMPACTED = "Log is not compacted"
 SLOW_BACKUP = "Leader backs up slowly"
@@ -48,7 +49,7 @@ GIVEN_UP = "Leader does not retry"
 
 EXPECTATIONS = frozenset(
     {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP, WRONG_TIMER, GIVEN_UP}
-    | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_SAVED, NONDETERMINISTIC}
+    | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_FOLLOWING, NOT_SAVED, NONDETERMINISTIC}
 )
 """The names of failures that only their scenario can recognise, so that they can't be shrunk."""
 
@@ -65,6 +66,12 @@ Each retry of a client adds an entry, and sending them all again and again would
 
 SLOW_RATE = 0.1
 """Of the clock of a server that should not time out."""
+
+SLOWEST_RATE = 0.01
+"""Of the clock of a server that should not time out for many seconds."""
+
+COMPACTION_MS = 1_000
+"""How long a scenario waits for a server that compacts its log some time after the offer."""
 
 MAX_HELD = 40
 """The most messages that a scenario holds in one go, since each is an action of the run."""
@@ -136,10 +143,10 @@ class Script:
             )
 
     @contextmanager
-    def slowing(self, *servers: ServerId) -> Iterator[None]:
+    def slowing(self, *servers: ServerId, rate: float = SLOW_RATE) -> Iterator[None]:
         """Slow down the clocks of these servers. Expect nothing of them meanwhile."""
         for server in servers:
-            self.cluster.set_clock_rate(server, SLOW_RATE)
+            self.cluster.set_clock_rate(server, rate)
         yield
         for server in servers:
             self.cluster.set_clock_rate(server, 1)
@@ -178,9 +185,9 @@ class Script:
             self.cluster.release_message(number)
         self.run(then_ms)
 
-    def repeat(self, copies: Iterable[int]) -> None:
+    def repeat(self, copies: Iterable[int], then_ms: float = 100) -> None:
         """Deliver these held messages now, and leave time for the answers. They stay held."""
-        self.release(map(self._duplicate, copies))
+        self.release(map(self._duplicate, copies), then_ms)
 
     def _duplicate(self, number: int) -> int:
         self.cluster.duplicate_message(number)
@@ -194,10 +201,31 @@ class Script:
 
     def compact(self, *servers: ServerId) -> None:
         """Offer these servers a snapshot of all that they have applied, and leave time for it."""
+        offered = {server: self.cluster.view.servers[server].last_applied for server in servers}
+
+        def have_compacted(view: ClusterView) -> bool:
+            return all(view.servers[one].log.base_index >= offered[one] for one in servers)
+
         for server in servers:
             with suppress(ControlError):  # it has that snapshot already
                 self.cluster.take_snapshot(server)
         self.run(50)
+        self.run(COMPACTION_MS, have_compacted)
+
+    def compact_beyond(self, index: Index, server: ServerId, among: Group = ()) -> None:
+        """Try to make a server's snapshot end after this index, unless it does already.
+
+        A Raft may decline a snapshot or put it off, so these servers, or all, get more commands.
+        """
+        for _ in range(2 * self.cluster.config.snapshot_every):
+            if not self.has_compacted_beyond(index, server):
+                self.compact(server)
+            if self.has_compacted_beyond(index, server):
+                return
+            self.commit(1, among)
+
+    def has_compacted_beyond(self, index: Index, server: ServerId) -> bool:
+        return self.cluster.view.servers[server].log.base_index > index
 
     def recover(self) -> None:
         """End all faults, and expect all servers to apply a new command."""
@@ -259,6 +287,49 @@ class Script:
                 "message was lost; its heartbeats must keep them from starting elections (§5.2)",
                 DEPOSED,
             )
+
+    def expect_candidate_follows(self, candidate: ServerId, leader: ServerId) -> None:
+        """Connect a candidate to a leader. If their terms are equal, expect it to follow."""
+        cluster = self.cluster
+        term = cluster.view.servers[leader].current_term
+
+        def is_over(view: ClusterView) -> bool:
+            return any(server.current_term > term for server in view.servers.values())
+
+        if cluster.view.servers[candidate].current_term != term:
+            return
+        cluster.mend(candidate, leader)
+        with self.slowing(candidate):  # so that it does not time out before the first heartbeat
+            self.run(500, lambda _: self._has_just_heard(candidate, leader))
+            self.run(100)
+        if is_over(cluster.view) or not self._has_just_heard(candidate, leader):
+            return
+        self.run(700, is_over)
+        if not self._has_just_heard(candidate, leader):
+            return
+        server = cluster.view.servers[candidate]
+        if server.current_term > term:
+            problem = f"{candidate} lost the election of term {term} and started another one"
+        elif server.role is Role.CANDIDATE and not self.is_opaque:
+            problem = f"{candidate} is still a candidate in term {term}"
+        else:
+            return
+        raise node_error(
+            f"{problem}, although it kept hearing from {leader}, the leader of that term; a "
+            "candidate that hears from the leader of its own term becomes a follower, and resets "
+            "its election timer (§5.2)",
+            NOT_FOLLOWING,
+        )
+
+    def _has_just_heard(self, server: ServerId, leader: ServerId) -> bool:
+        """Whether a request has arrived within the usual time between two heartbeats."""
+        since_ms = self.cluster.now_ms - 1.5 * self.cluster.config.heartbeat_ms
+        recent = takewhile(lambda event: event.at_ms >= since_ms, reversed(self.cluster.trace))
+        return any(
+            (event.source, event.target) == (leader, server) and not is_reply(event.message)
+            for event in recent
+            if type(event) is MessageDelivered
+        )
 
     def expect_deposed_by_reply(self, leader: ServerId) -> None:
         """If this leader is told of a later term, expect it to step down and then to time out.
@@ -340,7 +411,7 @@ class Script:
 
         while cluster.now_ms < start_ms + duration_ms:
             cluster.set_link(first.source, first.target, up=True)
-            self.release(map(self._duplicate, held), 0)
+            self.repeat(held, 0)
             cluster.isolate(first.target)
             if self.run(cluster.config.heartbeat_ms, asks):
                 return True
@@ -459,7 +530,11 @@ class Script:
 
     def expect_compacted(self, among: Group = ()) -> None:
         """Expect these servers, or all, to have dropped most entries that they have applied."""
-        self._wait(NOT_COMPACTED, partial(_why_not_compacted, among or self.servers))
+        why_not = partial(_why_not_compacted, among or self.servers)
+        if not self.run(COMPACTION_MS, lambda view: not why_not(view)):
+            # many entries that are applied at once bring only one offer, which it may have put off
+            self.commit(2 * self.cluster.config.snapshot_every, among)
+        self._wait(NOT_COMPACTED, why_not)
 
     def expect_disks_shrink(self) -> None:
         """Overwrite one key with large values, and expect snapshots to free half of their space."""

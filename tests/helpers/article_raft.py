@@ -14,6 +14,9 @@ CLEARS_ITS_VOTE = {
         rn.state = Follower
     """
 }
+LEADER_CLEARS_ITS_VOTE = {
+    "rn.state = Leader\n": "rn.state, rn.votedFor = Leader, nobody; rn.persist()\n"
+}
 LOWERS_COMMIT_INDEX = {"max(rn.commitIndex, min(": "(min("}
 MISREADS_REPLIES = {
     "rn.acknowledge(peer, args.PrevLogIndex+len(args.Entries))": (

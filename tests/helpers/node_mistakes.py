@@ -36,6 +36,25 @@ class ClearsVoteForLeader(PlainRaft):
         super().follow(leader)
 
 
+class LeaderClearsVote(PlainRaft):
+    def start_leading(self):
+        self.voted_for = None
+        self.save_term_and_vote(self.current_term, None)
+        super().start_leading()
+
+
+class StaysCandidate(PlainRaft):
+    def follow(self, leader):
+        self.leader_id = leader
+        self.reset_election_timer()
+
+
+class CandidateIgnoresLeader(PlainRaft):
+    def follow(self, leader):
+        if self.role is not Role.CANDIDATE:
+            super().follow(leader)
+
+
 class KeepsVote(PlainRaft):
     def enter_term(self, term):
         vote = self.voted_for
@@ -208,6 +227,11 @@ class SendsWholeLog(PlainRaft):
         super().replicate(peer)
 
 
+class CommitsAlone(PlainRaft):
+    def advance_commit_index(self):
+        self.commit_to(self.last_index)
+
+
 class CommitsEarlierTerms(PlainRaft):
     def advance_commit_index(self):
         reached = sorted([self.last_index, *self.match_index.values()])
@@ -256,6 +280,15 @@ class InstallsOldSnapshot(PlainRaft):
     def answer_install_snapshot(self, request):
         if request.term == self.current_term:
             self.commit_index = 0
+        return super().answer_install_snapshot(request)
+
+
+class InstallsAppliedSnapshot(PlainRaft):
+    """Compares a snapshot only with its own snapshot, and not with its commitIndex."""
+
+    def answer_install_snapshot(self, request):
+        if request.term == self.current_term and request.last_included_index > self.base:
+            self.commit_index = self.base
         return super().answer_install_snapshot(request)
 
 

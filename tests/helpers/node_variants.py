@@ -187,4 +187,60 @@ class PreVoteRaft(PlainRaft):
         )
 
 
+class LateCompactionRaft(PlainRaft):
+    """Compacts its log some time after the store has offered a snapshot."""
+
+    DELAY_MS = 40
+    offered = None
+
+    def on_snapshot(self, snapshot):
+        if snapshot.last_included_index > self.commit_index:  # it comes from the leader
+            super().on_snapshot(snapshot)
+        else:
+            self.postpone(snapshot)
+
+    def postpone(self, snapshot):
+        if self.offered is None:
+            self.set_timer("compact", self.DELAY_MS)
+        self.offered = snapshot
+
+    def compact(self):
+        snapshot, self.offered = self.offered, None
+        if snapshot and snapshot.last_included_index > self.base:
+            super().on_snapshot(snapshot)
+
+    def on_timer(self, name):
+        if name == "compact":
+            self.compact()
+        else:
+            super().on_timer(name)
+
+
+class VeryLateCompactionRaft(LateCompactionRaft):
+    DELAY_MS = 500
+
+
+class NextCommitCompactionRaft(LateCompactionRaft):
+    """Compacts its log when it next commits an entry."""
+
+    def postpone(self, snapshot):
+        self.offered = snapshot
+
+    def commit_to(self, index):
+        if index > self.commit_index:
+            self.compact()
+        super().commit_to(index)
+
+
+class LongLogCompactionRaft(LateCompactionRaft):
+    """Declines a snapshot that would free only a few entries."""
+
+    MIN_ENTRIES = 10
+
+    def postpone(self, snapshot):
+        if snapshot.last_included_index >= self.base + self.MIN_ENTRIES:
+            self.offered = snapshot
+            self.compact()
+
+
 CORRECT_NODES = (PlainRaft, NoOpRaft, BatchingRaft, PipeliningRaft, BacktrackingRaft)

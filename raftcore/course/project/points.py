@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.scenarios import SCENARIOS
-from raftcore.conformance.script import EXPECTATIONS, NOT_SAVED, WRONG_TIMER
+from raftcore.conformance.script import EXPECTATIONS, NOT_FOLLOWING, NOT_SAVED, WRONG_TIMER
 from raftcore.conformance.suite import rules_of, run_scenarios
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.project.output_filters import add_missing_save, hide_progress
@@ -34,7 +34,7 @@ UNSAFE = (*RULES, NOT_SAVED, WRONG_SAVE, WRONG_APPLY)
 NAMED = (*UNSAFE, *LIVENESS, *EXPECTATIONS, RUNAWAY)
 """Failures that have the same name in a notebook and in a sandbox, unlike a node's exceptions."""
 
-CHECKED_LAST = (*LIVENESS, WRONG_TIMER)
+CHECKED_LAST = (*LIVENESS, NOT_FOLLOWING, WRONG_TIMER)
 """A scenario looks for these failures only after it has tested safety."""
 
 

@@ -40,7 +40,7 @@ from raftcore.vocabulary import messages as lab
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.node_format import ClientCommand
@@ -249,13 +249,19 @@ class NodeAdapter:
             self._process(given, output, request)
         except RuleError as error:
             node.close()
-            sent = short_repr(node.describe(given), MAX_QUOTED, str)
-            # the student has not written that timer, so it would not help
-            is_clock = type(given) is protocol.OnTimer and given.name == CLOCK
-            error.args = (f"{me.id}: {error}" + ("" if is_clock else f". Its input was {sent}"),)
+            sentence = f"{me.id}: {error}"
+            if self._may_explain(given, error):
+                sentence += f". Its input was {short_repr(node.describe(given), MAX_QUOTED, str)}"
+            error.args = (sentence,)
             error.servers = (me.id,)
             self._error = error
             raise
+
+    def _may_explain(self, given: Input, error: RuleError) -> bool:
+        """Whether the step's input may have to do with its error."""
+        # the student has not written that timer
+        is_clock = type(given) is protocol.OnTimer and given.name == CLOCK
+        return not is_clock and error.finding != RUNAWAY
 
     def _emit_printed(self, printed: str) -> None:
         if self._emit:
@@ -289,7 +295,7 @@ class NodeAdapter:
                 is_offered = self._is_offered(record.snapshot, request)
                 applies = me.note_applied_before(record.snapshot, applies)
                 me.save_snapshot(record, is_offered)
-        me.check_log_end(state)
+        me.check_log_end(state, is_start=type(given) is protocol.OnStart)
         if me.role is LEADER:
             me.note_progress(state)
         self._reported_commit = state.commit_index

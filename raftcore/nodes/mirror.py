@@ -198,13 +198,15 @@ class Mirror(NodeState):
         self.save_entries(index + 1, record.entries)
         self.records = [Checkpoint(self.hard_state, self.snapshot, tuple(log.entries))]
 
-    def check_log_end(self, state: State) -> None:
+    def check_log_end(self, state: State, is_start: bool) -> None:
         """Raise RuleError if the node's log ends elsewhere than the saved one, which views show."""
         if state.last_log_index != self.log.last_index:
+            duty = (
+                "start from what it has saved" if is_start else "save each change in the same step"
+            )
             raise node_error(
                 f"{self.title} has a log that ends at index {state.last_log_index}, but its saved "
-                f"log ends at index {self.log.last_index}; it must save each change in the same "
-                "step, and start from what it has saved",
+                f"log ends at index {self.log.last_index}; it must {duty}",
                 WRONG_SAVE,
             )
 
@@ -221,13 +223,15 @@ class Mirror(NodeState):
         """Check that the node applies exactly the saved entries in order, as the store does."""
         if index != self.last_applied + 1:
             problem = f"applied index {index}; expected index {self.last_applied + 1} next"
+            if 0 < self.snapshot_index == self.last_applied:
+                problem += f", since its snapshot ends at index {self.snapshot_index}"
         elif index > self.log.last_index:
             problem = f"applied index {index}, but its log ends at index {self.log.last_index}"
         elif self.log.after(index - 1, 1) != (entry,):
-            problem = (
-                f"applied an entry at index {index} that its saved log does not have there; the "
-                "first entry has index 1"
-            )
+            problem = f"applied an entry at index {index} that its saved log does not have there"
+            if entry in self.log.entries:
+                saved_at = self.log.base_index + 1 + self.log.entries.index(entry)
+                problem += f", but at index {saved_at}"
         else:
             self.last_applied = index
             return

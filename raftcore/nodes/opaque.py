@@ -21,7 +21,8 @@ from raftcore.nodes.protocol import Input, OpaqueApply, OpaqueOutput
 from raftcore.nodes.steps.findings import REPEAT_MS
 from raftcore.nodes.translation import entry_of_node
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
+from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Index
+from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import ClientRequest, Entry, Opaque, Rpc
 from raftcore.vocabulary.node_format import ClientCommand, CommandWithTerm
 from raftcore.vocabulary.persistent_state import Checkpoint, OpaqueDisk, Snapshot, is_snapshot_data
@@ -41,6 +42,8 @@ class OpaqueAdapter(NodeAdapter):
         # Until the sync, a crash can undo what it applies. So that does not count yet.
         self._waiting: list[OpaqueApply] = []
         self._next_index = 1
+        self._before_snapshot: Index | None = None
+        """If a snapshot is the last thing that it has applied, its last index before that."""
         self._stall_noted_ms = -inf
         recognition = getattr(self._attachment.launch, "recognition", None)  # of a MitRaft
         self._observer = Observer(self.state, recognition) if recognition else None
@@ -141,14 +144,37 @@ class OpaqueAdapter(NodeAdapter):
         snapshot = applied.snapshot
         if snapshot is None and index != self._next_index:
             problem = f"applied index {index}; expected index {self._next_index} next"
+            problem += self._what_came_before(index)
         elif snapshot and (index or applied.command):
             problem = "applied a snapshot and a command in one item; give each an item of its own"
         elif snapshot and not is_snapshot_data(snapshot.data):
             problem = "applied a snapshot whose data did not come from a store; don't change it"
         else:
+            self._before_snapshot = self._next_index - 1 if snapshot else None
             self._next_index = (snapshot.last_included_index if snapshot else index) + 1
             return
         raise node_error(f"{self.state.title} {problem}", WRONG_APPLY)
+
+    def _what_came_before(self, index: Index) -> str:
+        """Sentences to append if a snapshot or a start preceded this wrong index; otherwise ""."""
+        last_index = self._next_index - 1
+        if self._before_snapshot is None:
+            if last_index or index < 1:
+                return ""
+            saved = "a" if self._disk and self._disk.snapshot else "no"
+            return f". It has applied nothing since it started, and its disk has {saved} snapshot"
+        loaded = f". The last thing that its store got was a snapshot up to index {last_index}"
+        if last_index < self._before_snapshot:
+            return (
+                f"{loaded}, which took the store back from index {self._before_snapshot}. Do not "
+                "apply a snapshot that is older than what has been applied"
+            )
+        return f"{loaded}, which covers this entry" if index <= last_index else loaded
+
+    def _may_explain(self, given: Input, error: RuleError) -> bool:
+        # an MIT Raft's entries wait on applyCh, so the step that delivers one is a matter of chance
+        is_from_channel = self._observer is not None and error.finding == WRONG_APPLY
+        return not is_from_channel and super()._may_explain(given, error)
 
     def _ready(self) -> Ready:
         if self._is_synced:

@@ -31,7 +31,6 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.events import Completed, MessageDropped
-from raftcore.vocabulary.facts import Facts
 
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""
@@ -228,7 +227,8 @@ class ProbeClients:
         missing = check_convergence(view) if view.leader is None else None
         state = missing.sentence if missing else f"{view.leader} leads"
         leader = view.servers[view.leader] if view.leader else None
-        if leader and Facts.LOG in leader.known and leader.log.end[0] < leader.current_term:
+        # a node needs no no-op, since all its reads go through the log
+        if leader and not leader.node and leader.log.end[0] < leader.current_term:
             state += ", and has not appended a no-op in its term (§8)"
         waited_ms = self._cluster.now_ms - since_ms
         sentence = (

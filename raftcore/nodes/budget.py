@@ -3,7 +3,9 @@
 It counts steps and not processor time, so a run ends at the same step on every machine.
 """
 
-from collections import Counter
+from collections import Counter, defaultdict
+from itertools import pairwise
+from statistics import median
 
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import Input, OnMessage, OnTimer
@@ -36,21 +38,26 @@ class StepBudget:
             )
 
     def _reason(self) -> str:
-        timers = Counter(given.name for given in self._inputs if type(given) is OnTimer)
-        del timers[CLOCK]
-        # each timeout leads to many messages, so even a small share of the steps blames a timer
-        for name, count in timers.most_common(1):
-            if count > self._most / 20:
-                return (
-                    f"its timer {name!r} ran out {count:,} times; timers are in milliseconds, so "
-                    "take their lengths from the configuration"
-                )
+        """The timers that ran out very often, and the most frequent message."""
+        expiries: defaultdict[str, list[float]] = defaultdict(list)
+        for given in self._inputs:
+            if type(given) is OnTimer and given.name != CLOCK:
+                expiries[given.name].append(given.now_ms)
+        clauses = []
+        for name, times_ms in expiries.items():
+            # each timeout leads to many messages, so even a small share of the steps matters
+            if len(times_ms) <= max(self._most / 20, 1):
+                continue
+            gap_ms = median(later - earlier for earlier, later in pairwise(times_ms))
+            clause = f"its timer {name!r} ran out {len(times_ms):,} times, every {gap_ms:.2g} ms"
+            if gap_ms <= 1:
+                return f"{clause}; the lengths of timers are in milliseconds"
+            clauses.append(clause)
         messages = Counter(
             f"{getattr(given.message, 'label', type(given.message).__name__)} from {given.source}"
             for given in self._inputs
             if type(given) is OnMessage
         )
-        return "".join(
-            f"it got {message} {count:,} times; look at what makes the request repeat so often"
-            for message, count in messages.most_common(1)
-        )
+        for message, count in messages.most_common(1):
+            clauses.append(f"it got {message} {count:,} times")
+        return ", and ".join(clauses) or "none of them was for a message"

@@ -185,6 +185,11 @@ class OpaqueVoteOnce(Invariant):
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
         self.vote_of: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
+        self.restarted_at: dict[ServerId, int] = {}
+
+    @on(ev.Restarted)
+    def restarted(self, position: int, event: ev.Restarted) -> None:
+        self.restarted_at[event.server] = position
 
     @on(Opaque)
     def replied(self, position: int, event: ev.MessageSent) -> Violation | None:
@@ -199,10 +204,11 @@ class OpaqueVoteOnce(Invariant):
         first, granted_at = self.vote_of.setdefault((voter, reply.term), (candidate, position))
         if first == candidate:
             return None
-        sentence = (
-            f"{voter} voted for {first} and then for {candidate} in term {reply.term}. Persist "
-            "votedFor before replying, and reset it only when the term grows"
-        )
+        sentence = f"{voter} voted for {first} and then for {candidate} in term {reply.term}"
+        if self.restarted_at.get(voter, 0) > granted_at:
+            sentence += ", and restarted in between. Its term and votedFor must survive a crash"
+        else:
+            sentence += ", without a restart in between"
         return self.violation(position, event, sentence, (voter, first, candidate), granted_at)
 
 

@@ -39,6 +39,13 @@ class ObservedStep(CheckedStep):
     def reply_text(self, reply: Message) -> str:
         return "success"  # the course's reply has no match_index
 
+    @property
+    def unused_majority_text(self) -> str:
+        return (
+            "The lab can't see what it did with these replies, or whether it waited for the whole "
+            "round trip"
+        )
+
 
 class ObservedFindings(Findings):
     """Leaves out the rules that need the Raft's variables, or a field that is not recognised."""
@@ -74,11 +81,12 @@ class ObservedFollowerCheck(FollowerCheck):
             return
         for index, entry in enumerate(request.entries, request.prev_log_index + 1):
             if index <= self.me.log.last_index and not self.me.log.has(index, entry.term):
+                advice = ". First delete a conflicting entry and all that follow it"
                 self.findings.violate(
                     SafetyRule.TRUE_REPLY,
                     f"appended entries of {self.step.input_text}, but "
-                    f"{self.step.entry_text(index)}, and the leader's is from term {entry.term}. "
-                    "First delete a conflicting entry and all that follow it",
+                    f"{self.step.entry_text(index)}, and the leader's is from term {entry.term}"
+                    + (advice if self.conflict == index else ""),
                 )
                 return
 
@@ -100,8 +108,6 @@ class ObservedStepCheck(StepCheck):
         super().__init__(me)
         self.findings.unknown = unknown
         self.follower.may_commit = may_commit
-        self._stale_reply = ""
-        """Describes the latest successful reply to a request of another term."""
 
     def _check_replication(self, state: protocol.State) -> None:
         me = self.me
@@ -111,8 +117,8 @@ class ObservedStepCheck(StepCheck):
         reply = self.step.message
         if type(reply) is AppendEntriesReply and reply.term == me.current_term:
             self.leader.check_reply(reply, state)
-        elif type(reply) is AppendEntriesReply and reply.success:
-            self._stale_reply = self.step.input_text
+        elif type(reply) is AppendEntriesReply:
+            self.leader.note_stale_reply(reply)
         index = self._saved_by_majority
         if index > max(self.follower.may_commit, me.log.base_index):
             is_own = index > me.log.last_index or me.log.term_at(index) == me.current_term
@@ -120,10 +126,6 @@ class ObservedStepCheck(StepCheck):
                 self.leader.acknowledged.values(), default=index
             )  # safe in any term (§5.4.2)
             self.follower.may_commit = max(self.follower.may_commit, index if is_own else on_all)
-
-    def _enter_term(self) -> None:
-        super()._enter_term()
-        self._stale_reply = ""
 
     @property
     def _saved_by_majority(self) -> Index:
@@ -148,17 +150,17 @@ class ObservedStepCheck(StepCheck):
         else:
             self.findings.violate(
                 SafetyRule.FOLLOWER_COMMIT,
-                f"{applied}, but only index {self.follower.may_commit} is known to be committed "
-                "and to match the leader's log. A follower commits min(leaderCommit, index of the "
-                "last new entry), and a leader only what a majority has acknowledged in its term",
+                f"{applied}, but {self.follower.why_not_committed(me.last_applied)}",
             )
         self.follower.may_commit = me.last_applied
 
     def _why_not_committed(self) -> str:
         me = self.me
         if me.last_applied > me.log.last_index:
+            unsaved = f"it has not saved that entry: {self.step.log_end_text} on disk"
+            has_sent_it = me.last_applied <= max(self.leader.sent_up_to.values(), default=0)
             return (
-                f"it has not saved that entry: {self.step.log_end_text} on disk. Persist in Start"
+                f"{unsaved}. Persist each entry that a leader appends" if has_sent_it else unsaved
             )
         if me.last_applied <= self._saved_by_majority:
             return (
@@ -166,12 +168,7 @@ class ObservedStepCheck(StepCheck):
                 f"{me.current_term} is on a majority. Count replicas only for entries of the "
                 "current term (Figure 8)"
             )
-        stale = self._stale_reply and f" It had received {self._stale_reply}."
-        return (
-            f"{self.leader.acknowledgements_text}.{stale} Count only replies to requests of the "
-            "current term, set matchIndex to the request's prevLogIndex plus the number of its "
-            "entries, and reset it after each election. A majority is more than half of all servers"
-        )
+        return self.leader.why_no_majority(me.last_applied)
 
     def _check_sent(self, target: ServerId, sent: Message) -> None:
         # a candidate that understates its log is safe

@@ -29,8 +29,8 @@ class ElectionCheck:
     def enter_term(self) -> None:
         self._votes = {self.me.id}
         """The servers that have voted for it, if it is a candidate in this term."""
-        self._invalid_vote = ""
-        """Describes the latest reply that it must not count."""
+        self._invalid_votes: dict[str, str] = {}
+        """The latest reply of each kind that it must not count, by the advice for that kind."""
 
     def check_vote_is_reset(self) -> None:
         """Check that the node does not carry its vote over into a new term."""
@@ -89,31 +89,43 @@ class ElectionCheck:
         if me.current_term != self.step.before.term:
             return
         votes = self._votes
-        if type(reply) is RequestVoteReply:
-            if not reply.vote_granted or reply.term != me.current_term:
-                self._invalid_vote = self.step.input_text
-            elif self.step.source in votes:
-                self._invalid_vote = f"{self.step.input_text} a second time"
-            else:
-                votes.add(self.step.source)
+        advice = self._count(reply) if type(reply) is RequestVoteReply else ""
         has_majority = 2 * len(votes) > len(self.peers) + 1
         if has_majority:  # it may lead and step down within one later step
             self.led_term = me.current_term
         counted = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
-        if me.role is LEADER and not has_majority and self._invalid_vote:
+        if me.role is LEADER and not has_majority and self._invalid_votes:
+            received = f"It had also received {', and '.join(self._invalid_votes.values())}"
+            if advice:  # this very reply has made it leader
+                received = f"It had just received {self._invalid_votes[advice]}. {advice}"
             self.findings.violate(
                 SafetyRule.COUNT_VOTES,
-                f"became leader {counted}, which is not a majority of {len(self.peers) + 1}. It "
-                f"had received {self._invalid_vote}. Count only granted votes of the current term, "
-                "and each voter once",
+                f"became leader {counted}, which is not a majority of {len(self.peers) + 1}. "
+                f"{received}",
             )
         elif me.role is CANDIDATE and has_majority:
             self.findings.depart(
                 ProgressRule.LEAD,
                 f"is still a candidate {counted}, which is a majority of {len(self.peers) + 1}. "
-                "Become leader once a majority has voted, counting the candidate's own vote",
+                f"{self.step.unused_majority_text}",
                 about_source=False,
             )
+
+    def _count(self, reply: RequestVoteReply) -> str:
+        """Record a reply. If it must not count, return the advice for a node that counts it."""
+        received = self.step.input_text
+        if not reply.vote_granted:
+            advice = "Count only granted votes"
+        elif reply.term != self.me.current_term:
+            advice = "Count only votes of the current term"
+        elif self.step.source in self._votes:
+            advice = "Count each voter once"
+            received += " a second time"
+        else:
+            self._votes.add(self.step.source)
+            return ""
+        self._invalid_votes[advice] = received
+        return advice
 
     @property
     def _vote_text(self) -> str:

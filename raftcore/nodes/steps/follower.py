@@ -202,11 +202,9 @@ class FollowerCheck:
             return
         request = self.step.message
         if type(request) is AppendEntries and index == end_of(request)[0]:
-            problem = (
-                f"it has not saved these entries: {self.step.entry_text(index)}. Replace "
-                "conflicting entries, append the new ones, and save them and any snapshot before "
-                "replying"
-            )
+            problem = f"it has not saved these entries: {self.step.entry_text(index)}"
+            if self.conflict:
+                problem += f". Its saved log conflicts with the leader's at index {self.conflict}"
         else:
             problem = (
                 f"its log is known to match {target}'s only up to index {known}. "
@@ -225,10 +223,19 @@ class FollowerCheck:
             self.findings.violate(
                 SafetyRule.FOLLOWER_COMMIT,
                 f"raised its commitIndex to {me.commit_index} after {self.step.input_text}, but "
-                f"only index {self.may_commit} is known to be committed and to match the leader's "
-                "log. Use min(leaderCommit, index of the last new entry), and only if the request "
-                "matches",
+                f"{self.why_not_committed(me.commit_index)}",
             )
+
+    def why_not_committed(self, index: Index) -> str:
+        """Which of the two limits of a follower's commitIndex this index exceeds."""
+        known = f"only index {self.may_commit} is known to be committed"
+        if index > self.leader_commit:
+            return f"{known}: no current leader has told it of a commit beyond {self.leader_commit}"
+        return (
+            f"{known}: no request has shown that its log matches the leader's up to index {index}. "
+            "A follower commits min(leaderCommit, index of the last new entry) of a request that "
+            "it accepts"
+        )
 
 
 def _commit_of(request: AppendEntries | InstallSnapshot) -> Index:

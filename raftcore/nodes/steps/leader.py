@@ -35,6 +35,8 @@ class LeaderCheck:
 
         If replies have no match_index, a leader may know by their `round` what they acknowledge.
         """
+        self._stale_replies: dict[ServerId, tuple[Index, str]] = {}
+        """The highest index that each follower has acknowledged in another term, and that reply."""
         self._next_index: dict[ServerId, Index] = {}
         """The nextIndex that the leader reported in its previous step."""
         self._match_index: dict[ServerId, Index] = {}
@@ -46,6 +48,8 @@ class LeaderCheck:
         reply = self.step.message
         if isinstance(reply, _REPLIES) and reply.term == me.current_term:
             self.check_reply(reply, state)
+        elif type(reply) is AppendEntriesReply:
+            self.note_stale_reply(reply)
         if state.match_index and state.match_index != self._match_index:
             self._check_match_index(state.match_index)
             self._match_index = dict(state.match_index)
@@ -58,16 +62,38 @@ class LeaderCheck:
             self.findings.violate(
                 SafetyRule.LEADER_COMMIT,
                 f"raised its commitIndex to {me.commit_index} after {self.step.input_text}, but "
-                f"{self.acknowledgements_text}. Count only replies of the current term, and commit "
-                "only what a majority has",
+                f"{self.why_no_majority(me.commit_index)}",
             )
         elif index > me.commit_index and me.log.term_at(index) == me.current_term:
             self.findings.depart(
                 ProgressRule.LEADER_COMMIT,
-                f"has commitIndex {me.commit_index}, although {self.acknowledgements_text}. Commit "
-                "an entry of the current term once a majority has it, counting the leader",
+                f"has commitIndex {me.commit_index}, although {self._acknowledgements_text}. So "
+                f"a majority that includes the leader has index {index}, which is from this term",
                 about_source=False,
             )
+
+    def note_stale_reply(self, reply: AppendEntriesReply) -> None:
+        """Remember a reply of another term, which may explain a later commit."""
+        highest, _ = self._stale_replies.get(self.step.source, (0, ""))
+        if reply.success and reply.match_index > highest:
+            self._stale_replies[self.step.source] = reply.match_index, self.step.input_text
+
+    def why_no_majority(self, index: Index) -> str:
+        """Who has acknowledged this index, and the stale replies that would make a majority."""
+        size = len(self.peers) + 1
+        lacking = [peer for peer in self.peers if self.acknowledged[peer] < index]
+        holders = size - len(lacking)
+        facts = (
+            f"{self._acknowledgements_text}. With the leader, that is {holders} of {size} servers"
+        )
+        stale = [
+            text
+            for peer, (reached, text) in self._stale_replies.items()
+            if peer in lacking and reached >= index
+        ]
+        if stale and 2 * (holders + len(stale)) > size:
+            return f"{facts}. It had received {stale[-1]}. Count only replies of the current term"
+        return f"{facts}, and a majority is {size // 2 + 1}"
 
     def _on_majority(self, followers: Iterable[Index]) -> Index:
         """The highest index on a majority, if the followers have reached these indexes."""
@@ -149,6 +175,6 @@ class LeaderCheck:
                 self.findings.depart(ProgressRule.RESET_MATCH_INDEX, text, about_source=False)
 
     @property
-    def acknowledgements_text(self) -> str:
+    def _acknowledgements_text(self) -> str:
         reached = ", ".join(f"{peer} up to {index}" for peer, index in self.acknowledged.items())
         return f"in term {self.me.current_term} its followers have acknowledged: {reached}"

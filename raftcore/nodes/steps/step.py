@@ -86,6 +86,11 @@ class CheckedStep:
         return quoted(reply)
 
     @property
+    def unused_majority_text(self) -> str:
+        """A sentence about a candidate that does not lead, although its votes have arrived."""
+        return "A candidate becomes leader as soon as it has a majority"
+
+    @property
     def log_end_text(self) -> str:
         """A clause that says where the log ends."""
         log = self.me.log

@@ -4,7 +4,8 @@ A "departure" is a step in which a node did not do what Figure 2 says, such as a
 have granted. A "remedy" is a later event which shows that it followed the rule after all.
 
 Correct Rafts depart from Figure 2 too. So a departure is blamed only if it fits the kind of the
-failure, concerns the servers that were stuck, and was never remedied.
+failure, concerns the servers that were stuck, and was never remedied. Without such a departure, the
+report says only what was observed.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -16,6 +17,8 @@ from msgspec.structs import replace
 from raftcore.checks.explain.connectivity import is_running, reachable_voters
 from raftcore.checks.explain.exchanges import (
     last_received,
+    opaque_entries,
+    opaque_tally,
     repeated_entry,
     repeated_exchange,
     who_stalls,
@@ -53,9 +56,12 @@ GRACE_MS = 300.0
 RECENT_MS = 3_000.0
 """The cause of a stuck run repeats, so it must also occur within this time before the failure."""
 
+HELD_LOCK_MS = 1_500.0
+"""A lock that still blocks its server is noted again within this time."""
+
 
 class Cause(Struct, frozen=True):
-    """What probably led to a failure.
+    """What probably led to a failure, or else what was observed before it.
 
     Attributes:
         at_ms: The time of the step that caused it. Without such a step, the time of a stuck run's
@@ -63,16 +69,22 @@ class Cause(Struct, frozen=True):
         sentence: What happened.
         servers: The server that took the step; empty without such a step.
         rule: The rule that the step departed from, or "".
+        is_likely: Whether there is evidence that this has caused the failure.
     """
 
     at_ms: float
     sentence: str
     servers: tuple[ServerId, ...] = ()
     rule: str = ""
+    is_likely: bool = False
+
+    @property
+    def heading(self) -> str:
+        return "Likely cause" if self.is_likely else "Observed"
 
     def __str__(self) -> str:
         when = f", at {self.at_ms:,.1f} ms" if self.servers else ""
-        return f"Likely cause{when}: {self.sentence}."
+        return f"{self.heading}{when}: {self.sentence}."
 
 
 class Diagnosis(Struct, frozen=True):
@@ -93,7 +105,11 @@ class Diagnosis(Struct, frozen=True):
         return f"Does not {rule}" if rule else str(self.violation.property)
 
     def __str__(self) -> str:
-        return f"{self.cause} Effect: {self.violation}" if self.cause else str(self.violation)
+        if self.cause is None:
+            return str(self.violation)
+        if self.cause.is_likely:
+            return f"{self.cause} Effect: {self.violation}"
+        return f"{self.violation}. The cause is unknown. {self.cause}"
 
 
 # ---- what makes up for a departure
@@ -216,17 +232,16 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     group = _largest_group(view)
     # Each branch finds `step`, the departure to blame, and `traffic`, what the messages show.
     can_read_messages = Facts.MESSAGES in view.known
-    if not can_read_messages:  # the lab can still count them
-        recent = events[trace.position_at(max(at_ms - RECENT_MS, 0)) :]
-        among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
-        traffic = repeated_exchange(recent, among) if kind != DEPOSED else ""
-        why = "" if view.has_saved_logs else ", since the node is opaque"
-        if traffic:
-            traffic = f"unknown{why}. Lately {traffic}"
-        step = _first_departure(events, view, RECOGNISED, group) if kind in STUCK else None
-    elif kind == DEPOSED:
-        step = _why_deposed(trace, events)
+    if kind == DEPOSED:
+        step = _held_lock(view, group) or _why_deposed(trace, events)
+        if step is None:
+            return _first_to_leave(events)
         traffic = ""
+    elif not can_read_messages:  # the lab can still count them
+        traffic = _opaque_traffic(trace, events, view, group, kind)
+        step = None
+        if kind in STUCK:
+            step = _held_lock(view, group) or _first_departure(events, view, RECOGNISED, group)
     elif kind in STUCK:
         step = _why_stuck(events, view, group)
         traffic = _recent_stall(trace, events, view, group)
@@ -239,13 +254,51 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     if step:
         step = _kept_match_index(step, view) or step
         sentence = f"{step.sentence}. {traffic}" if traffic and kind not in STUCK else step.sentence
-        return Cause(step.at_ms, sentence, (step.server,), str(step.rule))
+        return Cause(step.at_ms, sentence, (step.server,), str(step.rule), is_likely=True)
     progress = _last_progress(events, view, group, kind) if kind in STUCK else None
     if progress:
-        return replace(progress, sentence=_joined(traffic or "unknown", progress.sentence))
+        return replace(progress, sentence=_joined(traffic, progress.sentence))
     if kind == RUNAWAY and can_read_messages:  # its own sentence names the timer or the message
         return None
     return Cause(at_ms, traffic) if traffic else None
+
+
+def _opaque_traffic(
+    trace: Trace, events: Sequence[ev.Event], view: ClusterView, group: list[ServerId], kind: str
+) -> str:
+    """What opaque nodes have sent most; "" if they have sent nothing that bears on the failure."""
+    if kind == TOO_MANY_BYTES:
+        return opaque_entries(events, view.servers)
+    recent = events[trace.position_at(max(view.at_ms - RECENT_MS, 0)) :]
+    if not _leader_of(view, group):  # each election has a new term, so no message repeats
+        return f"lately {opaque_tally(recent, group)}"
+    among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
+    exchange = repeated_exchange(recent, among)
+    return exchange and f"lately {exchange}"
+
+
+def _held_lock(view: ClusterView, group: list[ServerId]) -> ev.Departed | None:
+    """The note that a server of the group was blocked by its own lock just before the failure."""
+    for name in group:
+        for step in view.servers[name].departures:
+            if step.rule is Rule.RELEASE_LOCK and step.at_ms > view.at_ms - HELD_LOCK_MS:
+                return step
+    return None
+
+
+def _first_to_leave(events: Sequence[ev.Event]) -> Cause | None:
+    """Which server first left the last leader's term or role, and what it had last received."""
+    changes = [(at, one) for at, one in enumerate(events) if type(one) is ev.RoleChanged]
+    wins = [(at, change) for at, change in changes if change.role is LEADER]
+    if not wins:
+        return None
+    won_at, win = wins[-1]
+    for position, change in changes:
+        if position > won_at and (change.term > win.term or change.server == win.server):
+            action = f"entered term {change.term}" if change.term > win.term else "stepped down"
+            received = last_received(events[: position + 1], change.server)
+            return Cause(change.at_ms, _joined(f"{change.server} {action}", received))
+    return None
 
 
 def _last_progress(
@@ -272,11 +325,26 @@ def _last_progress(
                 end = position + 1
         if end:
             since_ms = events[end - 1].at_ms
-            received = last_received(events[:end], server)
+            received = _rollback(events[:end], server) or last_received(events[:end], server)
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return None
     when = f", when {received}" if received else ""
     return Cause(since_ms, f"{stall} since {since_ms:,.1f} ms{when}")
+
+
+def _rollback(events: Sequence[ev.Event], server: ServerId) -> str:
+    """A clause if the last event is a snapshot that took this server's store back; otherwise ""."""
+    *earlier, last = events
+    if type(last) is not ev.SnapshotInstalled:
+        return ""
+    index = last.last_included_index
+    steps = (one for one in reversed(earlier) if isinstance(one, ev.Applied | ev.Restarted))
+    before = next((one for one in steps if one.server == server), None)
+    if type(before) is ev.Applied and before.index > index:
+        return (
+            f"it applied a snapshot that took its store back from index {before.index} to {index}"
+        )
+    return ""
 
 
 def _largest_group(view: ClusterView) -> list[ServerId]:

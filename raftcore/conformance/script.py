@@ -38,6 +38,7 @@ from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
 from raftcore.vocabulary.node_format import quoted
+from raftcore.vocabulary.step_rules import ProgressRule
 
 NOT_DEPOSED = "Leader does not step down"
 NOT_FOLLOWING = "Candidate does not follow"
@@ -75,6 +76,13 @@ COMPACTION_MS = 1_000
 
 MAX_HELD = 40
 """The most messages that a scenario holds in one go, since each is an action of the run."""
+
+TIMER_RULES = (
+    ProgressRule.LEAVE_ELECTION_TIMER,
+    ProgressRule.KEEP_ELECTION_TIMER,
+    ProgressRule.START_ELECTION,
+)
+"""A departure from one of these explains why a server starts no election."""
 
 Group = Sequence[ServerId]
 Filter = Callable[[MessageSent], object]
@@ -284,7 +292,7 @@ class Script:
         if self.run(duration_ms, lambda view: self.cluster.totals.term > term or not view.leader):
             raise node_error(
                 f"the servers stopped following {leader}, the leader of term {term}, although no "
-                "message was lost; its heartbeats must keep them from starting elections (§5.2)",
+                "message was lost (§5.2)",
                 DEPOSED,
             )
 
@@ -374,9 +382,15 @@ class Script:
         """Expect an election from a server that hears only this request, which it must refuse."""
         sent = self.cluster.view.messages[held]
         if not self._times_out_despite([held], LIMIT_MS):
+            server = self.cluster.view.servers[sent.target]
+            steps = [
+                f". {step.sentence}"
+                for step in server.departures
+                if step.rule in TIMER_RULES and step.term == server.current_term
+            ]
             raise node_error(
-                f"{sent.target} started no election while it heard only {quoted(sent.message)}; a "
-                "vote that it refuses must not reset its election timer (Figure 2)",
+                f"{sent.target} started no election while it heard only {quoted(sent.message)}, "
+                f"which it must refuse (Figure 2){steps[-1] if steps else ''}",
                 WRONG_TIMER,
             )
 
@@ -430,7 +444,7 @@ class Script:
             if (term := saved.get(server.id, 0)) < server.current_term:
                 raise node_error(
                     f"{server.id} is in term {server.current_term}, but has saved term {term}; "
-                    "save each new term, even without a vote (Figure 2)",
+                    "save each new term (Figure 2)",
                     NOT_SAVED,
                 )
 
@@ -523,8 +537,7 @@ class Script:
         )
         if sent > limit:
             raise node_error(
-                f"the servers sent {sent:,} bytes {when}, but the limit is {limit:,}; a follower "
-                "needs only the entries from its nextIndex on (§5.3)",
+                f"the servers sent {sent:,} bytes {when}, but the limit is {limit:,}",
                 TOO_MANY_BYTES,
             )
 

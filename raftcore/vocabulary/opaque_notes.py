@@ -43,6 +43,12 @@ def is_heartbeat(message: Opaque) -> bool:
     return False
 
 
+def entry_count(message: Opaque) -> int:
+    """How many entries the message has; 0 if that is unknown."""
+    terms = message.body.get("_terms")
+    return len(terms) if isinstance(terms, list | tuple) else 0
+
+
 def first_commands(message: Opaque) -> list[CommandWithTerm | None]:
     """The commands of a message's first few entries."""
     try:

@@ -133,6 +133,22 @@ def test_the_step_that_explains_a_failure_comes_first(node, name, facts):
 def test_without_such_a_step_the_messages_are_described_and_nobody_is_blamed(node, name, facts):
     cause = failure(node, name).found.cause
     assert (cause.sentence, cause.servers) == (Mentions(facts), ())
+    assert "Likely" not in str(cause)
+
+
+def test_heartbeats_are_not_blamed_if_a_leader_steps_down_by_itself():
+    class StepsDown(OpaqueRaft):
+        replies = 0
+
+        def on_message(self, source, message):
+            super().on_message(source, message)
+            self.replies += message.is_reply
+            if self.replies == 40:
+                self.role = Role.FOLLOWER
+
+    sentence = failure(StepsDown, "first-election").sentence
+    assert sentence == Mentions("stepped down … received AppendEntries reply")
+    assert "heartbeat" not in sentence
 
 
 def test_departures_that_do_not_fit_the_failure_are_not_its_cause():

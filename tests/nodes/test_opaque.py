@@ -199,7 +199,8 @@ def test_explanations_claim_no_more_than_the_node_shows():
     cluster.run_for(2_000)
     assert why_no_leader(cluster.view) == Mentions("opaque")
     cause = likely_cause(cluster.trace, Violation(NO_LEADER, cluster.now_ms, "", (), ()))
-    assert cause.sentence == Mentions("unknown … RequestVote")
+    assert not cause.is_likely
+    assert "RequestVote" in cause.sentence
     assert why_not_committed(written().view, 2) == Mentions("applied entry 2")
 
 

@@ -114,7 +114,7 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
     failures = failure_lines(run, checked)
     cause = checked.failure.cause if checked.failure else None
     if cause:
-        failures.insert(0, FailureLine(cause.at_ms, "Likely cause", cause.sentence))
+        failures.insert(0, FailureLine(cause.at_ms, cause.heading, cause.sentence))
         start_ms = cause.at_ms
     else:
         first_failure_ms = min((failure.at_ms for failure in failures), default=0.0)

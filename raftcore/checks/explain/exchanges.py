@@ -9,13 +9,17 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageSent, Restarted
 from raftcore.vocabulary.extension_messages import InstallSnapshot, PreVote
-from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Message, RequestVote
+from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Message, Opaque, RequestVote
 from raftcore.vocabulary.node_format import quoted
+from raftcore.vocabulary.opaque_notes import entry_count
 
 REQUESTS = RequestVote, PreVote, AppendEntries, InstallSnapshot
 
 MIN_REQUESTS = 3
 """Fewer requests without an answer, or refused in a row, may be a coincidence."""
+
+MAX_KINDS = 3
+"""Enough for a request, its acceptance and its refusal."""
 
 
 def _sent(events: Iterable[Event], servers: Collection[ServerId]) -> Iterator[MessageSent]:
@@ -68,6 +72,35 @@ def repeated_entry(events: Iterable[Event], servers: Collection[ServerId]) -> st
         f"{source} sent {target} entry {index} in {counted(len(messages), 'message')}, most "
         f"recently in {quoted(messages[-1])}"
     )
+
+
+def opaque_entries(events: Iterable[Event], servers: Collection[ServerId]) -> str:
+    """How many entries the busiest link has carried in opaque messages; "" if that is unknown."""
+    carriers: dict[tuple[Address, Address], list[Opaque]] = defaultdict(list)
+    for sent in _sent(events, servers):
+        if type(sent.message) is Opaque and entry_count(sent.message):
+            carriers[sent.source, sent.target].append(sent.message)
+    totals = {link: sum(map(entry_count, messages)) for link, messages in carriers.items()}
+    if not totals:
+        return ""
+    source, target = link = max(totals, key=totals.__getitem__)
+    return (
+        f"{source} sent {target} {totals[link]:,} entries in "
+        f"{counted(len(carriers[link]), 'message')}; the longest was "
+        f"{quoted(max(carriers[link], key=entry_count))}"
+    )
+
+
+def opaque_tally(events: Iterable[Event], servers: Collection[ServerId]) -> str:
+    """The most frequent kinds of opaque messages, by label and by flags such as VoteGranted."""
+    kinds: dict[tuple[str, ...], list[Opaque]] = defaultdict(list)
+    for sent in _sent(events, servers):
+        if type(sent.message) is Opaque:
+            flags = (name for name, value in sent.message.fields.items() if value is True)
+            kinds[sent.message.label, *flags].append(sent.message)
+    frequent = sorted(kinds.values(), key=len, reverse=True)[:MAX_KINDS]
+    clauses = [f"{counted(len(same), 'message')} like {quoted(same[-1])}" for same in frequent]
+    return f"the servers sent {', and '.join(clauses) or 'nothing'}"
 
 
 def who_stalls(

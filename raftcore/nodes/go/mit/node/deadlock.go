@@ -54,6 +54,7 @@ func (s *service) stall() string {
 	if holders == "" {
 		return ""
 	}
+	holders = strings.ReplaceAll(holders, " at raft/", " at ") // the student's folder may be raft1
 	return fmt.Sprintf("has not returned from GetState for at least %v on its clock%s", stalledAfter, holders)
 }
 

@@ -12,6 +12,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.progress_line import progress_callback
+from raftcore.checks.causes import (
+    DEPOSED,
+    NO_ANSWER,
+    NO_LEADER,
+    NOT_APPLIED,
+    TOO_MANY_BYTES,
+    TOO_MANY_MESSAGES,
+    Cause,
+)
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import Cluster, repeat_run
 from raftcore.conformance.premises import premises_in
@@ -26,7 +35,9 @@ from raftcore.fuzz.hunt import Counterexample, minimize
 from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.fuzz.workload import RandomRun
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.nodes.mit import MitRaft
+from raftcore.vocabulary.actions import MessageAction
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
 from raftcore.vocabulary.keywords import checks_keywords, short_repr
 from raftcore.vocabulary.scalars import as_int
@@ -62,6 +73,15 @@ CONFIG = replace(
 """No client gives up, so each command must get an answer."""
 
 SNAPSHOT_EVERY = 8
+
+COURSE_CONFIG = replace(CONFIG, delay_ms=(0.1, 0.5), sync_ms=0)
+"""About as fast as the reliable network in the tests of MIT's course."""
+
+TIMING_FAILURES = NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, TOO_MANY_MESSAGES, TOO_MANY_BYTES
+"""The failures that a slow network alone can cause."""
+
+COMPARED_RUNS = 4
+"""With how many seeds a failed scenario is tried on each network."""
 
 
 class ScenarioResult(Struct, frozen=True):
@@ -177,6 +197,8 @@ def check_node(
     Cluster(3, rules=rules).close()
     with progress_callback(on_progress) as show:
         outcomes = _run_all(jobs, count, show, on_first_failure)
+        if isinstance(node, MitRaft):
+            _blame_slow_network(jobs, outcomes)
         results = _results(jobs, outcomes)
         failures = {
             place: outcome
@@ -325,14 +347,14 @@ def _run(jobs: Sequence[ScenarioResult], place: int) -> tuple[Outcome, int, bool
     return None, attempt, False
 
 
-def _run_once(job: ScenarioResult) -> tuple[Outcome, bool]:
+def _run_once(job: ScenarioResult, config: Config = CONFIG) -> tuple[Outcome, bool]:
     """The outcome, and whether the premise occurred. A random run needs none."""
     ignored = job.left_out.ignored
     min_size = job.left_out.min_size
     try:
         if job.part == RANDOM:
             return run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure, True
-        cluster, play = _begin(job)
+        cluster, play = _begin(job, config)
         with cluster:  # the checks at the end submit commands
             failure = run_and_check(cluster, play, None, job.part != ELECTIONS, ignored).failure
             return failure, SCENARIOS[job.name].premise in premises_in(cluster.trace)
@@ -340,19 +362,61 @@ def _run_once(job: ScenarioResult) -> tuple[Outcome, bool]:
         return str(error), False
 
 
-def _begin(job: ScenarioResult) -> tuple[Cluster, Callable[[Callable[[], object]], None]]:
+def _begin(
+    job: ScenarioResult, config: Config = CONFIG
+) -> tuple[Cluster, Callable[[Callable[[], object]], None]]:
     """A cluster at time 0, and the function that runs it."""
     if job.part == RANDOM:
         run = RandomRun(job.seed, job.rules, min_size=job.left_out.min_size)
         return run.cluster, run.run
     named = _named(job)
-    config = replace(CONFIG, snapshot_every=SNAPSHOT_EVERY if named.part == SNAPSHOTS else 0)
+    config = replace(config, snapshot_every=SNAPSHOT_EVERY if named.part == SNAPSHOTS else 0)
     seed = crc32(f"{job.name} {job.seed} {job.attempt}".encode())
     cluster = Cluster(named.size, seed, config, job.rules, logs=named.logs)
     return cluster, lambda _stop: named.play(Script(cluster, job.rules, job.left_out.ignored))
 
 
 # ---- failures
+
+
+def _blame_slow_network(jobs: Sequence[ScenarioResult], outcomes: list[Outcome]) -> None:
+    """Change the cause of the first failure of each kind, if it needs the lab's slow network."""
+    kinds = set(TIMING_FAILURES)
+    for place, failure in enumerate(outcomes):
+        if not isinstance(failure, Failure) or failure.kind not in kinds:
+            continue
+        kinds.remove(failure.kind)
+        if not _needs_slow_network(jobs[place], failure):
+            continue
+        sentence = (
+            "this Raft needs a faster network than the lab's, whose round trip takes 60 to 120 ms "
+            "on its clock. With at most 3 ms, about as in the course, it passed this scenario in "
+            f"all {COMPARED_RUNS} runs"
+        )
+        if cause := failure.cause:
+            sentence += f". In the failed run, {cause.sentence}"
+        else:
+            cause = Cause(failure.violation.at_ms, sentence)
+        outcomes[place] = replace(failure, cause=replace(cause, sentence=sentence, is_likely=True))
+
+
+def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
+    """Whether a scenario always passes on the course's network, and mostly fails on the lab's."""
+    if any(isinstance(action, MessageAction) for action in failure.full_scenario.actions):
+        return False  # fast messages would arrive before the scenario can hold them
+    runs = [replace(job, attempt=job.attempt + number) for number in range(COMPARED_RUNS)]
+    for run in runs:
+        outcome, has_premise = _run_once(run, COURSE_CONFIG)
+        if outcome is not None or not has_premise:
+            return False
+    # any change of the timing would make a rare failure go away
+    failed = 1
+    for run in runs[1:]:
+        outcome, _ = _run_once(run)
+        failed += isinstance(outcome, Failure) and outcome.kind == failure.kind
+        if 2 * failed > COMPARED_RUNS:
+            return True
+    return False
 
 
 def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> list[ScenarioResult]:

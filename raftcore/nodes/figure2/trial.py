@@ -5,11 +5,12 @@ that carry it, and in the saved log.
 """
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from math import inf
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.nodes import protocol
 from raftcore.nodes.figure2.needs import Fields, checked_rules
@@ -27,6 +28,7 @@ SERVERS = "S1", "S2", "S3"
 TIMING = protocol.NodeConfig((150, 300), 50, pre_vote=False, check_quorum=False)
 LATENCY_MS = 1.0
 PATIENCE_MS = 2_000.0
+"""This is 6 s on the Raft's clock."""
 
 PAPER_NAMES = {
     Fields.LAST_LOG: "the numbers LastLogIndex and LastLogTerm",
@@ -46,12 +48,14 @@ class Recognition(Struct, frozen=True):
         saves_commit: Whether a restarted server applies entries before it hears from a leader.
         unknown: The fields that are not recognised.
         problem: Why they are not, or "".
+        course_notes: What the lab accepts in this Raft, but the course's tests do not.
     """
 
     placeholders: dict[bool, int] = {}
     saves_commit: bool = False
     unknown: Fields = Fields.ALL
     problem: str = ""
+    course_notes: tuple[str, ...] = ()
 
     @property
     def checked_rules(self) -> tuple[str, ...]:
@@ -59,6 +63,9 @@ class Recognition(Struct, frozen=True):
         return checked_rules(self.unknown)
 
     def __str__(self) -> str:
+        return "\n".join((self._summary(), *self.course_notes))
+
+    def _summary(self) -> str:
         if not self.problem:
             result = "recognised"
         elif self.checked_rules:
@@ -75,9 +82,10 @@ def recognise(launch: Callable[[], RunningNode]) -> Recognition:
     with ExitStack() as processes:
         trial = _Trial(launch, processes)
         try:
-            return trial.result(trial.play())
+            found = trial.result(trial.play())
         except RuleError:
-            return Recognition(problem="a short trial run did not get its commands applied")
+            found = Recognition(problem="a short trial run did not get its commands applied")
+        return replace(found, course_notes=tuple(trial.course_notes()))
 
 
 class _Server:
@@ -118,11 +126,15 @@ class _Trial:
         self._requests: dict[str, Request | None] = {}  # the latest with each label
         self._sent: set[tuple[CommandWithTerm, Index]] = set()
         self._placeholders: set[tuple[bool, int]] = set()
+        self._elects_slowly = False
+        self._has_sent_no_op = False
 
     def play(self) -> bool:
         """Commit, compact, let a follower catch up, and restart it. Returns `saves_commit`."""
         for name in SERVERS:
             self._start(name, None)
+        has_leader = self._run_until(self._leader)
+        self._elects_slowly = not has_leader and self._steps_left > 0
         self._commit()
         absent = next(name for name in SERVERS if name != self._leader())
         disk = self._servers.pop(absent).disk
@@ -171,6 +183,20 @@ class _Trial:
         saved = protocol.Saved(0, None, None, [], disk)
         self._step(name, protocol.OnStart(self._now_ms, name, peers, seed, TIMING, saved))
 
+    def course_notes(self) -> Iterator[str]:
+        """A sentence for each thing in the trial that Raft allows, but the course does not."""
+        first_index = min(self._applied.values(), default=1)
+        if first_index > 1 and self._has_sent_no_op:
+            yield (
+                f"Its leader appends a no-op, so the first command has index {first_index}. The "
+                "paper allows that (§8), but the course's tests expect index 1, and will fail."
+            )
+        if self._elects_slowly:
+            yield (
+                "In a trial, its first election did not end within 6 s on its clock. The lab's "
+                "scenarios wait longer, but the course's tests expect a leader within about 5 s."
+            )
+
     def _leader(self) -> ServerId:
         return next((name for name, server in self._servers.items() if server.state.leads), "")
 
@@ -212,6 +238,7 @@ class _Trial:
         self._now_ms = given.now_ms
         output = server.step(given)
         for send in output.send or ():
+            self._has_sent_no_op |= None in first_commands(send.message)
             arrival = protocol.OnMessage(self._now_ms + LATENCY_MS, name, send.message)
             self._in_flight.append((send.target, arrival))
             self._read(send.message, name)

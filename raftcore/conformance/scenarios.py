@@ -775,6 +775,26 @@ def late_snapshot_replies(script: Script) -> None:
     script.commit()
     script.repeat(copies)  # in a later term
     script.expect_compacted()
+    if script.is_mit:  # a call returns only once, so the copies of replies have not reached it
+        _delay_snapshot_reply(script)
+
+
+def _delay_snapshot_reply(script: Script) -> None:
+    """A call of InstallSnapshot returns when the leader has a later snapshot."""
+    leader = script.leader()
+    lagging, other = script.others(leader)
+    script.cluster.crash(lagging)
+    script.commit(2, [leader, other])
+    script.compact(leader)
+    script.run(50)  # earlier requests are lost, so the first reply is for the snapshot
+    with script.holding(lambda sent: sent.source == lagging and is_reply(sent.message)) as replies:
+        script.cluster.restart(lagging)
+        script.run(500, lambda _: replies)
+    script.cluster.crash(lagging)
+    script.commit(2, [leader, other])
+    script.compact(leader)
+    script.release(replies)
+    script.recover()
 
 
 def _miss_snapshot(script: Script, follower: ServerId, rounds: int) -> None:

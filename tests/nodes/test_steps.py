@@ -267,6 +267,24 @@ def test_an_unsafe_step_is_reported_with_its_rule_and_fields(node, inputs, rule,
     assert findings(PlainRaft, *inputs) == []
 
 
+def test_stale_replies_are_blamed_only_if_they_would_make_a_majority():
+    class CommitsOnOneReply(CountsOldRepliesSilently):
+        def advance_commit_index(self):
+            self.commit_to(self.match_index["S2"])
+
+    for stale_index, is_blamed in (1, False), (4, True):
+        inputs = *ELECTED, success("S4", stale_index, term=2), success("S2", 4)
+        [found] = findings(CommitsOnOneReply, *inputs)
+        assert "2 of 5" in found.sentence
+        assert ("term=2" in found.sentence) == is_blamed
+
+
+def test_a_refusal_does_not_hide_the_stale_vote_that_was_counted():
+    refusal = RequestVoteReply(3, "S4", False)
+    [found] = findings(mistakes.CountsStaleVotes, TIMEOUT, vote("S2", term=2), refusal, vote("S3"))
+    assert "term=2" in found.sentence
+
+
 REFUSAL = AppendEntriesReply(3, "S2", False, prev_log_index=3)
 
 DEPARTURES = [

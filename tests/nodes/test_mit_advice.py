@@ -1,0 +1,131 @@
+"""A report on a Raft for MIT's course names a cause only if the run shows it."""
+
+from pathlib import Path
+
+import pytest
+from helpers.article_raft import MISTAKES, Changes, changed_article
+from helpers.mentions import Mentions
+from helpers.needs import needs_go
+
+from raftcore.conformance import check_node, script
+from raftcore.nodes import MitRaft
+
+pytestmark = [pytest.mark.slow, needs_go]
+
+CALL = 'ok := rn.peers[peer].Call("Raft."+method, args, reply)'
+LOCK = "\n\trn.mu.Lock()\n\tdefer rn.mu.Unlock()\n"
+ELECTED = "rn.matchIndex = make([]int, len(rn.peers))\n"
+
+WAITS_50_MS = {
+    CALL: """done, ok := make(chan bool, 1), false
+        fresh := reflect.New(reflect.TypeOf(reply).Elem())
+        go func() { done <- rn.peers[peer].Call("Raft."+method, args, fresh.Interface()) }()
+        select {
+        case ok = <-done:
+            reflect.ValueOf(reply).Elem().Set(fresh.Elem())
+        case <-time.After(50 * time.Millisecond):
+        }""",
+    '"slices"': '"reflect"; "slices"',
+}
+LEAKS_ITS_LOCK = {
+    f"*InstallSnapshotReply) {{{LOCK}": "*InstallSnapshotReply) {\nrn.mu.Lock() // here\n",
+    "args.Data\n\trn.persist()": "args.Data; rn.persist(); rn.mu.Unlock()",
+}
+LEAKS_A_READ_LOCK = {
+    "sync.Mutex": "sync.RWMutex",
+    "*AppendEntriesReply) {": "*AppendEntriesReply) {\ndefer func() { rn.mu.RLock() }() // here",
+}
+LEADER_KEEPS_ITS_LOCK = {
+    ELECTED: f"""{ELECTED}go func() {{
+        time.Sleep(2 * time.Second)
+        rn.mu.Lock() // here
+        time.Sleep(2 * time.Second)
+        rn.mu.Unlock()
+    }}()
+    """
+}
+APPLIES_OLD_SNAPSHOTS = {
+    "index <= max(rn.commitIndex, rn.firstIndex) {": "index <= rn.firstIndex {",
+    "rn.commitIndex, rn.snapshot = index, index, args.Data\n\trn.persist()": """
+        rn.snapshot = index, args.Data
+        rn.commitIndex, rn.lastApplied = max(rn.commitIndex, index), max(rn.lastApplied, index)
+        rn.persist()
+        rn.mu.Unlock()
+        rn.applyCh <- raftapi.ApplyMsg{SnapshotValid: true, Snapshot: args.Data,
+            SnapshotIndex: index, SnapshotTerm: args.LastIncludedTerm}
+        rn.mu.Lock()""",
+}
+
+
+@pytest.fixture(autouse=True)
+def _short_waits(monkeypatch):
+    monkeypatch.setattr(script, "LIMIT_MS", 4_000)
+
+
+def report(folder: Path, changes: Changes, scenario: str) -> str:
+    node = MitRaft(changed_article(folder, changes))
+    assert not node.recognition.course_notes
+    [result] = check_node(node, scenario, shrink=False, cores=1, on_progress=bool)
+    assert result.failed
+    return result.sentence
+
+
+def test_a_short_timeout_for_calls_is_explained_by_the_slower_network(tmp_path):
+    sentence = report(tmp_path, WAITS_50_MS, "first-election")
+    assert sentence == Mentions("Likely … network … round trip … 60 to 120 ms")
+
+
+def test_the_network_is_not_blamed_for_what_also_fails_on_a_fast_one(tmp_path):
+    changes = {"votes > len(rn.peers)/2": "votes > len(rn.peers)"}
+    sentence = report(tmp_path, changes, "first-election")
+    assert "VoteGranted=True" in sentence
+    assert "network" not in sentence
+
+
+@pytest.mark.parametrize(
+    "changes, scenario, facts",
+    [
+        (LEAKS_ITS_LOCK, "install-snapshot", "deadlock … InstallSnapshot … {} … ended"),
+        (LEAKS_A_READ_LOCK, "agreement", "AppendEntries … {} … ended"),
+        (LEADER_KEEPS_ITS_LOCK, "first-election", "Likely … {} … sleep … stopped following"),
+    ],
+)
+def test_the_line_that_took_the_lock_is_named(tmp_path, changes, scenario: str, facts: str):
+    sentence = report(tmp_path, changes, scenario)
+    before, _, _ = (tmp_path / "raft1/raft.go").read_text().partition("// here")
+    assert sentence == Mentions(facts.format(f"raft.go:{len(before.splitlines())}"))
+
+
+def test_an_old_snapshot_is_named_without_an_unrelated_message(tmp_path):
+    sentence = report(tmp_path, APPLIES_OLD_SNAPSHOTS, "overtaken-snapshot")
+    assert sentence == Mentions("applied index … snapshot … back from index")
+    assert "AppendEntries" not in sentence
+
+
+def test_a_second_vote_is_blamed_on_the_disk_only_after_a_restart(tmp_path):
+    assert "survive a crash" in report(tmp_path, MISTAKES["vote-not-saved"], "crashes-after-votes")
+    always_free = {"isFree := ": "isFree := rn.state == Follower || "}
+    sentence = report(tmp_path, always_free, "rival-candidates")
+    assert "Vote Once" in sentence
+    assert "crash" not in sentence
+
+
+def test_a_late_reply_to_a_snapshot_reaches_the_leader(tmp_path):
+    changes = {
+        "rn.acknowledge(peer, args.LastIncludedIndex)": "rn.acknowledge(peer, rn.firstIndex)"
+    }
+    assert report(tmp_path, changes, "late-snapshot-replies")
+
+
+@pytest.mark.parametrize(
+    "changes, facts",
+    [
+        (
+            {ELECTED: ELECTED + "rn.log = append(rn.log, LogEntry{Term: rn.currentTerm})\n"},
+            "no-op … index 2 … course",
+        ),
+        ({"400 * time.Millisecond": "6 * time.Second"}, "election … course … 5 s"),
+    ],
+)
+def test_what_only_the_course_rejects_gets_a_note(tmp_path, changes, facts: str):
+    assert str(MitRaft(changed_article(tmp_path, changes)).recognition) == Mentions(facts)

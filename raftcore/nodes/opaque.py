@@ -41,6 +41,7 @@ class OpaqueAdapter(NodeAdapter):
         self._is_synced = self._disk is None  # recovery writes the bytes again
         # Until the sync, a crash can undo what it applies. So that does not count yet.
         self._waiting: list[OpaqueApply] = []
+        self._has_restarted = self._disk is not None
         self._next_index = 1
         self._before_snapshot: Index | None = None
         """If a snapshot is the last thing that it has applied, its last index before that."""
@@ -156,13 +157,13 @@ class OpaqueAdapter(NodeAdapter):
         raise node_error(f"{self.state.title} {problem}", WRONG_APPLY)
 
     def _what_came_before(self, index: Index) -> str:
-        """Sentences to append if a snapshot or a start preceded this wrong index; otherwise ""."""
+        """Sentences to append if a snapshot or a restart preceded this wrong index, or ""."""
         last_index = self._next_index - 1
         if self._before_snapshot is None:
-            if last_index or index < 1:
+            if last_index or not self._has_restarted:
                 return ""
             saved = "a" if self._disk and self._disk.snapshot else "no"
-            return f". It has applied nothing since it started, and its disk has {saved} snapshot"
+            return f". It has applied nothing since its restart, and its disk has {saved} snapshot"
         loaded = f". The last thing that its store got was a snapshot up to index {last_index}"
         if last_index < self._before_snapshot:
             return (

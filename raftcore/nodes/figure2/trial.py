@@ -133,8 +133,8 @@ class _Trial:
         """Commit, compact, let a follower catch up, and restart it. Returns `saves_commit`."""
         for name in SERVERS:
             self._start(name, None)
-        has_leader = self._run_until(self._leader)
-        self._elects_slowly = not has_leader and self._steps_left > 0
+        has_asked = self._run_until(lambda: self._requests)
+        self._elects_slowly = not has_asked and self._steps_left > 0
         self._commit()
         absent = next(name for name in SERVERS if name != self._leader())
         disk = self._servers.pop(absent).disk
@@ -193,7 +193,7 @@ class _Trial:
             )
         if self._elects_slowly:
             yield (
-                "In a trial, its first election did not end within 6 s on its clock. The lab's "
+                "In a trial, no server started an election within 6 s on its clock. The lab's "
                 "scenarios wait longer, but the course's tests expect a leader within about 5 s."
             )
 

@@ -133,7 +133,41 @@ def deposed_leader(script: Script) -> None:
     script.cluster.mend(old, script.others(old, new)[0])
     script.expect_deposed_by_reply(old)
     script.cluster.heal()
+    if script.is_mit:  # only some heartbeats have a delayed goroutine
+        for _ in range(24):
+            _depose_during_heartbeat(script)
     script.leader()
+
+
+def _depose_during_heartbeat(script: Script) -> None:
+    """A later term reaches the leader just after its heartbeat is due, maybe before it is sent."""
+    cluster = script.cluster
+    leader = script.leader()
+    first_ms = _await_heartbeat(script, leader)
+    second_ms = _await_heartbeat(script, leader)
+    due_ms = second_ms + (second_ms - first_ms)
+    if cluster.leader != leader:
+        return
+    rival = script.random.choice(script.others(leader))
+    cluster.set_link(leader, rival, up=False)  # a refused heartbeat would depose it too early
+    cluster.time_out(rival)
+    with script.holding(lambda sent: sent.source == rival) as requests:
+        script.run(10)
+    cluster.run_for(max(due_ms + 0.5 - cluster.now_ms, 0))
+    cluster.heal()
+    script.release(requests, 10)
+
+
+def _await_heartbeat(script: Script, leader: ServerId) -> float:
+    """Run until the leader next sends, and return that time. Gives up after 200 ms."""
+    after_ms = script.cluster.now_ms + 5  # the previous heartbeat may have a delayed goroutine
+
+    def sent_ms(view: ClusterView) -> list[float]:
+        messages = view.messages.values()
+        return [sent.at_ms for sent in messages if sent.source == leader and sent.at_ms > after_ms]
+
+    script.run(200, sent_ms)
+    return min(sent_ms(script.cluster.view), default=script.cluster.now_ms)
 
 
 @scenario(ELECTIONS, 3, Premise.RIVALS, repeats=30)

@@ -25,6 +25,9 @@ _RECORD_LOCK = "runtime.LabLocking({}); defer runtime.LabLocked();"
 RUNTIME_CHANGES = (
     # Nothing preempts a goroutine.
     ("proc.go", "const haveSysmon = ", "const haveSysmon = false && "),
+    # The seed chooses the next goroutine, and sometimes delays one.
+    ("proc.go", "// If there's a runnext, it's the next G to run.", "labChoose(pp)"),
+    ("proc.go", "if !haveSysmon && next {", "if labDelay(gp) {return}; if !haveSysmon && next {"),
     # Hash functions are the same in each process. Maps, math/rand, select and the order of equal
     # timers follow the lab's seed.
     ("rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{})"),

@@ -276,10 +276,12 @@ class MitReport(_Value, frozen=True):
 
     stall: if GetState has waited long, a sentence without its subject that says who has the lock.
     is_locked: GetState has not returned. is_unreadable: they don't know the saved entries.
+    has_delayed: the lab has delayed a goroutine, which will run in a later step.
     """
 
     is_locked: bool = False
     is_unreadable: bool = False
+    has_delayed: bool = False
     change: LogChange | None = None
     stall: str = ""
 

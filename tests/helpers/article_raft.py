@@ -102,6 +102,8 @@ MISTAKES: dict[str, Changes] = {
         "var message raftapi.ApplyMsg\n": f"{_APPLY_A_BATCH}var message raftapi.ApplyMsg\n",
         "index, index, args.Data\n": f"index, index, args.Data{_APPLY_THE_SNAPSHOT}",
     },
+    "goroutine-for-each-entry": {"rn.applyCh <- message": "go func() { rn.applyCh <- message }()"},
+    "role-not-checked-again": {"\tif rn.state != Leader {\n\t\treturn\n\t}\n": ""},
 }
 """Common mistakes, on which docs/your_raft/reference/mit.md compares its tests with the lab's."""
 

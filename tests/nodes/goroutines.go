@@ -28,6 +28,15 @@ func (node) Handle(in wire.Input) {
 	for i := 0; i < 4; i++ {
 		go work(i)
 	}
+	order := make(chan rune)
+	for _, letter := range "abcdefgh" {
+		go func(letter rune) { order <- letter }(letter)
+	}
+	letters := ""
+	for len(letters) < 8 {
+		letters += string(<-order)
+	}
+	fmt.Println("order", letters)
 	began := time.Now()
 	time.Sleep(2 * time.Second)
 	fmt.Println("slept", time.Since(began))

@@ -139,3 +139,38 @@ def test_an_odd_field_turns_off_only_the_checks_that_need_it(tmp_path, field, lo
     mistake, scenario, rule = still_found
     wrong = with_odd_name(tmp_path, field, MISTAKES[mistake])
     assert result_of(wrong, scenario).found.violation.property == rule
+
+
+WORKS_IN_MORE_GOROUTINES = {
+    "\t\t\t\trn.becomeLeader()": """go func() {
+        rn.mu.Lock()
+        defer rn.mu.Unlock()
+        if rn.state == Candidate && rn.currentTerm == args.Term { rn.becomeLeader() }
+    }()""",
+    "reply *AppendEntriesReply) {": """reply *AppendEntriesReply) {
+        done := make(chan bool)
+        go func() { rn.appendEntries(args, reply); done <- true }()
+        <-done
+    }
+    func (rn *RaftNode) appendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply) {""",
+    "\t\t}\n\t\trn.mu.Unlock()\n\t}": "}; go rn.mu.Unlock() }",
+}
+
+
+@with_go
+def test_delayed_goroutines_repeat_and_neither_end_the_checks_nor_cause_findings(tmp_path):
+    node = MitRaft(changed_article(tmp_path, WORKS_IN_MORE_GOROUTINES))
+    assert not node.recognition.problem
+
+    def run() -> list[ev.Event]:
+        with Cluster(size=3, node=node, config=PRODUCTION) as cluster:
+            for _ in range(30):
+                cluster.client("C1").set("x", "1")
+                cluster.partition({cluster.leader})
+                cluster.run_for(500)
+                cluster.heal()
+            return list(cluster.trace)
+
+    trace = run()
+    assert trace == run()
+    assert not {ev.RecognitionEnded, ev.Departed, ev.UnsafeStep} & set(map(type, trace))

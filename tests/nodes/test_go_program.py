@@ -45,8 +45,12 @@ def test_goroutines_select_maps_and_random_numbers_follow_the_seed(goroutines):
             return printed(cluster)
 
     first = run(1)
-    assert first == run(1) != run(2)
-    lines = [text.split() for _, text in first if "slept" not in text]
+    second = run(2)
+    assert first == run(1)
+    assert first[0][1].startswith("order")
+    assert first[0] != second[0]
+    assert first[1:] != second[1:]
+    lines = [text.split() for _, text in first[1:] if "slept" not in text]
     assert len(lines) > 1_000
     assert all(len(set(column)) > 1 for column in zip(*lines, strict=True))
 

@@ -15,6 +15,7 @@ from raftcore.conformance.script import Script
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes import MitRaft
 from raftcore.vocabulary.messages import Opaque
+from raftcore.vocabulary.step_rules import SafetyRule
 
 ELECTED = 'log.Printf("elected in term %d", rn.currentTerm)'
 
@@ -168,6 +169,8 @@ def test_the_term_does_not_fall_while_make_waits_after_a_restart(tmp_path):
         ("snapshot-overtakes-entries", "3D", "applied index"),
         ("saved-log-not-trimmed", "compaction", "bytes"),
         ("no-fast-backup", "crashing-leaders", "nextIndex"),
+        ("goroutine-for-each-entry", "agreement", "applied index"),
+        ("role-not-checked-again", "deposed-leader", SafetyRule.TRUE_REQUEST),
     ],
 )
 def test_what_fails_in_the_course_fails_here(tmp_path, mistake: str, only: str, named: str):

@@ -51,13 +51,15 @@ class ObservedFindings(Findings):
     """Leaves out the rules that need the Raft's variables, or a field that is not recognised."""
 
     unknown = Fields.NONE
+    has_delayed = False
+    """Whether the lab has delayed a goroutine, which may still do what the step has left undone."""
 
     def violate(self, rule: SafetyRule, text: str) -> None:
         if can_check(rule, self.unknown):
             super().violate(rule, text)
 
     def depart(self, rule: ProgressRule, text: str, about_source: bool = True) -> None:
-        if can_check(rule, self.unknown):
+        if can_check(rule, self.unknown) and not self.has_delayed:
             super().depart(rule, text, about_source)
 
 

@@ -42,6 +42,7 @@ class Observer:
         self._me = Mirror(server.id, server.configuration, server.config, lambda: 0.0, saved)
         self._me.begin(server.title, saved, is_opaque=True)
         self._first_term = server.current_term  # its vote in this term is unknown
+        self._adopted_term = 0  # the latest that it has learned from a message
         self._items: list[tuple[Term, CommandWithTerm | None]] = []  # with the placeholder
         self._first_index = 0  # of those items
         self._reads_log = bool(recognition.placeholders)
@@ -59,6 +60,8 @@ class Observer:
         me.outbox = []
         me.records = []
         received = self._if_confirmed(self._receive(given, output))
+        if type(given) is protocol.OnMessage:
+            self._note_adopted_term(cast(Opaque, given.message), output)
         if self._reads_log and (problem := self._why_unreadable(report)):
             self._reads_log = self._may_check = False
             self._server.emit(ev.RecognitionEnded(me.now_ms, me.id, problem, hides_log=True))
@@ -74,10 +77,13 @@ class Observer:
             return
         if report.is_locked:
             self._stop_checks("it waits while it holds its lock")
+        if self._has_left_term_of(received, output):
+            self._stop_checks("it handled a request and entered a later term in one step")
         sent = self._sent(output, received) if self._may_check else []
         if not self._may_check:
             self._save(report.change)
         elif received or sent or report.change or output.apply or self._changes_role(output):
+            self._check.findings.has_delayed = report.has_delayed
             self._check.begin(given, received)
             state = self._take_over(output, received, sent)
             self._check.finish(protocol.Output(state, self._save(report.change)))
@@ -133,6 +139,19 @@ class Observer:
 
     # ---- role, term and vote
 
+    def _note_adopted_term(self, message: Opaque, output: OpaqueOutput) -> None:
+        if message.term == output.state.current_term > self._me.current_term:
+            self._adopted_term = output.state.current_term
+
+    def _has_left_term_of(self, received: Known | None, output: OpaqueOutput) -> bool:
+        """Whether it may have followed a leader's request, and then started an election."""
+        if not isinstance(received, AppendEntries | InstallSnapshot):
+            return False
+        is_left = self._me.current_term <= received.term < output.state.current_term
+        replies = [send.message for send in output.send or () if send.message.is_reply]
+        is_refused = any(reply.term == output.state.current_term for reply in replies)
+        return is_left and not is_refused
+
     def _changes_role(self, output: OpaqueOutput) -> bool:
         me = self._me
         state = output.state
@@ -147,9 +166,11 @@ class Observer:
         vote, leader = (me.voted_for, me.leader_id) if term == me.current_term else (None, None)
         if isinstance(received, AppendEntries | InstallSnapshot) and received.term == term:
             leader = received.leader_id
+        # a goroutine of an earlier election may ask for votes with the adopted term
+        may_be_candidate = term != self._adopted_term
         for target, message in sent:
             me.send(target, message)
-            if message.term == term and type(message) is RequestVote:
+            if message.term == term and type(message) is RequestVote and may_be_candidate:
                 vote = me.id
             elif message.term == term and getattr(message, "vote_granted", False):
                 vote = target

@@ -1,7 +1,8 @@
 // Package lockstep makes a Raft with goroutines and timers a node of the lab.
 //
-// One goroutine runs at a time, until it blocks. A step ends when all are blocked, and the clock
-// moves only between steps. This needs the changes that go_program.py makes to Go's runtime.
+// One goroutine runs at a time, until it blocks, and the seed chooses the next. A step ends when all
+// are blocked or delayed, and the clock moves only between steps.
+// This needs the changes that go_program.py makes to Go's runtime.
 package lockstep
 
 import (
@@ -62,7 +63,11 @@ func Run(node Node, rate float64) {
 	nsPerMs := rate * 1e6
 	runtime.LabRun(func() {
 		for in, count := Start, 1; ; in, count = wire.Read(), count+1 {
+			// The runtime's own goroutines run first. If they stayed in its global queue, they would
+			// change the order of the node's goroutines that yield.
+			runtime.Gosched()
 			elapsed := int64(in.NowMs * nsPerMs)
+			runtime.LabAllowDelay(allowsDelay(in))
 			advance(origin+elapsed, in.Name == "clock")
 			step(node, in)
 			out.State = node.Report()
@@ -97,17 +102,28 @@ func advance(labNow int64, isTimer bool) {
 
 func step(node Node, in wire.Input) {
 	Wait()
+	isHandling := false
 	if in.Name == "election" {
 		timeOut()
 	} else if in.Type != "timer" {
-		go node.Handle(in)
+		isHandling = true
+		go func() {
+			node.Handle(in)
+			isHandling = false
+		}()
 		Wait()
+	}
+	runtime.LabAllowDelay(false)
+	if isHandling { // the checks of steps need a request and its reply in the same step
+		EndDelay()
 	}
 }
 
 // timeOut can't tell which timer starts an election. So it skips time until the node sends.
 func timeOut() {
-	for end := now + int64(longestJump); len(out.Send) == 0; Wait() {
+	EndDelay()
+	sent := len(out.Send)
+	for end := now + int64(longestJump); len(out.Send) == sent; Wait() {
 		next := runtime.LabDeadline()
 		if next == 0 || next > end {
 			break
@@ -130,8 +146,11 @@ func setTimer(labNow int64, nsPerMs float64) {
 	}
 }
 
-// Wait returns when all other goroutines are blocked. Of a node, only Report may call it.
-func Wait() { runtime.LabWait(now) }
+// Wait returns when all other goroutines are blocked or delayed. Of a node, only Report may call it.
+func Wait() {
+	runtime.LabWait(now)
+	startDelayTimer()
+}
 
 // Send adds a message to the output of this step.
 func Send(target string, message any) {

@@ -6,7 +6,8 @@ var (
 	labEpoch int64  // the time outside the bubble, which package variables are initialized with
 )
 
-// LabStart seeds the order of maps, select and equal timers, and math/rand. It stops the time.
+// LabStart seeds the order of goroutines, maps, select and equal timers, and math/rand.
+// It stops the time.
 func LabStart(seed uint64, now int64) { labState, labEpoch = seed, now }
 
 // LabRun runs f in a synctest bubble, whose goroutines have a fake clock.

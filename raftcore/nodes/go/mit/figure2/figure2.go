@@ -51,10 +51,10 @@ func Saved(state, newSnapshot []byte) {
 
 // Report returns a MitReport of protocol.py.
 func Report(isLocked bool, stall string) any {
-	if !hasChanged && isKnown && !isLocked {
+	if !hasChanged && isKnown && !isLocked && !lockstep.HasDelayed() {
 		return nil
 	}
-	report := wire.Object{"is_locked": isLocked, "is_unreadable": !isKnown}
+	report := wire.Object{"is_locked": isLocked, "is_unreadable": !isKnown, "has_delayed": lockstep.HasDelayed()}
 	if hasChanged && isKnown {
 		report["change"] = change()
 	}

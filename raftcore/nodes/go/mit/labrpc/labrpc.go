@@ -71,10 +71,12 @@ func Receive(source, label string, body []byte) {
 	var received envelope
 	wire.Check(json.Unmarshal(body, &received))
 	if strings.HasSuffix(label, replySuffix) {
-		select {
-		case waiting[received.Call] <- received.Gob:
-		default: // the reply is repeated, or its caller has given up
-		}
+		lockstep.WithoutDelay(func() { // the network delays replies already
+			select {
+			case waiting[received.Call] <- received.Gob:
+			default: // the reply is repeated, or its caller has given up
+			}
+		})
 	} else if Service != nil {
 		handler := reflect.ValueOf(Service).MethodByName(label)
 		if !handler.IsValid() || handler.Type().NumIn() != 2 {

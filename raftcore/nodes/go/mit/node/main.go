@@ -23,6 +23,8 @@ const (
 	// A solution's timeouts are constants. Its clock runs so fast that this is the lab's shortest.
 	usualTimeoutMs = 450
 	idleInterval   = 10 * time.Millisecond
+	// Short enough for heartbeats every 100 ms with election timeouts from 150 ms.
+	goroutineDelay = 5 * time.Millisecond
 )
 
 type courseRaft interface {
@@ -49,6 +51,7 @@ type service struct {
 func main() {
 	log.SetFlags(0) // the lab shows the time
 	lockstep.IdleInterval = idleInterval
+	lockstep.Delay = goroutineDelay
 	lockstep.Run(&service{promised: map[string][]int{}}, usualTimeoutMs/lockstep.Start.Config.ElectionTimeoutMs[0])
 }
 
@@ -135,6 +138,16 @@ func (s *service) load(data []byte, source string) {
 
 // Report repeats the last answer of GetState while a goroutine keeps the Raft's lock.
 func (s *service) Report() any {
+	s.askState()
+	if s.watchdog != nil && lockstep.HasDelayed() { // the delayed goroutine may have the lock
+		lockstep.EndDelay()
+		s.askState()
+	}
+	return wire.Object{"current_term": s.term, "leads": s.leads, "mit": figure2.Report(s.watchdog != nil, s.stall())}
+}
+
+// askState calls GetState, unless an earlier call has not returned.
+func (s *service) askState() {
 	if s.raft != nil && s.watchdog == nil {
 		s.watchdog = s.watch("GetState")
 		go func() {
@@ -147,5 +160,4 @@ func (s *service) Report() any {
 			s.shortenPause()
 		}
 	}
-	return wire.Object{"current_term": s.term, "leads": s.leads, "mit": figure2.Report(s.watchdog != nil, s.stall())}
 }

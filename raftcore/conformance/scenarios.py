@@ -710,6 +710,33 @@ def install_snapshot(script: Script) -> None:
         script.commit(6, script.others(lagging), clients=4)
         script.expect_compacted(script.others(lagging))
         script.recover()
+    if script.is_mit:  # the service pauses only after some of the entries on applyCh
+        script.commit(clients=6)
+        for _ in range(4):
+            _install_while_applying(script)
+
+
+def _install_while_applying(script: Script) -> None:
+    """A follower gets several committed entries at once, and right after them a later snapshot."""
+    leader = script.leader()
+    follower, other = script.others(leader)
+
+    def is_request(sent: MessageSent) -> bool:
+        return (sent.source, sent.target) == (leader, follower)
+
+    script.compact(leader)  # so that it keeps the next entries in its log
+    script.cluster.set_link(leader, follower, up=False)
+    with script.slowing(follower):
+        script.commit(1, [leader, other], clients=6)
+        with script.holding(is_request) as entries:
+            script.run(60)
+        script.commit(1, [leader, other])
+        script.compact(leader)
+        with script.holding(is_request) as snapshots:
+            script.run(60)
+        script.cluster.heal()
+        script.release(entries[-1:] + snapshots + entries[:-1], 10)
+    script.recover()
 
 
 @scenario(SNAPSHOTS, 3, Premise.COMPACTED_VOTER)

@@ -166,7 +166,7 @@ def test_the_term_does_not_fall_while_make_waits_after_a_restart(tmp_path):
     [
         ("applies-under-the-lock", "3D", "deadlock: Snapshot"),
         ("applies-in-make", "restart-from-snapshot", "deadlock: Make"),
-        ("snapshot-overtakes-entries", "3D", "applied index"),
+        ("snapshot-overtakes-entries", "install-snapshot", "applied index"),
         ("saved-log-not-trimmed", "compaction", "bytes"),
         ("no-fast-backup", "crashing-leaders", "nextIndex"),
         ("goroutine-for-each-entry", "agreement", "applied index"),

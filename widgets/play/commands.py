@@ -290,8 +290,8 @@ def describe_command(command: ClusterCommand) -> str:
                 return f"remove {names} from the cluster"
             status = f"{command.become}s" if several else f"a {command.become}"
             return f"make {names} {status}"
-        case SubmitText():
-            return f"let {command.client} {clip(command.text, 60)}"
+        case SubmitText():  # no client is named, because another sends it if this one is waiting
+            return f"submit {clip(command.text, 60)}"
         case Submit():
             return f"let {action_text(command)}"
         case TakeActions():

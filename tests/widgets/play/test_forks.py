@@ -209,6 +209,17 @@ def test_undo_takes_back_what_was_done_before_a_refusal(cluster: Cluster):
         assert [type(action) for action in lab.cluster.scenario.actions] == [Crash]
 
 
+def test_undo_does_not_name_a_client_that_did_not_send_the_command(cluster: Cluster):
+    with Lab(cluster, playing=False) as lab:
+        player = Player.of(cluster)
+        for text in ("SET city Rome", "SET town Oslo"):
+            handle_command(player, {"type": "SubmitText", "client": "C1", "text": text})
+        assert "C2" in cluster.view.pending
+        lab.undo()
+        assert "SET town Oslo" in player.confirmation
+        assert "C1" not in player.confirmation
+
+
 def test_undo_from_the_browser_continues_the_run_without_the_action(cluster: Cluster):
     with Lab(cluster, playing=False) as lab:
         player = Player.of(cluster)

@@ -279,6 +279,18 @@ def test_stale_replies_are_blamed_only_if_they_would_make_a_majority():
         assert ("term=2" in found.sentence) == is_blamed
 
 
+def test_a_repeated_snapshot_that_deletes_entries_is_named():
+    class DropsLogForKnownSnapshot(PlainRaft):
+        def answer_install_snapshot(self, request):
+            if request.last_included_index == self.base:
+                self.log = []
+                self.save_entries(self.base + 1, [])
+            return super().answer_install_snapshot(request)
+
+    [found] = findings(DropsLogForKnownSnapshot, snapshot(2, 1), snapshot(2, 1))
+    assert "already had a snapshot up to index 2" in found.sentence
+
+
 def test_a_refusal_does_not_hide_the_stale_vote_that_was_counted():
     refusal = RequestVoteReply(3, "S4", False)
     [found] = findings(mistakes.CountsStaleVotes, TIMEOUT, vote("S2", term=2), refusal, vote("S3"))

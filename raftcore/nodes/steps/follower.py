@@ -170,13 +170,23 @@ class FollowerCheck:
                 "entries that follow a snapshot that matches the log",
             )
         else:  # 3
-            is_snapshot = type(self.step.message) is InstallSnapshot
             self.findings.violate(
                 SafetyRule.DELETE_ON_CONFLICT,
-                f"deleted {lost}, after {self.step.input_text}, which does not conflict with it. "
-                "Delete entries only from the first one whose term differs from the leader's"
-                + (", or save the snapshot that replaces them" if is_snapshot else ""),
+                f"deleted {lost}, after {self.step.input_text}, which does not conflict with it"
+                f"{self._deletion_advice()}",
             )
+
+    def _deletion_advice(self) -> str:
+        """Sentences to append that fit the step's request; "" if it has none from a leader."""
+        request = self.step.message
+        if type(request) is AppendEntries:
+            return ". Delete entries only from the first one whose term differs from the leader's"
+        if type(request) is not InstallSnapshot:
+            return ""
+        base_index = self.me.log.base_index
+        if request.last_included_index > base_index:
+            return ". It has not saved that snapshot"
+        return f". It already had a snapshot up to index {base_index}. Keep the entries after it"
 
     def known_match(self) -> Index:
         """The highest index up to which the node can know that its log matches its leader's."""

@@ -36,7 +36,8 @@ Version 5 only adds the workload, the nemesis, and a compare-and-set that expect
 
 Version 6 only adds the events LogSaved and RecognitionEnded.
 
-Version 7 only adds custom commands, invariants, and the requests of a workload.
+Version 7 only adds custom commands, invariants, the requests of a workload, and the
+event RecognitionStarted.
 """
 
 PARQUET = b"PAR1"

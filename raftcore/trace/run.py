@@ -8,9 +8,11 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.events import NodeStarted, RecognitionStarted
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.step_rules import OBSERVABLE_RULES
 
 
 class Run(Protocol):
@@ -44,6 +46,20 @@ def known_in(run: Run) -> Facts:
     if not any(custom.rule == NODE for custom in run.scenario.rules):
         return Facts.ALL
     return run.trace.view().known & Facts.FIGURE_2
+
+
+def observed_rules_in(run: Run) -> tuple[str, ...]:
+    """The rules for which the steps of all opaque nodes are checked; () without such nodes."""
+    rules_of: dict[ServerId, tuple[str, ...]] = {}
+    for event in run.trace[: run.trace.position_at(0)]:
+        if type(event) is NodeStarted and event.is_opaque:
+            rules_of[event.server] = ()
+        elif type(event) is RecognitionStarted:
+            rules_of[event.server] = event.rules
+    if not rules_of:
+        return ()
+    common = set(OBSERVABLE_RULES).intersection(*rules_of.values())
+    return tuple(rule for rule in OBSERVABLE_RULES if rule in common)
 
 
 _RUN_PROPERTIES = [name for name in vars(Run) if not name.startswith("_")]

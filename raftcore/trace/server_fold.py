@@ -389,6 +389,7 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.InvariantChecked: _unchanged,
     ev.NodeStarted: _node_started,
     ev.LogSaved: _log_saved,
+    ev.RecognitionStarted: _unchanged,
     ev.RecognitionEnded: _recognition_ended,
     ev.Printed: _unchanged,
     ev.UnsafeStep: _unchanged,

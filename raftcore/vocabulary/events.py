@@ -354,6 +354,12 @@ class LogSaved(ServerEvent, frozen=True, gc=False, tag=True):
     entries: tuple[Entry, ...]
 
 
+class RecognitionStarted(ServerEvent, frozen=True, gc=False, tag=True):
+    """An opaque node has started, and its steps are checked for the rules with these names."""
+
+    rules: tuple[str, ...]
+
+
 class RecognitionEnded(ServerEvent, frozen=True, gc=False, tag=True):
     """The steps of an opaque node are no longer checked, until it restarts.
 
@@ -622,6 +628,7 @@ AnyEvent: TypeAlias = (
     | NodeStarted
     | Printed
     | LogSaved
+    | RecognitionStarted
     | RecognitionEnded
     | UnsafeStep
     | Departed

@@ -17,7 +17,7 @@ from raftcore.checks.linearizability.client_history import (
 from raftcore.checks.liveness.convergence import NotConverged
 from raftcore.checks.vacuity import unchecked_invariants
 from raftcore.checks.violation import Violation
-from raftcore.trace.run import Run, known_in
+from raftcore.trace.run import Run, known_in, observed_rules_in
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
@@ -85,6 +85,7 @@ class CheckReport(Struct, frozen=True):
         situations: The names of the situations that have occurred (raftcore.checks.coverage).
         overdue: What should have converged by now, and has not.
         known: What the lab knows about every server.
+        observed_rules: The rules for which the steps of opaque nodes are checked.
         failure: The failure of the test or hunt that the run repeats.
         application: The checks of the user's commands and invariants.
     """
@@ -100,6 +101,7 @@ class CheckReport(Struct, frozen=True):
     situations: frozenset[str] = frozenset()
     overdue: NotConverged | None = None
     known: Facts = Facts.ALL
+    observed_rules: tuple[str, ...] = ()
     failure: Diagnosis | None = None
     application: tuple[ApplicationCheck, ...] = ()
 
@@ -157,6 +159,7 @@ class RunChecker(TraceReader[_Checkpoint]):
         self.run = run
         self._adapter = adapt_run(run)
         self._known = known_in(run)
+        self._observed_rules = observed_rules_in(run)
         self._violations: list[ViolationReport] = []  # of invariants
         self._first_violations: dict[str, ViolationReport] = {}  # by property
         self._situations: Mapping[str, int] = {}
@@ -224,6 +227,7 @@ class RunChecker(TraceReader[_Checkpoint]):
             ),
             overdue=self._liveness.overdue_at(view) if view else None,
             known=self._known,
+            observed_rules=self._observed_rules,
             failure=self._adapter.failure,
             application=self._application.at(position) if has_invariants else (),
         )

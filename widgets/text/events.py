@@ -294,6 +294,10 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.NodeStarted: ("membership", lambda e: f"{e.server} runs {e.node}"),
     events.Printed: (PRINTED, lambda e: f"{e.server} prints: {printable(clip(e.text))}"),
     events.LogSaved: ("log", log_saved),
+    events.RecognitionStarted: (
+        "membership",
+        lambda e: f"{e.server}'s steps are checked for {counted(len(e.rules), 'rule')}",
+    ),
     events.RecognitionEnded: (
         STEPS,
         lambda e: f"{e.server}'s steps are not checked until it restarts: {e.why}",

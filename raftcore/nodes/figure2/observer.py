@@ -59,6 +59,9 @@ class Observer:
         me.events = []
         me.outbox = []
         me.records = []
+        if type(given) is protocol.OnStart and self._may_check:
+            rules = self._recognition.checked_rules
+            self._server.emit(ev.RecognitionStarted(me.now_ms, me.id, rules))
         received = self._if_confirmed(self._receive(given, output))
         if type(given) is protocol.OnMessage:
             self._note_adopted_term(cast(Opaque, given.message), output)

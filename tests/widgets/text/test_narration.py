@@ -27,6 +27,7 @@ SILENT = (
     ev.NodeStarted,
     ev.Printed,
     ev.LogSaved,
+    ev.RecognitionStarted,
     ev.RecognitionEnded,
     ev.UnsafeStep,
     ev.Departed,

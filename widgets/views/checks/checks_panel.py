@@ -11,7 +11,7 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, NOT_REPORTED, checks_all_step_rules
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.step_rules import SafetyRule
+from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from widgets.assets import read_assets
 from widgets.play.application_checks import ApplicationCheck
 from widgets.play.frame import Frame
@@ -31,7 +31,8 @@ from widgets.views.checks.state import (
 
 MAX_SHOWN = 3
 
-PARTLY_REPORTED = f"{NOT_REPORTED} If the lab recognises Figure 2 in it, it checks some of them."
+MAY_STOP = "If the lab has to stop checking a server, the Events tab says so."
+STEPS_ROW = "Figures 2 and 13"
 
 PRIVATE_STATE: InvariantState = {
     "name": "Private state",
@@ -100,6 +101,8 @@ def invariant_row(
         return {"name": invariant.name, "about": about, "state": "broken"}
     if invariant.name in checked.not_checked:
         why = checked.not_checked[invariant.name]
+        if invariant.name in checked.observed_rules:
+            why = f"Only what the messages show is checked, under “{STEPS_ROW}”."
         return {"name": invariant.name, "about": f"{about} {why}", "state": "skipped"}
     return with_premise(
         {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked
@@ -109,12 +112,15 @@ def invariant_row(
 def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
     """The rules for the steps of nodes, as one row."""
     about = f"Each step of a node obeys these rules: {', '.join(SafetyRule)}."
-    state: VerdictName = "holds" if broken.isdisjoint(SafetyRule) else "broken"
-    later = [at_ms for name, at_ms in checked.later_violations.items() if name in set(SafetyRule)]
-    row: InvariantState = {"name": "Figures 2 and 13", "about": about, "state": state}
-    if not checks_all_step_rules(checked.known) and state != "broken":
-        return {**row, "about": f"{about} {PARTLY_REPORTED}", "state": "skipped"}
-    is_ahead = len(later) == len(broken.intersection(SafetyRule))
+    rules = {*SafetyRule, *checked.observed_rules}
+    state: VerdictName = "holds" if broken.isdisjoint(rules) else "broken"
+    later = [at_ms for name, at_ms in checked.later_violations.items() if name in rules]
+    row: InvariantState = {"name": STEPS_ROW, "about": about, "state": state}
+    if checked.observed_rules:
+        row["about"] = f"{observed_rules_text(checked.observed_rules)} {MAY_STOP}"
+    elif not checks_all_step_rules(checked.known) and state != "broken":
+        return {**row, "about": f"{about} {NOT_REPORTED}", "state": "skipped"}
+    is_ahead = len(later) == len(broken.intersection(rules))
     return with_later_violation(row, min(later, default=None) if is_ahead else None)
 
 

@@ -7,11 +7,13 @@ from math import dist
 from pathlib import Path
 
 import pytest
+from helpers.node_mistakes import KeepsVote
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from browser.jupyter_server import WINDOW
 from raftcore import PRODUCTION, Cluster
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.conformance import check_node
 from widgets import to_html
 
 LIMIT_MS = 30_000
@@ -257,6 +259,17 @@ def test_the_page_opens_shortly_before_a_violation_and_a_click_goes_there(open_p
     broken.get_by_role("button").click()
     expect_time(page, int(cluster.violations[0].at_ms))
     expect(leaders(page)).to_have_count(2)
+
+
+def test_the_page_of_a_failed_election_shows_the_report_and_the_votes_at_once(open_page):
+    [result] = check_node(KeepsVote, "lost-leader", shrink=False, cores=1, on_progress=bool)
+    page = open_page(result.cluster())
+    page.set_viewport_size({"width": 1366, "height": 657})
+    expect_time(page, result.found.cause.at_ms, within_ms=1)
+    expect(page.locator(".replay-violation").last).to_be_in_viewport()
+    expect(page.locator(".rl-events li", has_text="RequestVote").first).to_be_in_viewport()
+    expect(page.locator(".rl-kinds [data-kind=clients]")).to_have_attribute("aria-pressed", "false")
+    expect(page.locator(".rl-log")).to_be_hidden()
 
 
 def test_a_recorded_run_refuses_actions_and_says_why(open_page, failover):

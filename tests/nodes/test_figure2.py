@@ -9,7 +9,13 @@ from raftcore.conformance import ScenarioResult, check_node
 from raftcore.nodes import MitRaft
 from raftcore.nodes.figure2.needs import Fields, checked_rules
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.step_rules import OBSERVABLE_RULES, VOTE_ONCE, SafetyRule
+from raftcore.vocabulary.step_rules import (
+    OBSERVABLE_RULES,
+    VOTE_ONCE,
+    SafetyRule,
+    observed_rules_text,
+)
+from widgets.page.html_export import page_html
 from widgets.text.events import event_text
 from widgets.views.event_feed.line_kinds import HEARTBEATS, LineKinds
 from widgets.views.log.log_grid import log_state
@@ -174,3 +180,15 @@ def test_delayed_goroutines_repeat_and_neither_end_the_checks_nor_cause_findings
     trace = run()
     assert trace == run()
     assert not {ev.RecognitionEnded, ev.Departed, ev.UnsafeStep} & set(map(type, trace))
+
+
+@with_go
+def test_the_page_and_the_terminal_list_the_same_checks(tmp_path):
+    node = with_odd_name(tmp_path, "LastIncludedIndex", {})
+    with Cluster(size=3, node=node) as cluster:
+        cluster.run_until_elected()
+        page = page_html(cluster)
+    listed = observed_rules_text(node.recognition.checked_rules)
+    assert listed in str(node.recognition)
+    assert listed in page
+    assert VOTE_ONCE not in page.replace(listed, "")

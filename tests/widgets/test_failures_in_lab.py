@@ -9,15 +9,18 @@ from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster
+from raftcore.checks.causes import Cause
 from raftcore.checks.explain import why_no_leader, why_not_committed
 from raftcore.conformance import check_node
 from raftcore.fuzz import silent
 from raftcore.nodes import AppendEntries
-from raftcore.vocabulary.events import AppendRefused, VoteDenied
+from raftcore.vocabulary.events import AppendRefused, MessageDelivered, VoteDenied
+from raftcore.vocabulary.messages import RequestVoteReply
 from widgets import Lab
 from widgets.page.html_export import page_html
 from widgets.page.narration import frame_at
 from widgets.play.commands import AskAboutEvent
+from widgets.play.failure_moment import opening_ms
 from widgets.play.questions import resolve
 from widgets.play.run_checker import RunChecker
 from widgets.text.narration import narrate
@@ -82,6 +85,16 @@ def test_without_an_earlier_cause_a_replay_waits_at_the_failure(node, name, blam
         assert (lab.playing, lab.shown_ms) == (False, found.violation.at_ms)
         assert found.violation.sentence in lab.notice
     assert len(marked(run, run.now_ms)) == blames
+
+
+def test_a_failed_election_without_a_wrong_step_opens_on_its_votes():
+    found = failure(mistakes.KeepsVote, "lost-leader")
+    trace = found.cluster().trace
+    at_ms = opening_ms(trace, replace(found.diagnosis, cause=Cause(1_000.0, "unknown")))
+    step = trace[trace.position_before(at_ms) : trace.position_at(at_ms)]
+    [arrival] = [event for event in step if type(event) is MessageDelivered]
+    assert type(arrival.message) is RequestVoteReply
+    assert 1_000 < at_ms < 1_500
 
 
 def test_a_run_that_was_continued_plays_like_any_other():

@@ -12,29 +12,33 @@ from collections.abc import Iterator
 from enum import Enum
 from html import escape
 from pathlib import Path
-from typing import NamedTuple
 
 from msgspec.structs import asdict
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore.checks.causes import Diagnosis
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
-from raftcore.checks.vacuity import exercised
-from raftcore.checks.violation import Violation
+from raftcore.checks.vacuity import checks_all_step_rules, exercised
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
+from raftcore.vocabulary.events import RecognitionEnded
 from raftcore.vocabulary.reprs import member_name
+from raftcore.vocabulary.step_rules import observed_rules_text
 from raftcore.vocabulary.validation import check_path
 from widgets.assets import read_assets
 from widgets.models.series import STEP_MS, series_of
 from widgets.models.timeline import browser_data, draw
+from widgets.page.failure import FailureLine, diagnosis_lines, hidden_kinds
 from widgets.page.narration import narrations_of
 from widgets.page.patches import rounded
 from widgets.page.replay_data import ReplayData, build_replay_data, microseconds
+from widgets.play.failure_moment import opening_ms
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import CheckReport, RunChecker
+from widgets.text.events import event_text
 from widgets.timeline_view import Timeline
 from widgets.views.base import View
 from widgets.views.caption.caption import Caption
@@ -71,19 +75,12 @@ MAX_STEPS = 60_000
 POLICY = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'"
 
 
-class FailureLine(NamedTuple):
-    """A violation, an error or its likely cause, as the page lists it above the timeline."""
-
-    at_ms: float
-    headline: str
-    sentence: str
-
-
 def to_html(run: Run, path: str | Path) -> None:
     """Export a run as one HTML page that plays without a kernel, a server or a network.
 
     The page opens at the beginning of the run, or shortly before its first violation or the error
-    that ended it. For the run of a failed test or hunt, it opens at the likely cause.
+    that ended it. For the run of a failed test or hunt, it opens at the moment that explains
+    the failure, with the report at the top and the events beside the ring.
 
     Args:
         run: A cluster or a recording.
@@ -111,23 +108,28 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
         "overview": overview_of(run, notable, checked),
     }
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
-    failures = failure_lines(run, checked)
-    cause = checked.failure.cause if checked.failure else None
-    if cause:
-        failures.insert(0, FailureLine(cause.at_ms, cause.heading, cause.sentence))
-        start_ms = cause.at_ms
+    diagnosis = None if story else checked.failure  # a story chooses its own moments and views
+    failures = failure_lines(run, checked, diagnosis)
+    reported = diagnosis_lines(run, diagnosis, checked) if diagnosis else []
+    if diagnosis:
+        start_ms = min(opening_ms(run.trace, diagnosis), run.now_ms)
     else:
         first_failure_ms = min((failure.at_ms for failure in failures), default=0.0)
         start_ms = max(first_failure_ms - SHOWN_BEFORE_VIOLATION_MS, 0.0)
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
     replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments, "story": story}
+    replay_data["hidden_kinds"] = hidden_kinds(diagnosis)
     return PAGE.format(
         policy=escape(POLICY),
         title=escape(story["title"] if story else run_title(run)),
         style=style(),
         facts=escape(" · ".join(run_facts(run))),
+        reported="".join(failure_html(*line) for line in reported),
+        beside_ring="events" if diagnosis else "commit",
+        at_bottom="commit" if diagnosis else "events",
+        logs="hidden" if diagnosis and not replay_data["entries"] else "",
         broken="".join(failure_html(*failure) for failure in failures),
-        invariants=escape(invariants_text(checked)),
+        invariants=escape(invariants_text(checked) + unchecked_steps_text(run)),
         left_out=escape(left_out(replay_data) + coarse_steps(run)),
         again=escape(
             "cluster = Cluster.from_scenario(Scenario.load('run.json')"
@@ -150,26 +152,17 @@ def run_title(run: Run) -> str:
     return f"A Raft run: {servers}, seed {run.scenario.seed}"
 
 
-def failure_lines(run: Run, checked: CheckReport) -> list[FailureLine]:
-    """The first violation of each property, and the error or failure that ended the run."""
-    lines = []
-    for report in checked.first_violations:
-        violation = report.violation
-        sentence = violation_sentence(violation, checked)
-        lines.append(FailureLine(violation.at_ms, violation.headline(), sentence))
-    error = adapt_run(run).ending_error
-    if error:
+def failure_lines(run: Run, checked: CheckReport, diagnosis: Diagnosis | None) -> list[FailureLine]:
+    """The first violation of each property, and the error that ended the run.
+
+    What the diagnosis says is left out, since it is at the top of the page.
+    """
+    violations = [report.violation for report in checked.first_violations]
+    lines = [FailureLine(one.at_ms, one.headline(), one.sentence) for one in violations]
+    if error := adapt_run(run).ending_error:
         lines.append(FailureLine(run.now_ms, "An error ends the run", error))
-    elif checked.failure and not lines:
-        effect = checked.failure.violation
-        lines.append(FailureLine(effect.at_ms, effect.headline(), effect.sentence))
-    return lines
-
-
-def violation_sentence(violation: Violation, checked: CheckReport) -> str:
-    """Describe a violation, including any details from a failed test or hunt."""
-    reported = checked.failure.violation.sentence if checked.failure else ""
-    return reported if reported.startswith(violation.sentence) else violation.sentence
+    reported = diagnosis.violation.sentence if diagnosis else ""
+    return [line for line in lines if line.sentence not in reported]
 
 
 def overview_of(run: Run, notable: NotableEvents, checked: CheckReport) -> OverviewState:
@@ -191,13 +184,15 @@ def invariants_text(checked: CheckReport) -> str:
     unexercised = ", ".join(
         invariant.name for invariant in unviolated if invariant.name not in hold
     )
-    skipped = ", ".join(checked.not_checked)
+    skipped = ", ".join(name for name in checked.not_checked if name not in checked.observed_rules)
     text = f"Of {len(INVARIANTS)} invariants {len(hold)} hold"
     if skipped:
         text += f"; not checked: {skipped}"
     if unexercised:
         text += f"; not exercised: {unexercised}"
     text += "."
+    if not checks_all_step_rules(checked.known):
+        text += f" {observed_rules_text(checked.observed_rules)}"
     kept = [it.name for it in checked.application if it.is_exercised and it.name not in broken]
     if kept:
         text += f" The application satisfies: {', '.join(kept)}."
@@ -207,10 +202,20 @@ def invariants_text(checked: CheckReport) -> str:
     return text
 
 
+def unchecked_steps_text(run: Run) -> str:
+    """Say when the checks of each server's steps first stopped; "" if they never did."""
+    first: dict[str, RecognitionEnded] = {}
+    for event in run.trace:
+        if type(event) is RecognitionEnded:
+            first.setdefault(event.server, event)
+    return "".join(f" From {it.at_ms:,.0f} ms on, {event_text(it)}." for it in first.values())
+
+
 def failure_html(at_ms: float, headline: str, sentence: str) -> str:
     """A violation or an error, with a button that goes to its moment."""
     go = f'<button type="button" class="replay-button" data-go="{at_ms!r}">{at_ms:,.0f} ms</button>'
-    return f'<p class="replay-violation">{go} <b>{escape(headline)}.</b> {escape(sentence)}</p>'
+    headline += ":" if sentence[:1].islower() else "."
+    return f'<p class="replay-violation">{go} <b>{escape(headline)}</b> {escape(sentence)}</p>'
 
 
 def run_facts(run: Run) -> Iterator[str]:
@@ -301,16 +306,17 @@ PAGE = """<!DOCTYPE html>
 </header>
 <p data-wait role="status">Loading the run …</p>
 <div class="replay rl-lab" hidden>
+<div class="replay-report">{reported}</div>
 <div class="rl-lab-row rl-lab-caption"><div data-part="caption"></div></div>
 <div class="rl-lab-row"><div data-part="playback"></div></div>
 <div class="rl-lab-row rl-lab-narration">
 <div data-part="narration"></div><div data-part="status"></div></div>
 <div class="rl-lab-row rl-lab-runs"><div class="rl-lab-run">
-<div class="rl-lab-plots"><div data-part="ring"></div><div data-part="commit"></div></div>
-<div class="rl-lab-servers"><div data-part="log"></div><div data-part="kv"></div></div>
+<div class="rl-lab-plots"><div data-part="ring"></div><div data-part="{beside_ring}"></div></div>
+<div class="rl-lab-servers" {logs}><div data-part="log"></div><div data-part="kv"></div></div>
 </div></div>
 <div class="rl-lab-row"><div>{broken}<div data-part="timeline"></div></div></div>
-<div class="rl-lab-row"><div data-part="events"></div></div>
+<div class="rl-lab-row"><div data-part="{at_bottom}"></div></div>
 </div>
 <div class="replay-details">
 <p>{facts}</p>

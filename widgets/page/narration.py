@@ -18,8 +18,9 @@ def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> lis
     times = sorted({event.at_ms for event in notable.all()})
     count = min(len(times), MAX_SENTENCES)
     chosen = {times[place * len(times) // count] for place in range(count)}
-    if checked.failure and checked.failure.cause:
-        chosen.add(checked.failure.cause.at_ms)
+    cause = checked.failure.cause if checked.failure else None
+    if cause and cause.servers:
+        chosen.add(cause.at_ms)
     frames = (frame_at(run, at_ms, checked) for at_ms in sorted(chosen))
     narrated = [(frame.view, narration_of(frame)) for frame in frames]
     start = run.trace.view_at(0)

@@ -95,7 +95,7 @@ class ReplayController {
       status: addView("status", status),
       narration: addView("narration", narration),
       timeline: addView("timeline", timeline, { drawing: replayData.run.timeline }),
-      events: addView("events", events),
+      events: addView("events", events, { hidden_kinds: replayData.run.hidden_kinds }),
       caption: addView("caption", caption),
     };
     /** @type {WeakMap<object, LogState>} */

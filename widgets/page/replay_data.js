@@ -12,7 +12,7 @@
  * @typedef {{
  *   max_flights: number, max_lines_per_kind: number, first: ViewStates, at: number[], patches:
  *   any[], entries: EntryState[],
- *   start: number, end: number, story: CaptionState | null,
+ *   start: number, end: number, story: CaptionState | null, hidden_kinds: string[],
  *   narrations: {
  *     at_ms: number, until_ms: number, text: string, servers: string[], entry: number,
  *   }[],

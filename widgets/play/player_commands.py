@@ -13,6 +13,7 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.keywords import short_repr
 from widgets.play import commands, share
+from widgets.play.failure_moment import opening_ms
 from widgets.play.frame import ClipboardText
 from widgets.play.player import Player
 from widgets.play.speed import DEFAULT_SPEED
@@ -123,8 +124,8 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
         if failure and run.now_ms > failure.violation.at_ms:  # somebody has continued the run
             failure = None
         cause = failure.cause if failure else None
-        if cause:
-            head.go_to(cause.at_ms)
+        if failure and cause:
+            head.go_to(opening_ms(run.trace, failure))
     if violations and not cause:
         player.notice = violation_text(violations[0].violation)
     elif failure:

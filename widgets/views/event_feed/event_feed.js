@@ -16,12 +16,12 @@ class EventFeed {
   /** @type {EventFeedState} */
   state;
 
-  /** @param {HTMLElement} root @param {Send} send */
-  constructor(root, send) {
+  /** @param {HTMLElement} root @param {Send} send @param {string[]} hiddenKinds */
+  constructor(root, send, hiddenKinds = ["heartbeats"]) {
     this.send = send;
     this.isScrolled = false;
     /** @type {Set<string>} */
-    this.hiddenKinds = new Set(["heartbeats"]);
+    this.hiddenKinds = new Set(hiddenKinds);
     this.kinds = html("div", {
       class: "rl-row rl-kinds",
       role: "group",
@@ -135,4 +135,8 @@ class EventFeed {
   }
 }
 
-export default defineView("events", (root, send) => new EventFeed(root, send));
+// only an exported page chooses the kinds that are hidden at first
+export default defineView(
+  "events",
+  (root, send, model) => new EventFeed(root, send, model.get("hidden_kinds")),
+);

@@ -1,0 +1,62 @@
+"""Chooses the moment at which the replay of a failure opens."""
+
+from collections.abc import Iterable
+
+from raftcore.checks.causes import NO_LEADER, STUCK, Diagnosis
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.events import Event, MessageDelivered, SnapshotInstalled
+from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
+from raftcore.vocabulary.messages import Message, Opaque, RequestVote, RequestVoteReply
+
+
+def opening_ms(trace: Trace, failure: Diagnosis) -> float:
+    """The moment that explains a failure.
+
+    This is the wrong step, if one is known. A stuck run looks healthy at its last progress, so it
+    opens after the next attempt: an election, or an election timeout's worth of replication. But if
+    a server has applied nothing since a snapshot, it opens at that snapshot.
+    """
+    cause = failure.cause
+    violation = failure.violation
+    if cause is None or cause.servers or violation.property not in STUCK:
+        return failure.begin.at_ms
+    last_progress = trace[trace.position_before(cause.at_ms) : trace.position_at(cause.at_ms)]
+    if SnapshotInstalled in map(type, last_progress):
+        return cause.at_ms
+    view = trace.view_at(violation.at_ms)
+    shortest_ms, longest_ms = view.config.election_timeout_ms
+    if violation.property == NO_LEADER or not view.leaders:
+        later = trace[trace.position_at(cause.at_ms) : trace.position_at(violation.at_ms)]
+        if end_ms := _end_of_election_ms(later, shortest_ms):
+            return end_ms
+    return min(cause.at_ms + longest_ms, violation.at_ms)
+
+
+def _end_of_election_ms(events: Iterable[Event], timeout_ms: float) -> float | None:
+    """When the first candidate that reaches a voter gets its last reply; None if there is none."""
+    request = None
+    end_ms = None
+    for event in events:
+        if type(event) is not MessageDelivered:
+            continue
+        if request is None:
+            if _is_vote_request(event.message):
+                request = event
+                end_ms = event.at_ms
+        elif event.at_ms > request.at_ms + timeout_ms:
+            break
+        elif event.target == request.source and _is_vote_reply(event.message):
+            end_ms = event.at_ms
+    return end_ms
+
+
+def _is_vote_request(message: Message) -> bool:
+    if isinstance(message, Opaque):
+        return "vote" in message.label.lower() and not message.is_reply
+    return isinstance(message, RequestVote | PreVote)
+
+
+def _is_vote_reply(message: Message) -> bool:
+    if isinstance(message, Opaque):
+        return "vote" in message.label.lower() and message.is_reply
+    return isinstance(message, RequestVoteReply | PreVoteReply)

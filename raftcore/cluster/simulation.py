@@ -121,12 +121,15 @@ class RequestedAction(Struct, gc=False):
 
 
 class _Scheduled(NamedTuple):
-    """A request that needs attention at `due_ms`. Among equal times, the lowest `order` is first.
+    """A request that needs attention at `due_ms`.
 
     In a replay, it is first due at its `requested_ms`. Once requested, it is due at its `at_ms`.
+    Among equal times, the earliest request is first, and then the lowest `order`. That is the order
+    of `requested_actions`, which a fork repeats.
     """
 
     due_ms: float
+    requested_ms: float
     order: int
     request: RequestedAction
 
@@ -420,7 +423,7 @@ class Simulation:
             if was_requested_earlier:
                 self._apply(due.request)
             else:  # a replay has reached the time of the request
-                self._request(due.request, due.order)
+                self._request(due.request)
 
     # ---- forks
 
@@ -492,7 +495,7 @@ class Simulation:
         self._supervise_world()
         for request in requests[: checkpoint.requested]:
             if request.action.at_ms > self.world.now_ms:
-                self._request(request, self._next_order())
+                self._request(request)
             else:
                 self.requested_actions.append(request)
 
@@ -506,7 +509,7 @@ class Simulation:
                 # number the messages from the first one on, so that the ids are the same
                 self.world.network.has_ids = True
             copy = replace(request)  # this run may mark it as refused
-            heappush(self._scheduled, _Scheduled(copy.requested_ms, self._next_order(), copy))
+            self._schedule(copy, copy.requested_ms)
         if self._scheduled and self._scheduled[0].due_ms <= self.world.now_ms:
             self._run_due_steps()
 
@@ -528,7 +531,7 @@ class Simulation:
             if action.at_ms > world.now_ms:
                 # otherwise a fork could take an action that this run never scheduled
                 with Uninterrupted():
-                    return self._request(RequestedAction(world.now_ms, action), self._next_order())
+                    return self._request(RequestedAction(world.now_ms, action))
             return self._take(action)
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
@@ -565,17 +568,18 @@ class Simulation:
             self.requested_actions.append(request)
             return self._apply(request)
 
-    def _next_order(self) -> int:
+    def _schedule(self, request: RequestedAction, due_ms: float) -> None:
         self._last_order += 1
-        return self._last_order
+        scheduled = _Scheduled(due_ms, request.requested_ms, self._last_order, request)
+        heappush(self._scheduled, scheduled)
 
-    def _request(self, request: RequestedAction, order: int) -> SubmittedCommand | None:
+    def _request(self, request: RequestedAction) -> SubmittedCommand | None:
         """Record a request, and then apply its action or schedule it for its time."""
         self.requested_actions.append(request)
         if request.is_void:
             return None
         if request.action.at_ms > self.world.now_ms:
-            heappush(self._scheduled, _Scheduled(request.action.at_ms, order, request))
+            self._schedule(request, request.action.at_ms)
             return None
         return self._apply(request)
 

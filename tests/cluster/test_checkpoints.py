@@ -183,6 +183,16 @@ def test_actions_at_the_instant_of_a_checkpoint_are_taken_once():
     checked_fork(replayed(cluster), 1_001)
 
 
+def test_an_action_scheduled_for_the_instant_of_a_scenarios_action_keeps_its_order():
+    recorded = busy()
+    recorded.crash("S1")
+    cluster = Cluster.from_scenario(recorded.scenario)
+    cluster.act(act.Crash(1_000, "S2"))
+    cluster.run_to(1_000)
+    assert_equal_runs(cluster.fork(), cluster)
+    checked_fork(cluster, 1_000)
+
+
 def test_a_held_message_keeps_its_id():
     cluster = busy()
     cluster.run_until(lambda view: view.messages)

@@ -14,7 +14,10 @@ from raftcore.cluster.world import SimWorld
 from raftcore.trace.trace import Trace
 
 CHECKPOINT_EVERY = 40_000
-"""The number of events between two checkpoints. Most runs are shorter, and pay nothing."""
+"""The usual number of events between two checkpoints. Most runs are shorter, and pay nothing."""
+
+DISK_BYTES_PER_EVENT = 200
+"""The memory that copies of disks may take for each event: about as much as the event itself."""
 
 MONITOR_EVERY = 3 * CHECKPOINT_EVERY
 """Copies of the monitor are rarer: they are larger, and checking is faster than simulating."""
@@ -49,6 +52,12 @@ Copy = TypeVar("Copy", RunCheckpoint, Monitor)
 def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
     """A copy of the world whose events go to this trace."""
     return copy_state(world, [(world.trace, trace), (world.emit, trace.emit)])
+
+
+def events_to_next_checkpoint(world: SimWorld) -> int:
+    """Large disks are copied less often, so that their copies don't outgrow the run."""
+    disk_bytes = sum(disk.used_bytes for disk in world.disks.values())
+    return max(CHECKPOINT_EVERY, disk_bytes // DISK_BYTES_PER_EVENT)
 
 
 def thinned(copies: list[Copy], limit: int) -> list[Copy]:

@@ -31,6 +31,7 @@ from raftcore.cluster.checkpoints import (
     MAX_CHECKPOINTS,
     RunCheckpoint,
     copy_world,
+    events_to_next_checkpoint,
     thinned,
 )
 from raftcore.cluster.clock import VirtualClock
@@ -437,7 +438,7 @@ class Simulation:
     def _take_checkpoint(self) -> None:
         """Add a checkpoint, if this run can be copied."""
         assert self._trace is not None
-        self._next_checkpoint = len(self._trace) + CHECKPOINT_EVERY
+        self._next_checkpoint = len(self._trace) + events_to_next_checkpoint(self.world)
         if not self._can_be_copied:
             return
         self._trace.chunks_before(len(self._trace))  # so that the first Undo need not build all
@@ -486,7 +487,7 @@ class Simulation:
         assert self._trace is not None
         assert parent._trace is not None
         self._trace.inherit(parent._trace, checkpoint.position)
-        self._next_checkpoint = checkpoint.position + CHECKPOINT_EVERY
+        self._next_checkpoint = checkpoint.position + events_to_next_checkpoint(checkpoint.world)
         self.checks.inherit(parent.checks, checkpoint.position)
         self.world = copy_world(checkpoint.world, self._trace)
         # later actions may swap in functions that were not known yet

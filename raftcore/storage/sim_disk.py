@@ -201,6 +201,11 @@ class SimDisk:
                 return False
         return True
 
+    @property
+    def used_bytes(self) -> int:
+        """The size of all files."""
+        return sum(len(file.content) for file in self.files.values())
+
     def names(self) -> list[str]:
         """All existing files, oldest first."""
         return list(self.files)
@@ -227,7 +232,7 @@ class SimDisk:
         file.unsynced.append(_Append(self.changes, len(file.content)))
 
     def _check_room(self, name: str, more_bytes: int, capacity_bytes: int) -> None:
-        used_bytes = sum(len(file.content) for file in self.files.values())
+        used_bytes = self.used_bytes
         if used_bytes + more_bytes > capacity_bytes:
             raise DiskFullError(
                 f"the disk is full: {used_bytes} of its {capacity_bytes} bytes are used, "

@@ -284,6 +284,16 @@ def test_old_checkpoints_are_thinned_evenly(monkeypatch: pytest.MonkeyPatch):
     assert max(end - start for start, end in pairwise([0, *positions])) < len(cluster.trace) / 4
 
 
+def test_copies_of_large_disks_do_not_pile_up():
+    cluster = busy()
+    cluster.submit(f"SET large {'x' * 100_000}")
+    cluster.run_for(3_000)
+    worlds = [checkpoint.world for checkpoint in cluster.simulation.checkpoints]
+    copied_bytes = sum(disk.used_bytes for world in worlds for disk in world.disks.values())
+    assert copied_bytes < 300 * len(cluster.trace)
+    checked_fork(cluster, cluster.now_ms)
+
+
 @pytest.mark.slow
 def test_an_interrupt_leaves_usable_checkpoints():
     def run_and_fork(cluster: Cluster) -> None:

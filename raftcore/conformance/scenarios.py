@@ -90,13 +90,20 @@ def idle_messages(script: Script) -> None:
 @scenario(ELECTIONS, 3, Premise.REPLACED)
 def lost_leader(script: Script) -> None:
     """A leader that is cut off is replaced, and follows when it is back."""
-    for _ in range(3):
-        old = script.leader()
-        script.cluster.isolate(old)
-        script.leader(script.others(old))
-        script.cluster.heal()
+
+    def asks_for_vote(sent: MessageSent) -> bool:
+        return sent.source not in script.cluster.view.leaders and not is_reply(sent.message)
+
+    with script.copying(asks_for_vote) as requests:
+        for _ in range(3):
+            old = script.leader()
+            script.cluster.isolate(old)
+            script.leader(script.others(old))
+            script.cluster.heal()
     script.expect_leader_stays(1_000)
     script.expect_saved_terms()
+    # the former leader's vote is still free, but it must refuse the requests of earlier terms
+    script.release(requests)
 
 
 @scenario(ELECTIONS, 4, Premise.REPEATED_VOTE)
@@ -215,10 +222,8 @@ def _ask_winner(script: Script, loser: ServerId, winner: ServerId, requests: lis
     cluster.set_link(loser, winner, up=True)
     with script.holding(lambda sent: sent.target == loser and is_reply(sent.message)) as replies:
         script.repeat(requests, 20)
-    cluster.set_link(winner, loser, up=True)
-    script.release(replies, 0)
     cluster.isolate(loser)
-    script.run(50)
+    script.let_through(replies, winner, loser)
 
 
 @scenario(ELECTIONS, 7, Premise.REPLACED)
@@ -709,6 +714,9 @@ def install_snapshot(script: Script) -> None:
         script.cluster.isolate(lagging)
         script.commit(6, script.others(lagging), clients=4)
         script.expect_compacted(script.others(lagging))
+        # the snapshot arrives before any reply tells one of them of the other's term
+        script.cluster.set_link(script.leader(script.others(lagging)), lagging, up=True)
+        script.run(80)
         script.recover()
     if script.is_mit:  # the service pauses only after some of the entries on applyCh
         script.commit(clients=6)
@@ -895,10 +903,11 @@ def overtaken_snapshot(script: Script) -> None:
                 break
         with script.holding(is_request) as heartbeats:
             script.run(100)
-    script.cluster.set_link(leader, follower, up=True)
     with script.slowing(follower):
         for requests in late:
-            script.release(requests)
+            script.let_through(requests, leader, follower)
+        script.cluster.set_link(leader, follower, up=True)
+        script.run(50)
     index = script.cluster.view.servers[leader].last_applied
     script.submit()
     script.run(1_000, lambda view: view.servers[follower].last_applied > index)

@@ -193,6 +193,13 @@ class Script:
             self.cluster.release_message(number)
         self.run(then_ms)
 
+    def let_through(self, held: Iterable[int], source: ServerId, target: ServerId) -> None:
+        """Deliver only these held messages over a link that is down, and leave time for them."""
+        self.cluster.set_link(source, target, up=True)
+        self.release(held, 0)
+        self.cluster.set_link(source, target, up=False)
+        self.run(50)
+
     def repeat(self, copies: Iterable[int], then_ms: float = 100) -> None:
         """Deliver these held messages now, and leave time for the answers. They stay held."""
         self.release(map(self._duplicate, copies), then_ms)

@@ -32,7 +32,7 @@ class Grade(Struct, frozen=True):
 
     title: what was graded, such as the name of a rule. first_difference: the first thing that is
     wrong, in a sentence with the line of the solution; "" if nothing is. not_reached: situations
-    that clusters with this function should have reached, and never did.
+    that clusters with this function should have reached, and never did; in the project, scenarios.
     """
 
     title: str
@@ -61,7 +61,7 @@ class Grade(Struct, frozen=True):
             if result.points < result.max_points and result.text != self.first_difference:
                 lines.append(f"        {result.text}")
         if self.not_reached:
-            lines += ["", f"Never reached with your function: {', '.join(self.not_reached)}."]
+            lines += ["", f"Never reached with your code: {', '.join(self.not_reached)}."]
         return "\n".join(lines)
 
     def _repr_html_(self) -> str:
@@ -83,7 +83,7 @@ class Grade(Struct, frozen=True):
             for criterion in self.criteria
         )
         unreached = (
-            f"<p>Never reached with your function: {escape(', '.join(self.not_reached))}.</p>"
+            f"<p>Never reached with your code: {escape(', '.join(self.not_reached))}.</p>"
             if self.not_reached
             else ""
         )

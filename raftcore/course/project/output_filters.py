@@ -1,17 +1,20 @@
 """What grading changes in a node's outputs, so that a run judges only what it gives points for."""
 
+from collections.abc import Collection
 from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.conformance.script import NOT_SAVED
 from raftcore.nodes import AppendEntries, Entry, Role
-from raftcore.nodes.mirror import Mirror
+from raftcore.nodes.mirror import WRONG_SAVE, Mirror
 from raftcore.nodes.protocol import (
     Input,
     OnCommand,
     OnMessage,
     Output,
     SaveEntries,
+    SaveTermAndVote,
     without_progress,
 )
 
@@ -21,12 +24,25 @@ def hide_progress(_saved: Mirror, _given: Input, output: Output) -> Output:
     return without_progress(output)
 
 
-def add_missing_save(saved: Mirror, given: Input, output: Output) -> Output:
-    """Save the entries that a node appended only in memory, so that the run can continue.
+def add_missing_saves(
+    ignored: Collection[str], saved: Mirror, given: Input, output: Output
+) -> Output:
+    """Save what a node changed only in memory, if that mistake is among the `ignored` ones.
 
-    This is for runs that ignore safety, after another run has reported the mistake.
+    This is for a second run of a scenario, after the first has reported the mistake.
     """
-    output, state, log = without_progress(output), output.state, saved.log
+    output = without_progress(output)
+    if NOT_SAVED in ignored:
+        record = SaveTermAndVote(output.state.current_term, output.state.voted_for)
+        output = replace(output, save=[*output.save, record])
+    if WRONG_SAVE in ignored:
+        output = _add_missing_entries(saved, given, output)
+    return output
+
+
+def _add_missing_entries(saved: Mirror, given: Input, output: Output) -> Output:
+    state = output.state
+    log = saved.log
     if any(type(record) is SaveEntries for record in output.save):
         return output
     if state.role is Role.LEADER:

@@ -1,11 +1,12 @@
 """Gives points for a part of the project: some for each scenario, and a share for safety.
 
-A scenario that breaks a safety rule is run again without these rules, so that the mistake costs
-only that share. The share also needs the part's safety scenarios, so that getting stuck before a
-mistake shows does not earn it.
+A scenario that breaks a safety rule is run again with only the rules that it is about, so that one
+mistake does not cost all scenarios. The share also needs the part's safety scenarios, so that
+getting stuck before a mistake shows does not earn it.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -15,8 +16,9 @@ from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.script import EXPECTATIONS, NOT_FOLLOWING, NOT_SAVED, WRONG_TIMER
 from raftcore.conformance.suite import rules_of, run_scenarios
 from raftcore.course.grading.report import Grade, Report, Result
-from raftcore.course.project.output_filters import add_missing_save, hide_progress
+from raftcore.course.project.output_filters import add_missing_saves, hide_progress
 from raftcore.course.project.parts import PARTS, SAFETY, weights_of
+from raftcore.course.project.tested_rules import TESTED_RULES
 from raftcore.custom_rules.node_plugin import NodeType
 from raftcore.fuzz import Counterexample, silent
 from raftcore.fuzz.failure import is_endless
@@ -69,8 +71,7 @@ def grade_part(
             return Report(no_points(part, simplest.sentence, points), lambda: simplest.found)
         results = [simplest, *run_scenarios(rules, PARTS[part].scenarios[1:], seed, (), cores)]
         unsafe = [result for result in results if _property(result) in UNSAFE]
-        lenient = replace(rules, node_filter=add_missing_save)
-        again = run_scenarios(lenient, [one.name for one in unsafe], seed, UNSAFE, cores)
+        again = [_with_tested_rules_only(result) for result in unsafe]
         failed = unsafe or [result for result in results if result.failed]
         first = _with_progress(failed[0]) if failed else None
     except RuleError as error:
@@ -79,9 +80,11 @@ def grade_part(
     safety = _safety_row(results, first if unsafe else None, weights[SAFETY])
     broken = {result.name: _property(result) for result in unsafe}
     rows = *_scenario_rows(list(jobs.values()), broken, weights), safety
+    not_reached = tuple(one.name for one in results if not (one.is_reached or one.failed))
     if not first:
-        return Report(Grade(part, rows, safety.text if safety.cause else ""), lambda: None)
-    grade = Grade(part, rows, f"{first.name}: {first.sentence}")
+        grade = Grade(part, rows, safety.text if safety.cause else "", not_reached)
+        return Report(grade, lambda: None)
+    grade = Grade(part, rows, f"{first.name}: {first.sentence}", not_reached)
     return Report(grade, lambda: _shrunk(node, first) if shrink else first.found)
 
 
@@ -91,6 +94,14 @@ def no_points(part: str, why: str, points: Mapping[str, int] | None = None) -> G
         Result(name, "", 0, most, "not run") for name, most in weights_of(part, points).items()
     )
     return Grade(part, (replace(first, text=why), *rest), why)
+
+
+def _with_tested_rules_only(unsafe: ScenarioResult) -> ScenarioResult:
+    """Run a scenario again, and ignore the safety rules that it is not about."""
+    ignored = tuple(rule for rule in UNSAFE if rule not in TESTED_RULES[unsafe.name])
+    rules = replace(unsafe.rules, node_filter=partial(add_missing_saves, ignored))
+    [again] = run_scenarios(rules, [unsafe.name], unsafe.seed, ignored, 1)
+    return again
 
 
 def _scenario_rows(
@@ -110,7 +121,7 @@ def _scenario_rows(
             text = f"{kind or 'The same error'}, as in {like}."
             cause = ""
         if name in broken and broken[name] != _property(result):
-            text = f"Unsafe ({broken[name]}). With safety ignored: {text or 'passed.'}"
+            text = f"Unsafe ({broken[name]}). Apart from that: {text or 'passed.'}"
             cause = ""
         # some correct designs avoid a situation, but so does a Raft that does nothing
         is_avoided = not (result.failed or (result.is_reached and result.is_applicable))

@@ -64,7 +64,17 @@ def grade_project_part(
             raise GraderError(attempt.failure)
         if replay and report is not None:
             outcome = _with_replay(outcome, report, folder / "replay.html", attempt)
-    return _with_files(outcome, raft)
+    return _with_files(_with_not_reached(outcome), raft)
+
+
+def _with_not_reached(outcome: Outcome) -> Outcome:
+    if not outcome.grade.not_reached:
+        return outcome
+    remark = (
+        f"Not reached: {', '.join(outcome.grade.not_reached)}. This Raft never got into the "
+        "situation to be tested, so the points do not show whether it handles it correctly."
+    )
+    return replace(outcome, remarks=(*outcome.remarks, remark))
 
 
 def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: SandboxGroup) -> Outcome:

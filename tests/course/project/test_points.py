@@ -10,6 +10,7 @@ from helpers import node_mistakes as mistakes
 from helpers import node_variants as variants
 from helpers import rare_mistakes
 from helpers.course_seeds import SEEDS
+from helpers.partial_grades import graded_only
 from helpers.paths import ROOT
 from msgspec.structs import replace
 from solutions import project_part_1
@@ -21,6 +22,7 @@ from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.course import grade_project, load_raft
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.course.project.parts import weights_of
+from raftcore.course.project.tested_rules import TESTED_RULES
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes import Role
 from raftcore.nodes.protocol import Output, State
@@ -140,16 +142,29 @@ def test_a_second_mistake_does_not_raise_the_points(part, one, other):
 
 
 @pytest.mark.slow
-def test_a_mistake_that_frees_a_stuck_raft_earns_that_scenario_but_not_safety():
+def test_a_mistake_that_frees_a_stuck_raft_does_not_earn_the_scenario_that_forbids_it():
     stuck = mistakes.CandidateWithoutTimer
     both = grade_of(type("Both", (mistakes.CountsRepeatedVotes, stuck), {}), "elections", 0)
-    assert (both.points, both.criteria[-1].points) == (points_of(stuck, "elections") + 1, 0)
+    assert (both.points, both.criteria[-1].points) == (points_of(stuck, "elections"), 0)
 
 
-@pytest.mark.parametrize("node", [mistakes.DoesNotSaveVote, mistakes.DoesNotSaveTerm])
-def test_a_missing_save_costs_only_safety(node):
+def test_each_scenario_names_the_safety_rules_that_it_is_about():
+    assert list(TESTED_RULES) == list(SCENARIOS)
+    assert set().union(*TESTED_RULES.values()) <= set(points.UNSAFE)
+
+
+def test_a_leader_that_commits_alone_loses_the_scenario_that_forbids_it(monkeypatch):
+    scenarios = ["messages-for-commands", "leader-without-majority"]
+    grade = graded_only(mistakes.CommitsAlone, scenarios, monkeypatch)
+    assert [one.points for one in grade.criteria] == [1, 0, 0]
+
+
+@pytest.mark.parametrize(
+    "node, lost", [(mistakes.DoesNotSaveVote, []), (mistakes.DoesNotSaveTerm, ["lost-leader"])]
+)
+def test_a_missing_save_costs_only_safety_and_the_scenario_that_looks_for_it(node, lost):
     criteria = grade_of(node, "elections", 0).criteria
-    assert [one.name for one in criteria if not one.points] == ["safety"]
+    assert [one.name for one in criteria if not one.points] == [*lost, "safety"]
 
 
 def test_a_failure_does_not_count_as_reaching_the_premise():

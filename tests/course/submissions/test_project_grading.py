@@ -10,6 +10,7 @@ from helpers.sandboxes import real_sandbox
 
 from raftcore import PRODUCTION, Cluster, RuleError
 from raftcore.course.project import grade_part, load_raft
+from raftcore.course.project.parts import Part
 from raftcore.course.project.project_files import STARTERS, find_raft
 from raftcore.course.submissions import (
     project_build,
@@ -55,6 +56,16 @@ def cluster_of(folder: Path, texts: dict[str, str]) -> Cluster:
         node=SubmittedProgram(command, raft.main, sandbox_process.SandboxGroup(120)),
         config=PRODUCTION,
     )
+
+
+def test_the_teacher_is_told_which_scenarios_were_not_reached(tmp_path, monkeypatch):
+    monkeypatch.setattr(Part, "scenarios", ["first-election", "deposed-leader"])
+    ignores_old_leaders = PLAIN.replace(
+        "case AppendEntries():", "case AppendEntries() if message.term == self.current_term:"
+    )
+    outcome = graded(tmp_path, {"raft.py": ignores_old_leaders})
+    assert outcome.grade.not_reached == ("deposed-leader",)
+    assert "deposed-leader" in outcome.remarks[-1]
 
 
 def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebook(tmp_path):

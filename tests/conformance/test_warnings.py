@@ -5,7 +5,6 @@ import re
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers import rare_mistakes as rare
-from helpers.node_variants import PipeliningRaft
 from solutions.plain_raft import PlainRaft
 
 from raftcore._support.lab_files import LABS
@@ -36,13 +35,6 @@ class FollowerCountsVotes(PlainRaft):
             self.count_votes()
 
 
-class RefusedVoteResetsTimer(PlainRaft):
-    def answer_request_vote(self, request):
-        if request.term == self.current_term and self.role is not Role.LEADER:
-            self.reset_election_timer()
-        return super().answer_request_vote(request)
-
-
 class OnlyMatchResetsTimer(PlainRaft):
     def follow(self, leader):
         self.role, self.leader_id = Role.FOLLOWER, leader
@@ -51,14 +43,6 @@ class OnlyMatchResetsTimer(PlainRaft):
         reply = super().answer_append_entries(request)
         if reply.success:
             self.reset_election_timer()
-        return reply
-
-
-class CommitsToEndOfLog(PipeliningRaft):
-    def answer_append_entries(self, request):
-        reply = super().answer_append_entries(request)
-        if reply.success:
-            self.commit_to(min(request.leader_commit, self.last_index))
         return reply
 
 
@@ -147,7 +131,7 @@ HINTS = {
         (mistakes.CandidateWithoutTimer, "no-majority"),
         (mistakes.DeposedLeaderWithoutTimer, "deposed-leader"),
         (mistakes.StaleHeartbeatResetsTimer, "unheard-leader"),
-        (RefusedVoteResetsTimer, "late-votes"),
+        (rare.RefusedVoteResetsTimer, "late-votes"),
     ],
     "Too many messages": [(mistakes.AnswersEachReply, "idle-messages")],
     "An index is off by one": [(mistakes.AppliesFromZero, "agreement")],
@@ -159,7 +143,7 @@ HINTS = {
     "A follower loses entries": [(mistakes.AlwaysTruncates, "overtaken-messages")],
     "matchIndex or commitIndex goes back": [
         (mistakes.LowersCommitIndex, "overtaken-messages"),
-        (CommitsToEndOfLog, "divergent-logs"),
+        (rare.CommitsToEndOfLog, "divergent-logs"),
     ],
     "nextIndex falls too far, or messages multiply": [
         (GoesBackAfterEachRefusal, "lagging-follower"),

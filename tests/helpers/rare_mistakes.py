@@ -1,11 +1,12 @@
 """Mistakes that show only in a rare order of messages, which a scenario has to bring about.
 
-Each class can be put in front of any variant of PlainRaft.
+Each subclass of PlainRaft can be put in front of any of its variants.
 """
 
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
+from helpers.node_variants import PipeliningRaft
 from raftcore.nodes import AppendEntriesReply, InstallSnapshot, InstallSnapshotReply, Role
 
 
@@ -102,3 +103,18 @@ class ComparesEntryAfterSnapshot(PlainRaft):
 class TrustsAnySnapshotReply(PlainRaft):
     def is_current_reply(self, reply):
         return hasattr(reply, "last_included_index") or super().is_current_reply(reply)
+
+
+class RefusedVoteResetsTimer(PlainRaft):
+    def answer_request_vote(self, request):
+        if request.term == self.current_term and self.role is not Role.LEADER:
+            self.reset_election_timer()
+        return super().answer_request_vote(request)
+
+
+class CommitsToEndOfLog(PipeliningRaft):
+    def answer_append_entries(self, request):
+        reply = super().answer_append_entries(request)
+        if reply.success:
+            self.commit_to(min(request.leader_commit, self.last_index))
+        return reply

@@ -880,27 +880,18 @@ def overtaken_snapshot(script: Script) -> None:
     """A snapshot arrives when the follower has applied more, but has not compacted its log."""
     script.commit()
     leader = script.leader()
-    follower, other = script.others(leader)
+    follower = script.others(leader)[0]
 
     def is_request(sent: MessageSent) -> bool:
         return (sent.source, sent.target) == (leader, follower)
 
-    def may_have_entries(sent: MessageSent) -> bool:
-        return is_request(sent) and not is_snapshot(sent.message)
-
-    shared = script.cluster.view.servers[leader].last_applied
-    late = []
-    script.cluster.set_link(leader, follower, up=False)
     with script.slowing(follower, rate=SLOWEST_RATE):
-        for _ in range(2 * script.cluster.config.snapshot_every):  # it may decline the first offers
-            with script.holding(may_have_entries) as requests:
-                script.commit(1, [leader, other])
-            late.append(requests)
+        late, snapshots = _compact_without(script, leader, follower)
+        # a leader that pipelines sends its snapshot only after a refusal
+        script.cluster.set_link(leader, follower, up=True)
+        if not snapshots:
             with script.holding(lambda sent: is_snapshot(sent.message)) as snapshots:
-                script.compact(leader)
                 script.run(300, lambda _: snapshots)
-            if script.has_compacted_beyond(shared, leader):
-                break
         with script.holding(is_request) as heartbeats:
             script.run(100)
     with script.slowing(follower):
@@ -915,6 +906,32 @@ def overtaken_snapshot(script: Script) -> None:
     if snapshots and not script.is_opaque:
         script.expect_timer_is_reset(snapshots + heartbeats)
     script.recover()
+
+
+def _compact_without(
+    script: Script, leader: ServerId, follower: ServerId
+) -> tuple[list[list[int]], list[int]]:
+    """Cut the link to a follower, and commit commands until the leader drops one from its log.
+
+    Returns the requests to the follower for each command, and the snapshots. All are held.
+    """
+
+    def may_have_entries(sent: MessageSent) -> bool:
+        return (sent.source, sent.target) == (leader, follower) and not is_snapshot(sent.message)
+
+    shared = script.cluster.view.servers[leader].last_applied
+    script.cluster.set_link(leader, follower, up=False)
+    late = []
+    for _ in range(2 * script.cluster.config.snapshot_every):
+        with script.holding(may_have_entries) as requests:
+            script.commit(1, script.others(follower))
+        late.append(requests)
+        with script.holding(lambda sent: is_snapshot(sent.message)) as snapshots:
+            script.compact(leader)
+            script.run(25)  # so that no entries are in flight
+        if script.has_compacted_beyond(shared, leader):
+            break
+    return late, snapshots
 
 
 @scenario(SNAPSHOTS, 3, Premise.COMPACTED_REQUEST)

@@ -92,7 +92,8 @@ def lost_leader(script: Script) -> None:
     """A leader that is cut off is replaced, and follows when it is back."""
 
     def asks_for_vote(sent: MessageSent) -> bool:
-        return sent.source not in script.cluster.view.leaders and not is_reply(sent.message)
+        view = script.cluster.view
+        return view.servers[sent.source] not in view.leaders and not is_reply(sent.message)
 
     with script.copying(asks_for_vote) as requests:
         for _ in range(3):
@@ -922,13 +923,15 @@ def _compact_without(
     shared = script.cluster.view.servers[leader].last_applied
     script.cluster.set_link(leader, follower, up=False)
     late = []
+    snapshots: list[int] = []
     for _ in range(2 * script.cluster.config.snapshot_every):
         with script.holding(may_have_entries) as requests:
             script.commit(1, script.others(follower))
         late.append(requests)
-        with script.holding(lambda sent: is_snapshot(sent.message)) as snapshots:
+        with script.holding(lambda sent: is_snapshot(sent.message)) as held:
             script.compact(leader)
             script.run(25)  # so that no entries are in flight
+        snapshots += held
         if script.has_compacted_beyond(shared, leader):
             break
     return late, snapshots

@@ -49,6 +49,16 @@ export function isKernelGone(model) {
 }
 
 /**
+ * Whether all that the view draws has arrived. After a late start (view_loader.js), a new state
+ * can come before the drawing that it refers to.
+ * @param {Model} model
+ */
+export function canDraw(model) {
+  const parts = JSON_TEXTS.map((name) => model.get(name)).filter(Boolean);
+  return parts.every((part) => Object.keys(part).length > 0);
+}
+
+/**
  * Calls `draw` for new states, and returns what ends that. A kernel's states are drawn in the next
  * animation frame: so the views share one layout, and a browser that is behind skips to the latest.
  * @param {Model} model @param {() => void} draw
@@ -62,9 +72,9 @@ export function followState(model, draw) {
     if (document.hidden || isExported) draw();
     else request = requestAnimationFrame(draw);
   };
-  model.on("change:state", onChange);
+  for (const name of JSON_TEXTS) model.on(`change:${name}`, onChange);
   return () => {
-    model.off("change:state", onChange);
+    for (const name of JSON_TEXTS) model.off(`change:${name}`, onChange);
     cancelAnimationFrame(request);
   };
 }

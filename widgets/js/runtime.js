@@ -2,7 +2,7 @@
 
 import { LAB_KEYS } from "../text/keys.js";
 import { LAB } from "../text/views.js";
-import { followState, isKernelGone, parseTexts } from "./kernel_model.js";
+import { canDraw, followState, isKernelGone, parseTexts } from "./kernel_model.js";
 import { html, setAttributes, viewOf } from "./nodes.js";
 import { showPending } from "./pending.js";
 import { answerQuestions } from "./why.js";
@@ -240,8 +240,7 @@ export function defineView(name, start) {
     };
     const view = start(root, send, model);
     const update = () => {
-      const state = model.get("state");
-      if (Object.keys(state).length) view.update(state);
+      if (canDraw(model)) view.update(model.get("state"));
     };
     root.addEventListener("rl-key", (/** @type {any} */ event) => {
       if (view.key?.(event.detail)) event.preventDefault();

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
+import { test } from "node:test";
+import { canDraw, followState } from "../../../widgets/js/kernel_model.js";
+
+Object.assign(globalThis, { document: { hidden: true }, cancelAnimationFrame: () => {} });
+
+/** @returns {any} */
+const modelOf = (traits) => Object.assign(new EventEmitter(), { get: (name) => traits[name] });
+
+test("a view without a drawing needs only its state", () => {
+  assert.equal(canDraw(modelOf({ state: {} })), false);
+  assert.equal(canDraw(modelOf({ state: { at_ms: 5 } })), true);
+});
+
+test("a state that comes before its drawing is drawn when the drawing arrives", () => {
+  const traits = { state: { at_ms: 5 }, drawing: {}, ended: "" };
+  const model = modelOf(traits);
+  const attempts = [];
+  followState(model, () => attempts.push(canDraw(model)));
+  model.emit("change:state");
+  traits.drawing = { lines: [] };
+  model.emit("change:drawing");
+  assert.deepEqual(attempts, [false, true]);
+});

@@ -11,7 +11,7 @@ from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.step_rules import SafetyRule
+from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 
 ALL_PROPERTIES = (
     *(one.name for one in INVARIANTS),
@@ -26,6 +26,7 @@ class RunStatistics:
 
     Attributes:
         known: What the lab knows about every server.
+        observed_rules: The rules for which the steps of opaque nodes were checked.
         undecided: The number of runs whose linearizability check had no verdict.
         failed: The seeds that failed, with their failures.
         properties: For each property, the number of runs that exercised it.
@@ -37,6 +38,7 @@ class RunStatistics:
 
     def __init__(self, known: Facts = Facts.ALL, custom_properties: Iterable[str] = ()) -> None:
         self.known = known
+        self.observed_rules: tuple[str, ...] = ()
         self.runs = 0
         self.undecided = 0
         self.failed: list[tuple[int, Failure]] = []
@@ -48,6 +50,7 @@ class RunStatistics:
 
     def add(self, seed: int, result: RunResult) -> None:
         self.runs += 1
+        self.observed_rules = result.observed_rules
         self.undecided += result.undecided
         if result.exception and not self.exception:
             self.exception = f"with seed {seed}, {result.exception}; that is not a violation"
@@ -65,7 +68,8 @@ class RunStatistics:
     def not_checked(self) -> tuple[str, ...]:
         """The properties that are not checked in these nodes."""
         of_state = (one.name for one in STATE_INVARIANTS if one.needs not in self.known)
-        return (*unchecked_invariants(self.known), *of_state)
+        names = (*unchecked_invariants(self.known), *of_state)
+        return tuple(name for name in names if name not in self.observed_rules)
 
     def summary(self, wanted: str | None) -> str:
         """The properties that were violated, or else what the runs have exercised and missed.
@@ -77,6 +81,8 @@ class RunStatistics:
         skipped = self.not_checked
         if self.failed:
             return "\n".join([f"{runs}{unknown}: {len(self.failed):,} failed", *self._violated()])
+        if wanted in self.observed_rules:
+            return f"{runs}{unknown}: no violation of {wanted}"
         is_step_rule = wanted in tuple(SafetyRule)
         if wanted in skipped or (is_step_rule and not checks_all_step_rules(self.known)):
             return (
@@ -92,14 +98,13 @@ class RunStatistics:
     def _coverage(self) -> list[str]:
         """Lines that say what the runs have exercised, and what they have missed."""
         skipped = self.not_checked
-        idle = [
-            name for name, count in self.properties.items() if not count and name not in skipped
-        ]
+        uncounted = [name for name, count in self.properties.items() if not count]
+        idle = [name for name in uncounted if name not in (*skipped, *self.observed_rules)]
         unseen = [name for name, count in self.situations.items() if not count]
         may_hide = possibly_hidden(self.known)
         hidden = [name for name in unseen if name in may_hide]
         exercised = (
-            f"exercised: {len(self.properties) - len({*idle, *skipped})} of "
+            f"exercised: {len(self.properties) - len({*uncounted, *skipped})} of "
             f"{len(self.properties)} properties, in {len(self.situations) - len(unseen)} of "
             f"{len(self.situations)} situations and {len(self.states):,} abstract states"
         )
@@ -110,6 +115,8 @@ class RunStatistics:
             "unknown, since a node may not show them": hidden,
         }
         lines = [f"{what}: {', '.join(names)}" for what, names in missing.items() if names]
+        if self.observed_rules:
+            lines.append(observed_rules_text(self.observed_rules))
         return [exercised, *lines]
 
     def _violated(self) -> list[str]:

@@ -46,7 +46,7 @@ from raftcore.fuzz.lost_writes import LostWrites
 from raftcore.fuzz.message_storm import check_message_storm
 from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.fuzz.workload import RandomRun
-from raftcore.trace.run import known_in
+from raftcore.trace.run import known_in, observed_rules_in
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound
@@ -91,6 +91,7 @@ class RunResult(Struct, frozen=True):
         properties: The names of the properties that were exercised, in the order of theirs.
         states: The abstract states that a guided run has reached.
         exception: The first exception in a custom command, or None. It is not a violation.
+        observed_rules: The rules for which the steps of opaque nodes were checked.
     """
 
     failure: Failure | None
@@ -99,6 +100,7 @@ class RunResult(Struct, frozen=True):
     properties: tuple[str, ...]
     states: frozenset[AbstractState] = frozenset()
     exception: str | None = None
+    observed_rules: tuple[str, ...] = ()
 
     @property
     def verdict(self) -> str:
@@ -337,7 +339,14 @@ def _result(
     properties = tuple(name for name in checked if name not in final.ignored)
     situations = tuple(situation.name for situation in SITUATIONS if situation.name in seen)
     undecided = final.undecided and failure is None
-    return RunResult(failure, undecided, situations, properties, exception=exception)
+    return RunResult(
+        failure,
+        undecided,
+        situations,
+        properties,
+        exception=exception,
+        observed_rules=observed_rules_in(cluster),
+    )
 
 
 def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) -> None:

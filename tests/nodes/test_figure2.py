@@ -6,6 +6,9 @@ from helpers.needs import needs_go
 
 from raftcore import PRODUCTION, Cluster
 from raftcore.conformance import ScenarioResult, check_node
+from raftcore.conformance.suite import rules_of
+from raftcore.fuzz.run_statistics import RunStatistics
+from raftcore.fuzz.runner import run_seed
 from raftcore.nodes import MitRaft
 from raftcore.nodes.figure2.needs import Fields, checked_rules
 from raftcore.vocabulary import events as ev
@@ -192,3 +195,17 @@ def test_the_page_and_the_terminal_list_the_same_checks(tmp_path):
     assert listed in str(node.recognition)
     assert listed in page
     assert VOTE_ONCE not in page.replace(listed, "")
+
+
+@with_go
+def test_the_summary_of_a_hunt_lists_the_same_checks(tmp_path):
+    node = with_odd_name(tmp_path, "LastIncludedIndex", {})
+    rules = rules_of(node)
+    counts = RunStatistics(rules.known)
+    counts.add(0, run_seed(0, rules, size=3))
+    listed = observed_rules_text(node.recognition.checked_rules)
+    assert listed in counts.summary(None)
+    assert VOTE_ONCE not in counts.summary(None).replace(listed, "")
+    assert "no violation" in counts.summary(VOTE_ONCE)
+    assert "no violation" in counts.summary(SafetyRule.COUNT_VOTES)
+    assert "not checked" in counts.summary(SafetyRule.LOG_AFTER_SNAPSHOT)

@@ -211,7 +211,9 @@ def check_node(
             with closing(map_seeds(work, list(failures), min(count, len(failures)))) as shrunk:
                 for place, found in shrunk:
                     results[place] = _with_failure(results[place], found)
-        show(f"{sum(result.passed for result in results)} of {len(results)} passed")
+        score = f"{sum(result.passed for result in results)} of {len(results)} passed"
+        notes = node.recognition.course_notes if isinstance(node, MitRaft) else ()
+        show("\n".join([score, *notes]))
     finished = iter(results)
     return [next(finished) if job.is_applicable else job for job in planned]
 

@@ -128,4 +128,8 @@ def test_a_late_reply_to_a_snapshot_reaches_the_leader(tmp_path):
     ],
 )
 def test_what_only_the_course_rejects_gets_a_note(tmp_path, changes, facts: str):
-    assert str(MitRaft(changed_article(tmp_path, changes)).recognition) == Mentions(facts)
+    node = MitRaft(changed_article(tmp_path, changes))
+    assert str(node.recognition) == Mentions(facts)
+    said: list[str] = []
+    check_node(node, "first-election", shrink=False, cores=1, on_progress=said.append)
+    assert said[-1] == Mentions(facts)

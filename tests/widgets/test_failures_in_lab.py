@@ -5,6 +5,7 @@ from functools import cache
 import pytest
 from helpers import node_mistakes as mistakes
 from helpers.mentions import Mentions
+from helpers.opaque_raft import OpaqueRaft
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
@@ -14,7 +15,12 @@ from raftcore.checks.explain import why_no_leader, why_not_committed
 from raftcore.conformance import check_node
 from raftcore.fuzz import silent
 from raftcore.nodes import AppendEntries
-from raftcore.vocabulary.events import AppendRefused, MessageDelivered, VoteDenied
+from raftcore.vocabulary.events import (
+    AppendRefused,
+    MessageDelivered,
+    SnapshotInstalled,
+    VoteDenied,
+)
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets import Lab
 from widgets.page.html_export import page_html
@@ -95,6 +101,24 @@ def test_a_failed_election_without_a_wrong_step_opens_on_its_votes():
     [arrival] = [event for event in step if type(event) is MessageDelivered]
     assert type(arrival.message) is RequestVoteReply
     assert 1_000 < at_ms < 1_500
+
+
+def test_a_server_that_applies_nothing_after_a_snapshot_is_shown_at_that_snapshot():
+    class StopsApplying(OpaqueRaft):
+        has_installed = False
+
+        def apply_snapshot(self, snapshot):
+            super().apply_snapshot(snapshot)
+            self.has_installed = True
+
+        def apply(self, index, entry):
+            if not self.has_installed:
+                super().apply(index, entry)
+
+    found = failure(StopsApplying, "install-snapshot")
+    trace = found.cluster().trace
+    installed = [event for event in trace if type(event) is SnapshotInstalled]
+    assert opening_ms(trace, found.diagnosis) == installed[-1].at_ms
 
 
 def test_a_run_that_was_continued_plays_like_any_other():

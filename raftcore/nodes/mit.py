@@ -18,7 +18,7 @@ from raftcore.nodes.errors import node_error
 from raftcore.nodes.figure2.trial import recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.program import ProgramProcess
-from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OpaqueOutput
+from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OnSnapshot, OpaqueOutput
 from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import Opaque
@@ -130,7 +130,10 @@ class _MitProcess(ProgramProcess):
         self._raft = raft  # its folder must outlive the process
 
     def describe(self, value: Input | AnyOutput) -> str:
-        """The value as a line of JSON, without what the stand-ins add to a message."""
+        """A snapshot by its index; any other value as JSON, without what the stand-ins add."""
+        if isinstance(value, OnSnapshot):
+            index = value.snapshot.last_included_index
+            return f"the service's snapshot for the call Snapshot({index}, …)"
         if isinstance(value, OnMessage) and isinstance(value.message, Opaque):
             value = replace(value, message=_shown(value.message))
         elif isinstance(value, OpaqueOutput) and value.send:

@@ -102,6 +102,13 @@ def test_an_old_snapshot_is_named_without_an_unrelated_message(tmp_path):
     assert "AppendEntries" not in sentence
 
 
+def test_a_failure_in_snapshot_names_the_call_instead_of_its_bytes(tmp_path):
+    changes = {"if index > rn.firstIndex {": 'if index > 40 { panic("too far") } else {'}
+    sentence = report(tmp_path, changes, "install-snapshot")
+    assert sentence == Mentions("too far … Snapshot(")
+    assert '"data"' not in sentence
+
+
 def test_a_second_vote_is_blamed_on_the_disk_only_after_a_restart(tmp_path):
     assert "survive a crash" in report(tmp_path, MISTAKES["vote-not-saved"], "crashes-after-votes")
     always_free = {"isFree := ": "isFree := rn.state == Follower || "}

@@ -5,7 +5,7 @@ from helpers.mentions import Mentions
 from helpers.needs import needs_posix
 
 from tools.bench.measurement import Measurement, beside
-from tools.bench.publish import PAGE, README, page, with_live_figures
+from tools.bench.publish import PAGE, page
 from tools.bench.results import BASELINE, Results, read, slower_rows, summarize
 
 pytestmark = needs_posix("the load average")
@@ -54,11 +54,6 @@ def test_the_page_shows_the_baseline() -> None:
 def test_rows_of_different_commits_are_not_published() -> None:
     with pytest.raises(SystemExit, match=r"messages \(abc\)"):
         page(read(BASELINE) | results("", 1))
-
-
-def test_the_readme_shows_the_live_figures_of_the_baseline() -> None:
-    text = README.read_text(encoding="utf-8")
-    assert text == with_live_figures(text, read(BASELINE))
 
 
 def test_comparisons_with_simpy_and_pysyncobj_have_no_target() -> None:

@@ -1,17 +1,12 @@
-"""python -m tools.bench.publish: make the latest results the baseline, and write its page and
-the figures in README.md.
-"""
+"""python -m tools.bench.publish: make the latest results the baseline, and write its page."""
 
-import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from textwrap import fill
 
 from tools.bench.results import BASELINE, LATEST, NAMES, Result, Results, read, write
 
 PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
-README = Path(__file__).parents[2] / "README.md"
 WAITS = {
     "the lab's first picture": "first picture of the lab",
     "its first leader": "first leader",
@@ -93,24 +88,10 @@ def page(results: Results) -> str:
     return "\n".join([introduction, *tables])
 
 
-def with_live_figures(readme: str, results: Results) -> str:
-    """The text of README.md, with these results in its paragraph on live servers."""
-    many, one, *_ = results["live"].rows
-    paragraph = (
-        f"Three real servers with fsync execute {many.ours} commands a second for 64 clients, and "
-        f"answer a single client in {one.ours} ({results['live'].machine})."
-    )
-    text, found = re.subn(r"(?s)Three real servers .*?(?=\n\n)", fill(paragraph, 100), readme)
-    assert found == 1
-    return text
-
-
 def main() -> None:
     results = read(LATEST)
     PAGE.write_text(page(results), encoding="utf-8")
     write(BASELINE, results)
-    readme = with_live_figures(README.read_text(encoding="utf-8"), results)
-    README.write_text(readme, encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ def test_readme_names_both_commands():
 @pytest.mark.slow
 def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    lab, dashboard, _, exercise, analysis = examples(README)
+    lab, dashboard, _, exercise, analysis, _, _ = examples(README)
     names: dict[str, object] = {}
 
     exec(lab, names)
@@ -43,6 +43,25 @@ def test_readme_examples_run(capsys, tmp_path, monkeypatch):
 
     exec(analysis, names)
     assert names["run"].elections["winner"].nunique() == 2
+
+
+def test_the_captions_of_the_story_in_the_readme_are_true(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (example,) = (code for code in examples(README) if "Story(" in code)
+    names: dict[str, object] = {}
+    exec(example, names)
+    with closing(names["lab"]):
+        leaders = [names["cluster"].trace.view_at(step.at_ms).leader for step in names["steps"]]
+    assert leaders == [names["old"], None, names["new"]]
+    assert (tmp_path / "failover.html").is_file()
+
+
+def test_the_counter_in_the_readme_survives_a_crash(capsys):
+    (example,) = (code for code in examples(README) if "def incr" in code)
+    names: dict[str, object] = {}
+    exec(example, names)
+    names["lab"].close()
+    assert capsys.readouterr().out.startswith("1\n2\n")
 
 
 def test_the_test_in_the_readme_passes():

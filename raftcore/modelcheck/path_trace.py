@@ -49,7 +49,7 @@ class PathTrace:
         self._names = bounds.server_ids
         self._session_timeout_ms = bounds.config.session_timeout_ms
         # the position of the MessageSent event of each packet in flight, in the order of
-        # State.messages
+        # ModelState.messages
         self._sent: list[int] = []
         self._invoked: dict[ClientId, ev.Invoked] = {}
         self._new_machine = bounds.rulebook.server.machine_type

@@ -213,7 +213,7 @@ class Recording:
     def log(self) -> pd.DataFrame:
         """One row for each server's copy of an entry, in order of `appended_at_ms`.
 
-        Entries in a received snapshot have none. To count each entry once, use `entries`.
+        Entries in a received snapshot have no row. To count each entry once, use `entries`.
         """
         return self._frame("log", log_frames)
 

@@ -54,8 +54,8 @@ _ENUM_VALUES = _values(
 Columns: TypeAlias = Mapping[str, Column]
 
 INTERVAL: Columns = {
-    "duration_ms": Column(TIME, "from its start to its end, or to the end of the recording"),
-    "open": Column(BOOLEAN, "True if it has not ended, so that the duration is the time so far"),
+    "duration_ms": Column(TIME, "how long it lasted, or has lasted so far if it is open"),
+    "open": Column(BOOLEAN, "True if it had not ended by the end of the recording"),
 }
 
 _VERBS = [name.lower() for name in VERBS]
@@ -71,7 +71,7 @@ COMMAND: Columns = {
     "key": Column(TEXT, "the key of the command"),
     "value": Column(TEXT, "the value that the command sets or appends"),
     "function": Column(TEXT, "the name of a custom command, such as TRANSFER"),
-    "arguments": Column(TEXT, "the arguments of a custom command, as a JSON array of texts"),
+    "arguments": Column(TEXT, "the arguments of a custom command, as a JSON array of strings"),
 }
 
 EVENTS: Columns = {
@@ -79,9 +79,9 @@ EVENTS: Columns = {
     "kind": category("its class in raftcore.vocabulary.events", EVENT_TYPES),
     "server": Column(TEXT, "the server at which it happened"),
     "peer": Column(TEXT, "the other server involved: leader, candidate, voter or follower"),
-    "source": Column(TEXT, "the sender of the message, or the start of the link"),
+    "source": Column(TEXT, "the sender of the message, or the link's source"),
     "target": Column(
-        TEXT, "the receiver of the message, the end of the link, or the next leader of a transfer"
+        TEXT, "the receiver of the message, the link's target, or the next leader of a transfer"
     ),
     "client": Column(TEXT, "the client"),
     "what": category(
@@ -262,7 +262,7 @@ OPERATIONS: Columns = {
         BOOLEAN, "True if it has written to the store, whether or not its client knows that"
     ),
     "changes": ENTRIES["changes"],
-    "index": Column(COUNT, "the index of its first committed entry; none if it has none"),
+    "index": Column(COUNT, "the index of its first committed entry, if there is one"),
     "read_index": Column(COUNT, "the last applied index that a get saw"),
     "attempts": Column(COUNT, "the number of requests sent"),
     "latency_ms": Column(
@@ -406,7 +406,7 @@ FAULTS: Columns = {
     "kind": category(", ".join(FAULT_KINDS), FAULT_KINDS),
     "servers": Column(
         TEXT,
-        "the server that it hit, both ends of a single link, or the servers outside the largest "
+        "the affected server, both ends of a single link, or the servers outside the largest "
         "group of a partition",
     ),
     "detail": Column(TEXT, "the groups of a partition, the changed settings, or the reason"),
@@ -415,7 +415,7 @@ FAULTS: Columns = {
     "to_ms": Column(TIME, "when it was fully repaired or replaced; a bit flip ends at once"),
     **INTERVAL,
     "outage_ms": Column(
-        TIME, "the total duration of the outages that name this fault; 0 if there is none"
+        TIME, "the total duration of the outages attributed to this fault; 0 if there are none"
     ),
     "longest_commit_gap_ms": Column(
         TIME,

@@ -1,6 +1,7 @@
 """Makes the pictures of README.md and docs in a real browser: `make pictures`.
 
-Those of the lab show what `make lab` opens in a page of 1366 x 657.
+Those of the lab show what `make lab` opens in a page of 1366 x 657. The dashboard needs a
+taller page.
 """
 
 import shutil
@@ -13,7 +14,7 @@ from io import BytesIO
 from pathlib import Path
 
 from PIL import Image
-from playwright.sync_api import Browser, Page, sync_playwright
+from playwright.sync_api import Browser, Page, ViewportSize, sync_playwright
 
 ROOT = Path(__file__).parents[1]
 PICTURES = ROOT / "docs" / "pictures"
@@ -33,7 +34,10 @@ from browser.notebook_page import (  # noqa: E402
 from helpers.article_raft import COMMITS_EARLIER_TERMS, changed_article  # noqa: E402
 from helpers.example_class import download  # noqa: E402
 
-STORY = [
+from widgets.example_stories import raft_in_five_minutes  # noqa: E402
+
+LAPTOP = ViewportSize(width=1366, height=657)
+ANIMATION = [
     *["cluster.run_for(4)"] * 20,
     'cluster.submit("C1", "SET city Paris", through="S2")',
     'cluster.submit("C2", "SET color red", through="S2")',
@@ -61,14 +65,15 @@ def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
             run_jupyter(Path(stack.enter_context(tempfile.TemporaryDirectory())))
         )
         playwright = stack.enter_context(sync_playwright())
-        browser = playwright.chromium.launch(executable_path=find_browser(), args=FLAGS)
+        program = shutil.which("chromium-headless-shell") or find_browser()
+        browser = playwright.chromium.launch(executable_path=program, args=FLAGS)
         stack.callback(browser.close)
         yield server, browser
 
 
 def open_tour(server: Jupyter, browser: Browser) -> Page:
     page = browser.new_context(
-        base_url=server.url, viewport={"width": 1366, "height": 657}, device_scale_factor=1.25
+        base_url=server.url, viewport=LAPTOP, device_scale_factor=1.25
     ).new_page()
     page.emulate_media(reduced_motion="reduce")  # the picture shows a moment, not the way to it
     open_as_make_lab(page, server)
@@ -100,7 +105,7 @@ def animate(page: Page) -> None:
     )
     clip = page.locator(".rl-lab").bounding_box()
     frames = []
-    for code in STORY:
+    for code in ANIMATION:
         execute(page, code, 280)
         frames.append(Image.open(BytesIO(page.screenshot(clip=clip, scale="css"))).convert("RGB"))
     frames[0].save(
@@ -154,6 +159,18 @@ lab.close(); lab = Lab(result.cluster()).dock()"""
     page.locator(".rl-lab").screenshot(path=PICTURES / "mit.png")
 
 
+def photograph_story(browser: Browser) -> None:
+    """An exported story, at the step in which only one of two leaders can commit."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder, "story.html")
+        raft_in_five_minutes().to_html(path)
+        page = browser.new_page(viewport=LAPTOP, device_scale_factor=1.25, reduced_motion="reduce")
+        page.goto(f"{path.as_uri()}#19")
+        page.locator("[data-arrived] p[data-current]", has_text="Two leaders do no harm").wait_for()
+        page.wait_for_timeout(1_500)
+        page.screenshot(path=PICTURES / "story.png")
+
+
 def photograph_grades(browser: Browser) -> None:
     """The teacher's page and a student's, for the class of docs/teach/grade_a_class.md."""
     with tempfile.TemporaryDirectory() as name:
@@ -181,6 +198,7 @@ def main() -> None:
         use_theme(page, LIGHT)
         photograph_mit(page)
         photograph_dashboard(page)
+        photograph_story(browser)
         photograph_grades(browser)
 
 

@@ -315,7 +315,7 @@ def _last_progress(
         wins = (one.at_ms for one in events if type(one) is ev.RoleChanged and one.role is LEADER)
         since_ms = max([since_ms, *wins])
     else:
-        server = min(group, key=lambda name: view.servers[name].last_applied)
+        server = furthest_behind(view, group)
         stall = f"{server} has applied nothing"
         end = 0  # the position after the last event in which it applied something
         for position, event in enumerate(events):
@@ -359,13 +359,16 @@ def _leader_of(view: ClusterView, group: Collection[ServerId]) -> ServerView | N
     return max(leaders, key=lambda server: server.current_term, default=None)
 
 
+def furthest_behind(view: ClusterView, group: Collection[ServerId]) -> ServerId:
+    """The server of the group that has applied least. In a tie, the first by name."""
+    return min(sorted(group), key=lambda name: view.servers[name].last_applied)
+
+
 def _leader_and_behind(view: ClusterView, group: list[ServerId]) -> list[ServerId]:
-    """The leader and the servers that have applied less; all of the group if there are none."""
+    """The leader and the server that is furthest behind; all of the group if they are not two."""
     leader = _leader_of(view, group)
-    if leader is None:
-        return group
-    behind = [name for name in group if view.servers[name].last_applied < leader.last_applied]
-    return [leader.id, *behind] if behind else group
+    behind = furthest_behind(view, group)
+    return [leader.id, behind] if leader and leader.id != behind else group
 
 
 def _why_stuck(

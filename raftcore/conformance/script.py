@@ -20,6 +20,7 @@ from raftcore.checks.causes import (
     NOT_APPLIED,
     TOO_MANY_BYTES,
     TOO_MANY_MESSAGES,
+    furthest_behind,
 )
 from raftcore.checks.liveness.convergence import uncommitted_on_majority
 from raftcore.cluster.cluster import Cluster, repeat_run
@@ -629,15 +630,14 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
 
 
 def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
-    for server in map(view.servers.__getitem__, group):
-        if server.last_applied < index:
-            is_log_known = Facts.LOG in server.known
-            log = f"its log ends at {server.log.last_index}, and " if is_log_known else ""
-            return (
-                f"{server.id} has not caught up: index {index} is committed, but {log}it has "
-                f"applied up to {server.last_applied}"
-            )
-    return ""
+    if all(view.servers[name].last_applied >= index for name in group):
+        return ""
+    server = view.servers[furthest_behind(view, group)]
+    log = f"its log ends at {server.log.last_index}, and " if Facts.LOG in server.known else ""
+    return (
+        f"{server.id} has not caught up: index {index} is committed, but {log}it has "
+        f"applied up to {server.last_applied}"
+    )
 
 
 def _why_not_compacted(group: Group, view: ClusterView) -> str:

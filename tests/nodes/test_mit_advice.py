@@ -1,5 +1,6 @@
 """A report on a Raft for MIT's course names a cause only if the run shows it."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -140,3 +141,11 @@ def test_what_only_the_course_rejects_gets_a_note(tmp_path, changes, facts: str)
     said: list[str] = []
     check_node(node, "first-election", shrink=False, cores=1, on_progress=said.append)
     assert said[-1] == Mentions(facts)
+
+
+def test_the_quoted_messages_are_those_of_the_server_that_is_behind(tmp_path):
+    never_wakes = {"len(args.Entries)))\n\t\trn.canApply.Signal()": "len(args.Entries)))"}
+    for scenario in "agreement", "divergent-logs":
+        sentence = report(tmp_path, never_wakes, scenario)
+        [behind] = re.findall(r"(S\d) has not caught up", sentence)
+        assert sentence == Mentions(f"sent {behind} AppendEntries … {behind} sent")

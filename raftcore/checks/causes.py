@@ -23,6 +23,7 @@ from raftcore.checks.explain.exchanges import (
     repeated_exchange,
     who_stalls,
 )
+from raftcore.checks.invariants.elections import ElectionSafety
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.violation import Violation
 from raftcore.trace.trace import Trace
@@ -212,7 +213,17 @@ def with_last_message(trace: Trace, found: Violation) -> Violation:
     names_its_message = type(event) is ev.UnsafeStep
     if names_its_message or server not in view.servers or not view.has_nodes:
         return found
+    if found.property == ElectionSafety.name:  # either leader may have made the mistake
+        elections = zip(found.servers, found.evidence, strict=True)
+        wins = [_message_before_win(trace[: at + 1], leader) for leader, at in elections]
+        return replace(found, sentence=_joined(found.sentence, *wins))
     return replace(found, sentence=_joined(found.sentence, last_received(trace[:end], server)))
+
+
+def _message_before_win(events: Sequence[ev.Event], leader: ServerId) -> str:
+    """What the leader had received when it won, which is the last event; "" if nothing."""
+    received = last_received(events, leader)
+    return received and f"When it won at {events[-1].at_ms:,.1f} ms, {received}"
 
 
 def _joined(*sentences: str) -> str:

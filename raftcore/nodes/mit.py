@@ -144,6 +144,7 @@ class _MitProcess(ProgramProcess):
     def _timeout_error(self, answer: bytearray) -> RuleError:
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits
         place = next(iter(self._stacks(self._last_printed())), "an unknown line")
+        self._drop_printed_from("SIGQUIT: quit")
         return node_error(
             f"{self.title} has run for {self._timeout_s:g} s without waiting, at {place}. "
             "Simulated time passes only while all goroutines wait, so each loop must sleep, or "
@@ -161,6 +162,9 @@ class _MitProcess(ProgramProcess):
                 problem = f"is in a {_with_own_paths(panic[1], self._raft)}"
                 if stacks:
                     problem += f". Goroutines wait at {'; at '.join(sorted(set(stacks)))}"
+                # it names many lines, which full paths would make hard to read
+                problem = problem.replace(f" {self._raft.package.parent}{os.sep}", " ")
+                self._drop_printed_from(panic[0])
             elif stacks:
                 place = stacks[0]
                 problem += f", at {place}"
@@ -174,6 +178,10 @@ class _MitProcess(ProgramProcess):
     def _last_printed(self) -> str:
         self._wait_for_exit()
         return self._printed.decode(errors="replace")
+
+    def _drop_printed_from(self, start: str) -> None:
+        """Keep a stack dump that the lab has caused out of the student's printed output."""
+        self._printed, _, _ = self._printed.partition(start.encode())
 
     def _stacks(self, printed: str) -> list[str]:
         """For each goroutine in the student's code, its innermost files and lines there."""

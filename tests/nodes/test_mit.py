@@ -250,10 +250,16 @@ def test_panics_at_different_lines_are_different_failures(tmp_path):
 
 @with_go
 def test_a_deadlock_is_named(tmp_path):
-    file = changed_article(tmp_path, {ELECTED: "log.Print(rn.GetState())"})
-    error = error_of(MitRaft(file))
-    assert "deadlock" in error
-    assert place_of("log.Print(rn.GetState())", file) in error
+    file = changed_article(tmp_path, {ELECTED: 'log.Print("mine"); log.Print(rn.GetState())'})
+    with Cluster(size=3, node=MitRaft(file), config=PRODUCTION) as cluster:
+        with pytest.raises(RuleError, match="deadlock") as raised:
+            cluster.run_for(5_000)
+        printed = list(cluster.recording.printed.text)
+    place = place_of("log.Print(rn.GetState())", file).removeprefix(f"{tmp_path}/")
+    assert place in str(raised.value)
+    assert str(tmp_path) not in str(raised.value)
+    assert "mine" in printed
+    assert not any("goroutine" in line for line in printed)
 
 
 @pytest.mark.parametrize("name", ["", "missing", "notes.txt"])

@@ -23,7 +23,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.node_plugin import MAX_QUOTED, Emit, NodeStep
 from raftcore.nodes import protocol
 from raftcore.nodes.budget import CLOCK, StepBudget
-from raftcore.nodes.errors import MAX_PRINTED, node_error
+from raftcore.nodes.errors import EMPTY_SNAPSHOT, MAX_PRINTED, node_error
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
 from raftcore.nodes.steps.check import StepCheck
@@ -261,7 +261,7 @@ class NodeAdapter:
         """Whether the step's input may have to do with its error."""
         # the student has not written that timer
         is_clock = type(given) is protocol.OnTimer and given.name == CLOCK
-        return not is_clock and error.finding != RUNAWAY
+        return not is_clock and error.finding not in (RUNAWAY, EMPTY_SNAPSHOT)
 
     def _emit_printed(self, printed: str) -> None:
         if self._emit:

@@ -10,6 +10,9 @@ from raftcore.vocabulary.source_lines import definition_place
 INVALID_OUTPUT = "Invalid output"
 """The name of this problem in hunts."""
 
+EMPTY_SNAPSHOT = "Empty snapshot"
+"""The name of the problem that an MIT Raft applies a snapshot without data."""
+
 MAX_PRINTED = 20_000
 """How many characters of a node's printed output are kept for each step."""
 

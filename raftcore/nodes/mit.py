@@ -14,7 +14,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from raftcore.nodes.errors import node_error
+from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
 from raftcore.nodes.figure2.trial import recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.program import ProgramProcess
@@ -22,6 +22,7 @@ from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OnSnapshot, Opa
 from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
 from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import Opaque
+from raftcore.vocabulary.node_format import quoted
 
 STAND_INS = ("labrpc", "labgob", "tester1")
 PLACES = ("", "raft1", "raft", "src/raft1", "src/raft")
@@ -37,6 +38,9 @@ _NOT_IN_COURSE_PERSISTER = re.compile(
     re.MULTILINE,
 )
 """A branch, a loop or an added method. The course's file differs by year, but only copies bytes."""
+
+_SERVICE_PANICS = "applyCh has ", "the persister has "
+"""How the panics begin with which go/mit/node/main.go rejects what the Raft gives it."""
 
 _IMPORTS = re.compile(rb"^import\s*\((?s:.*?)^\)|^import\b.*", re.MULTILINE)
 _GO_FILE = re.compile(r"(?<!\S)\S+\.go(?=:)")
@@ -102,13 +106,13 @@ class MitRaft(GoProgram):
         """The files of a package and of those it imports. prefix: as in "6.824/labrpc"."""
         files: dict[str, bytes] = {}
 
-        def redirect(quoted: re.Match[bytes]) -> bytes:
-            path = os.fsdecode(quoted[1])
+        def redirect(literal: re.Match[bytes]) -> bytes:
+            path = os.fsdecode(literal[1])
             imported = path.removeprefix(prefix)
             if imported not in STAND_INS:
                 helper = self.package.parent / imported
                 if not path.startswith(prefix) or not helper.is_dir():
-                    return quoted[0]
+                    return literal[0]
                 if all(file.parent != helper for file in self.own_paths.values()):
                     files.update(self._read_package(imported, helper, prefix, []))
             return f'"mit/{imported}"'.encode()
@@ -128,6 +132,13 @@ class _MitProcess(ProgramProcess):
     def __init__(self, raft: MitRaft) -> None:
         super().__init__(raft.command, raft.folder, raft.title, raft.timeout_s, is_opaque=True)
         self._raft = raft  # its folder must outlive the process
+        self._last_without_data: OnMessage | None = None
+        """The last message with an empty byte slice. A snapshot may be applied many steps later."""
+
+    def step(self, given: Input) -> AnyOutput:
+        if isinstance(given, OnMessage) and _has_empty_bytes(given.message):
+            self._last_without_data = given
+        return super().step(given)
 
     def describe(self, value: Input | AnyOutput) -> str:
         """A snapshot by its index; any other value as JSON, without what the stand-ins add."""
@@ -156,6 +167,9 @@ class _MitProcess(ProgramProcess):
         printed = self._last_printed()
         place = ""
         if panic := re.search(r"(?:panic|fatal error): (.*)", printed):
+            if panic[1].startswith(_SERVICE_PANICS):
+                self._drop_printed_from(panic[0])
+                return self._service_error(panic[1])
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
             if panic[1].startswith("deadlock: "):
@@ -174,6 +188,16 @@ class _MitProcess(ProgramProcess):
         error = node_error(f"{self.title} {problem}", f"{self.title} exits")
         error.place = place
         return error
+
+    def _service_error(self, problem: str) -> RuleError:
+        """The error for something that the lab's service has rejected."""
+        if not problem.startswith("applyCh has a snapshot of 0 bytes"):
+            return node_error(f"{self.title}: {problem}")
+        sentence = f"{self.title} put a snapshot of 0 bytes on applyCh"
+        if given := self._last_without_data:
+            sentence += f", after {given.source} had sent it {quoted(given.message)}"
+        advice = "Check that Make calls ReadSnapshot, and that each Save includes the snapshot"
+        return node_error(f"{sentence}. {advice}", EMPTY_SNAPSHOT)
 
     def _last_printed(self) -> str:
         self._wait_for_exit()
@@ -200,6 +224,10 @@ class _MitProcess(ProgramProcess):
 def _with_own_paths(text: str, raft: MitRaft) -> str:
     """The text with the paths of the student's files in place of those that were built."""
     return _GO_FILE.sub(lambda file: str(raft.own_paths.get(file[0], file[0])), text)
+
+
+def _has_empty_bytes(message: object) -> bool:
+    return isinstance(message, Opaque) and "0 bytes" in message.body.values()
 
 
 def _shown(message: Opaque) -> Opaque:

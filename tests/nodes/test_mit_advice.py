@@ -159,3 +159,15 @@ def test_two_leaders_of_a_term_are_each_shown_with_their_last_vote(tmp_path):
     votes = dict(re.findall(r"(S\d) had \w+ received .*?Epoch=(\d+)", result.sentence))
     assert list(votes) == leaders
     assert min(map(int, votes.values())) < int(term)
+
+
+def test_an_empty_snapshot_is_reported_with_its_sender(tmp_path):
+    changes = {
+        "saved.FirstIndex, rn.persister.ReadSnapshot()": "saved.FirstIndex, nil",
+    }
+    sentence = report(tmp_path, changes, "vote-after-snapshot")
+    [(receiver, sender)] = re.findall(r"(S\d): .* 0 bytes .* (S\d) .* InstallSnapshot\(", sentence)
+    assert sender != receiver
+    assert "ReadSnapshot" in sentence
+    assert "panicked" not in sentence
+    assert "{" not in sentence

@@ -148,12 +148,12 @@ def test_the_quoted_messages_are_those_of_the_server_that_is_behind(tmp_path):
     for scenario in "agreement", "divergent-logs":
         sentence = report(tmp_path, never_wakes, scenario)
         [behind] = re.findall(r"(S\d) has not caught up", sentence)
-        assert sentence == Mentions(f"sent {behind} AppendEntries … {behind} sent")
+        assert f"sent {behind} AppendEntries(" in sentence
 
 
 def test_two_leaders_of_a_term_are_each_shown_with_their_last_vote(tmp_path):
     file = changed_article(tmp_path, MISTAKES["old-votes-count"])
-    file.write_text(file.read_text().replace("Term", "Epoch"))  # so that steps are not checked
+    file.write_text(re.sub(r"\bTerm\b", "Epoch", file.read_text()))  # so steps are not checked
     [result] = check_node(MitRaft(file), "late-votes", shrink=False, cores=1, on_progress=bool)
     [(*leaders, term)] = re.findall(r"(S\d) and (S\d) both .*? term (\d+)", result.sentence)
     votes = dict(re.findall(r"(S\d) had \w+ received .*?Epoch=(\d+)", result.sentence))

@@ -78,8 +78,8 @@ $(MUTMUT): $(TOOLS)
 	@$(GET) '.[mutation]'
 	@touch $@
 
-$(NODE_TOOLS): package.json
-	@npm install --no-audit --no-fund --loglevel=error
+$(NODE_TOOLS): package.json package-lock.json
+	@npm ci --no-audit --no-fund --loglevel=error
 	@touch $@
 
 lab: $(READY)

@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 
 from raftcore._support.printable import printable
 from raftcore._support.progress_line import ProgressLine
+from raftcore.cli.subcommands import Subcommands
 from raftcore.course.classroom.archives import Unpacker, UnreadableArchive
 from raftcore.course.classroom.assignment_notebooks import NOTEBOOKS
 from raftcore.course.classroom.class_grading import Grader, GradingJob, Mark, NotGraded
@@ -38,7 +39,7 @@ from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.vocabulary.errors import ConfigError
 
 
-def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+def add_commands(commands: Subcommands) -> None:
     """Describe the commands."""
     _describe_handout(commands.add_parser("handout", help="write the handout for a course"))
     _describe_grade(commands.add_parser("grade", help="grade the submissions of a class"))

@@ -10,6 +10,7 @@ from xml.etree import ElementTree as ET
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.progress_line import ProgressLine
+from raftcore.cli.subcommands import Subcommands
 from raftcore.cluster.viewers import viewer
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
@@ -24,7 +25,7 @@ MIT_MIN_SIZE = 3
 """The course has no smaller clusters, and most solutions elect nobody in a cluster of one."""
 
 
-def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+def add_commands(commands: Subcommands) -> None:
     """Describe the command."""
     command = commands.add_parser(
         "test",

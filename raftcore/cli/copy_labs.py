@@ -13,13 +13,14 @@ import msgspec
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.lab_files import LABS, TOUR, lab_files
+from raftcore.cli.subcommands import Subcommands
 from raftcore.vocabulary.errors import FileError
 
 CHECKSUMS = ".originals.json"
 """In a copy: the checksum that each file had when it was copied."""
 
 
-def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+def add_commands(commands: Subcommands) -> None:
     """Describe the command."""
     command = commands.add_parser(
         "labs", help="copy the notebooks into a folder, keeping your changes"

@@ -17,6 +17,7 @@ from warnings import catch_warnings
 import msgspec
 from msgspec.structs import asdict
 
+from raftcore.cli.subcommands import Subcommands
 from raftcore.live.client import Client
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
@@ -54,7 +55,7 @@ POLL_S = 0.2
 """The time between checks that all servers are running."""
 
 
-def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+def add_commands(commands: Subcommands) -> None:
     """Describe all commands."""
     command = _add(commands, "serve", "start a cluster on this machine", _serve)
     command.add_argument(
@@ -151,7 +152,7 @@ def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]"
 
 
 def _add(
-    commands: "argparse._SubParsersAction[argparse.ArgumentParser]",
+    commands: Subcommands,
     name: str,
     what: str,
     act: Callable[[argparse.Namespace], int],
@@ -166,7 +167,7 @@ def _add(
 
 
 def _add_client(
-    commands: "argparse._SubParsersAction[argparse.ArgumentParser]",
+    commands: Subcommands,
     name: str,
     what: str,
     act: Callable[[argparse.Namespace], int],

@@ -13,6 +13,7 @@ from urllib.parse import quote
 
 from raftcore._support.lab_files import TOUR, lab_files
 from raftcore.cli.copy_labs import has_originals, update_copy
+from raftcore.cli.subcommands import Subcommands
 from raftcore.vocabulary.errors import ConfigError, FileError
 
 WORKSPACE = Path(__file__).with_name("jupyterlab_workspace.json")
@@ -21,7 +22,7 @@ WORKSPACE = Path(__file__).with_name("jupyterlab_workspace.json")
 NO_NEWS = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
 
 
-def add_commands(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
+def add_commands(commands: Subcommands) -> None:
     """Describe the command."""
     # FOLDER is not declared, since argparse would take the value of an unknown option for it.
     command = commands.add_parser(

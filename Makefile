@@ -99,11 +99,11 @@ test: $(TOOLS)
 
 test-all: test test-rest
 
-test-rest: $(TOOLS) site
+test-rest: $(MUTMUT) site
 	@$(PYTEST) -m 'slow or real_time or go or browser'
 
 # Together, these four run what test-rest runs. The workflow runs them side by side.
-test-slow: $(TOOLS)
+test-slow: $(MUTMUT)
 	@$(PYTEST) $(NO_BROWSER) -m '(slow or real_time) and not go'
 
 test-go: $(TOOLS) go-nodes

@@ -29,6 +29,13 @@ def hover_over_first_entry(plot: Locator) -> str:
     return plot.locator(".hoverlayer").text_content() or ""
 
 
+def fills_of_hover_box(plot: Locator) -> list[str]:
+    plot.page.mouse.move(0, 0)
+    plot.get_by_role("figure").hover()
+    box = plot.locator(".hoverlayer .legend .bg")
+    return list(box.evaluate_all("(found) => found.map((it) => getComputedStyle(it).fill)"))
+
+
 def time_shown(plot: Locator) -> list[float]:
     return list(plot.get_by_role("figure").evaluate("(figure) => figure.layout.xaxis.range"))
 
@@ -80,3 +87,15 @@ Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])""
     expect(picture).to_have_attribute("height", "250")
     plot.evaluate("(view) => Object.assign(view.style, { width: '1200px' })")
     expect(plot.get_by_text("no-op").first).to_have_css("font-size", "14px", timeout=LIMIT_MS)
+
+
+def test_our_styles_reach_plotlys_text_hover_box_and_buttons(notebook: Page):
+    page = opened(notebook, DOCKED, 'LivePlot(cluster, lambda view: {"sent": len(view.messages)})')
+    plot = page.locator(".rl-live-plot")
+    expect(plot.locator(".xtick text").first).to_be_visible(timeout=3 * LIMIT_MS)
+    plot.evaluate("(view) => view.style.setProperty('--rl-ink', 'rgb(1, 2, 3)')")
+    plot.evaluate("(view) => view.style.setProperty('--rl-panel', 'rgb(4, 5, 6)')")
+
+    expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(1, 2, 3)")
+    expect(plot.locator(".rl-live-plot-moment")).to_have_css("right", "120px")
+    wait_until(page, lambda: fills_of_hover_box(plot) == ["rgb(4, 5, 6)"])

@@ -4,6 +4,7 @@ import gc
 import logging
 import shutil
 import sys
+import traceback
 from pathlib import Path
 
 import pytest
@@ -123,3 +124,17 @@ def test_a_logger_does_not_get_a_handler_for_each_server(python_file: Path) -> N
     edit(python_file, "class Raft(", f"{setup}class Raft(")
     Cluster(size=3, node=load_raft(python_file), config=PRODUCTION).close()
     assert len(logging.getLogger("mine").handlers) == 1
+
+
+def test_a_traceback_shows_the_line_as_it_was_loaded(python_file: Path):
+    python_file.write_text(
+        "from raftcore.nodes import Node\n"
+        "class Raft(Node):\n"
+        "    def divide(self):\n"
+        "        return 1 / 0\n"
+    )
+    node = load_raft(python_file)
+    python_file.unlink()
+    with pytest.raises(ZeroDivisionError) as raised:
+        node.divide(None)
+    assert traceback.extract_tb(raised.tb)[-1].line == "return 1 / 0"

@@ -1,6 +1,7 @@
 """A student's function is found whatever happened to the cells around it."""
 
 import json
+import traceback
 from pathlib import Path
 from textwrap import indent
 from typing import Any
@@ -243,3 +244,9 @@ def test_a_file_that_is_no_notebook_is_named(tmp_path: Path) -> None:
     intact = write_notebook(tmp_path / "02.ipynb", "LIMIT = 4")
     with pytest.raises(NotFound, match=r"The file 01\.ipynb is not a notebook"):
         find_function(read_submission([tmp_path / "01.ipynb", intact]), EXERCISE)
+
+
+def test_a_traceback_shows_the_line_of_the_cell(tmp_path: Path) -> None:
+    with pytest.raises(ZeroDivisionError) as raised:
+        call(tmp_path, "def answer_request_vote(me, ask):\n    return me / 0")
+    assert traceback.extract_tb(raised.tb)[-1].line == "return me / 0"

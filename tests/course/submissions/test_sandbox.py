@@ -191,3 +191,9 @@ def test_without_a_working_bubblewrap_grading_needs_a_flag(problem, tmp_path, mo
     with pytest.raises(GraderError, match=f"{problem}.*your files.*apt install.*--no-isolation"):
         Sandbox.find()
     assert Sandbox.find(allow_unisolated=True) == Sandbox(None)
+
+
+def test_its_interpreter_is_outside_the_virtual_environment():
+    assert module._PYTHON.samefile(sys._base_executable)
+    code = "import sys; assert sys.prefix == sys.base_prefix"
+    subprocess.run([module._PYTHON, "-I", "-c", code], check=True)

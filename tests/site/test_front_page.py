@@ -1,9 +1,9 @@
-"""The two stories of the site, and the way from a step into the lab, with one start of Python."""
+"""The cover, the two stories, and the way from a step into the lab, with one start of Python."""
 
 from collections.abc import Callable
 
 import pytest
-from browser.lab_page import button, clock_ms, leader, server
+from browser.lab_page import button, clock_ms, leader, server, wait_until
 from playwright.sync_api import Page, expect
 
 from raftcore import Cluster
@@ -11,9 +11,13 @@ from widgets import Story
 from widgets.example_stories import figure_8, raft_in_five_minutes
 
 PATIENT = {"timeout": 120_000}
-WINDOWS = [(1366, 768), (390, 750)]
+WINDOWS = [(1366, 657), (390, 750)]
 FITS = """() => document.documentElement.scrollWidth <= innerWidth
     && document.querySelector(".front").offsetHeight <= innerHeight"""
+PLAY_FROM = """(step) => {
+    document.querySelector("[data-cover]").dataset.cover = step;
+    dispatchEvent(new Event("hashchange"));
+}"""
 
 
 def arrives_at(page: Page, caption: str) -> None:
@@ -21,12 +25,50 @@ def arrives_at(page: Page, caption: str) -> None:
     expect(shown).to_contain_text(caption, **PATIENT)
 
 
+def test_the_cover_plays_the_run_in_a_loop_until_it_is_paused(visit: Callable[..., Page]):
+    steps = raft_in_five_minutes().steps
+    page = visit("")
+    leader(page)
+    start_ms = clock_ms(page)
+    wait_until(page, lambda: clock_ms(page) > start_ms + 20)
+    page.evaluate(PLAY_FROM, len(steps) - 2)  # shortly before the end
+    wait_until(page, lambda: clock_ms(page) < start_ms)
+    page.get_by_role("button", name="Pause").click()
+    expect(page.get_by_role("button", name="Play")).to_be_visible()
+
+    page.keyboard.press("ArrowRight")
+    arrives_at(page, steps[0].caption)
+
+
+def test_with_reduced_motion_the_cover_is_still_says_what_this_is_and_leads_to_the_story(
+    visit: Callable[..., Page],
+):
+    page = visit("", reduced_motion="reduce")
+    cover = page.locator("[data-cover]")
+    leader(page)
+    start_ms = clock_ms(page)
+    for width, height in WINDOWS:
+        page.set_viewport_size({"width": width, "height": height})
+        assert page.evaluate(FITS), width
+        for word in ("Jupyter", "pandas", "exercises"):
+            expect(cover.get_by_text(word)).to_be_in_viewport()
+        for view in (".rl-ring", ".rl-log", ".rl-kv"):
+            expect(page.locator(view)).to_be_in_viewport()
+    assert clock_ms(page) == start_ms
+
+    cover.get_by_role("link", name="Raft in five minutes").click()
+    arrives_at(page, raft_in_five_minutes().steps[0].caption)
+    expect(cover).to_be_hidden()
+    page.go_back()
+    expect(cover).to_be_visible(**PATIENT)
+
+
 @pytest.mark.parametrize("address, make", [("", raft_in_five_minutes), ("figure-8.html", figure_8)])
 def test_each_step_fits_the_window_and_links_to_its_moment_without_loading_python(
     visit: Callable[..., Page], address: str, make: Callable[[], Story]
 ):
     story = make()
-    page = visit(address, reduced_motion="reduce")
+    page = visit(f"{address}#1", reduced_motion="reduce")
     onward = page.get_by_role("navigation", name="Where to go next")
     for number, step in enumerate(story.steps, 1):
         if number > 1:

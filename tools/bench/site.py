@@ -76,7 +76,7 @@ def front_measurements() -> list[Measurement]:
     with visitor() as (page, fetched):
         page.goto("index.html", wait_until="commit")
         moving_s = page.evaluate(NEXT_MOMENT)
-        page.locator("[data-arrived]").wait_for()
+        page.wait_for_load_state("networkidle")
     return [
         at_most("the front page: a moving picture", moving_s, 1, "{:.2f} s"),
         at_most("  all that it downloads", size(fetched) / 1e3, 300, "{:.0f} kB"),

@@ -22,6 +22,7 @@ import { unpack } from "./replay_data.js";
 
 const UPDATE_MS = 100; // as in the lab: ten states a second, with animation in between
 const FIRST_SPEED = 1 / 10;
+const COVER_SPEED = 1 / 25;
 const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss", "ScrollLog"]);
 
 /** Takes the place of a view's model in the kernel. */
@@ -77,6 +78,10 @@ class ReplayController {
     this.update = 0;
     this.discontinuity = 0;
     this.story = replayData.run.story;
+    /** @type {HTMLElement | null} What the site's front page shows before its story begins. */
+    this.cover = document.querySelector("[data-cover]");
+    this.coverButton = document.querySelector("[data-do=cover-play]");
+    this.coverButton?.addEventListener("click", () => this.setPlaying(!this.playing));
     const addView = (
       /** @type {string} */ name,
       /** @type {typeof ring} */ view,
@@ -111,11 +116,31 @@ class ReplayController {
 
   // ---- a story, as in play/player.py
 
-  /** Shows the step that the address names, such as #3, or else plays to the first one. */
+  /** Shows the step that the address names, such as #3, or else the cover or the first step. */
   openAddress() {
     const index = Number(location.hash.slice(1)) - 1;
-    if (this.story?.steps[index]) this.tell(index, "story", false);
-    else this.tell(0, "story", !matchMedia("(prefers-reduced-motion: reduce)").matches);
+    const namesStep = Boolean(this.story?.steps[index]);
+    const mayMove = !matchMedia("(prefers-reduced-motion: reduce)").matches;
+    if (this.cover) this.cover.hidden = namesStep;
+    if (namesStep) this.tell(index, "story", false);
+    else if (this.cover) this.preview(Number(this.cover.dataset.cover) - 1, mayMove);
+    else this.tell(0, "story", mayMove);
+  }
+
+  get showsCover() {
+    return this.cover?.hidden === false;
+  }
+
+  /**
+   * Below the cover, the run plays on from this step, with that step's parts, and then repeats.
+   * @param {number} index @param {boolean} play
+   */
+  preview(index, play) {
+    if (!this.story) return;
+    this.story = { ...this.story, index };
+    this.speed = COVER_SPEED;
+    this.seek(this.story.steps[index].at_ms * 1000);
+    this.setPlaying(play);
   }
 
   /** @param {number} index @param {CaptionState["mode"]} mode @param {boolean} play */
@@ -133,7 +158,7 @@ class ReplayController {
   /** Where playing stops. */
   get goal() {
     const { story, replayData } = this;
-    if (story?.mode !== "story") return replayData.end;
+    if (story?.mode !== "story" || this.showsCover) return replayData.end;
     return Math.min(Math.round(story.steps[story.index].at_ms * 1000), replayData.end);
   }
 
@@ -189,6 +214,7 @@ class ReplayController {
       this.seek(this.replayData.timeOf(Number(command.position)));
     else if (command.type === "GoToTime") this.seek(command.at_ms * 1000);
     else if (command.type === "GoToEnd") this.seek(this.replayData.end);
+    else if (command.type === "GoToStep" && this.showsCover) location.hash = "#1";
     else if (command.type === "GoToStep") this.tell(command.index, "story", command.play);
     else if (command.type === "LeaveStory") this.tell(this.story?.index ?? 0, "lab", false);
     else this.refuse();
@@ -219,6 +245,7 @@ class ReplayController {
       this.now = Math.min(this.goal, this.now + passed * this.speed * 1000);
       last = now;
       this.showTime();
+      if (this.now >= this.goal && this.showsCover) this.seek(0);
       if (this.now >= this.goal) this.playing = false;
       if (now - updated >= UPDATE_MS || !this.playing) {
         updated = now;
@@ -233,6 +260,8 @@ class ReplayController {
     this.update = 0;
     const { replayData, models, now, playing, speed, discontinuity } = this;
     if (this.story) models.caption.show({ ...this.story, arrived: now === this.goal });
+    if (this.coverButton)
+      setAttributes(this.coverButton, { text: playing ? PAGE.pause : PAGE.play });
     const state = replayData.stateAt(now);
     const messages = {
       flights: replayData.flights(this.drawn, now),

@@ -258,6 +258,8 @@ export const COMMANDS = {
 };
 
 export const PAGE = {
+  play: "Play",
+  pause: "Pause",
   readOnly:
     "This is a recorded run: it can't be changed. Its scenario, below, repeats it in the lab.",
   copied: "Copied.",

@@ -1,5 +1,6 @@
 """The front page and the page of Figure 8. Each is an exported story inside front.html.
 
+The front page opens on cover.html, whose `data-cover` names the step from which the run plays.
 Below the story is the text of pages/index.md, as Sphinx has rendered it.
 """
 
@@ -33,6 +34,7 @@ def write(folder: Path) -> None:
     rendered = (folder / "index.html").read_text(encoding="utf-8")
     [text] = re.findall(r"<article[^>]*>(.*)</article>", rendered, re.DOTALL)
     frame = Template((HERE / "front.html").read_text(encoding="utf-8"))
+    cover = (HERE / "cover.html").read_text(encoding="utf-8")
     for name, (make_story, onward) in STORIES.items():
         story = make_story()
         file = folder / name
@@ -41,6 +43,7 @@ def write(folder: Path) -> None:
         page = page.replace(escape(POLICY), escape(f"{POLICY}; img-src 'self'"), 1)  # the icon
         head, main, scripts = re.split(r"</head>\s*<body>|(?<=</main>)", page, maxsplit=2)
         parts = {"head": head, "main": main, "scripts": scripts}
+        parts["cover"] = cover if name == "index.html" else ""
         file.write_text(frame.substitute(parts, onward=onward, text=text), encoding="utf-8")
 
 

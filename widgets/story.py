@@ -87,7 +87,7 @@ class Story:
             raise ConfigError(
                 f"step={short_repr(step)} must be a whole number from 1 to {len(self.steps)}"
             )
-        return _StoryLab(self.run, StoryProgress(self.title, self.steps, index=number - 1))
+        return StoryLab(self.run, StoryProgress(self.title, self.steps, index=number - 1))
 
     @checks_keywords
     def to_html(self, path: str | Path, *, links: Sequence[str] | None = None) -> None:
@@ -137,7 +137,7 @@ def _problem(run: Run, step: Step, earliest_ms: float) -> str:
     return ""
 
 
-class _StoryLab(Lab):
+class StoryLab(Lab):
     """A lab with the story's caption above it."""
 
     def __init__(self, run: Run, story: StoryProgress) -> None:

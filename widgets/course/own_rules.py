@@ -15,6 +15,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from widgets.jupyter import cell_outputs
 from widgets.lab import Lab
+from widgets.story import StoryLab
 
 SOON_MS = 1_000.0
 """Half a minute at the lab's default speed."""
@@ -112,13 +113,15 @@ def _fork_for_try(cluster: Cluster) -> Cluster:
 def _open_lab() -> Lab:
     """The latest open lab that shows a cluster.
 
-    Without one, dock the latest whose pane was closed, or else a new one.
+    Without one, dock the latest whose pane was closed, or else a new one. Stories are left out,
+    because their captions would be false for another run.
     """
     labs = [
         output
         for output in reversed(cell_outputs.all_outputs())
         if isinstance(output, Lab) and not output.is_closed and isinstance(output.run, Cluster)
     ]
+    labs = [lab for lab in labs if not isinstance(lab, StoryLab)]
     if not labs:
         return Lab(Cluster(config=FIGURE_2), playing=False).dock()
     return next((lab for lab in labs if lab.is_open), None) or labs[0].dock()

@@ -17,7 +17,7 @@ from raftcore.course.grading.solution import Solution
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
-from widgets import Lab
+from widgets import Lab, Step, Story
 from widgets.course import try_it
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.dock_pane import dock_pane
@@ -149,6 +149,15 @@ def test_it_opens_a_lab_if_there_is_none() -> None:
     assert isinstance(opened, Lab)
     opened.close()
     dock_pane.close()
+
+
+def test_an_open_story_keeps_its_run(lab: Lab) -> None:
+    before = lab.cluster
+    story = Story("The start", Cluster(3), [Step(0, "There is no leader yet.")])
+    with story.lab() as story_lab:
+        try_it("S1", answer_request_vote=RIGHT)
+        assert story_lab.cluster is story.run
+    assert lab.cluster is not before
 
 
 def test_bad_arguments_are_refused_and_change_nothing(lab: Lab) -> None:

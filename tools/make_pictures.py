@@ -65,7 +65,7 @@ def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
             run_jupyter(Path(stack.enter_context(tempfile.TemporaryDirectory())))
         )
         playwright = stack.enter_context(sync_playwright())
-        program = shutil.which("chromium-headless-shell") or find_browser()
+        program = find_browser()
         browser = playwright.chromium.launch(executable_path=program, args=FLAGS)
         stack.callback(browser.close)
         yield server, browser

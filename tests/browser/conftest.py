@@ -7,7 +7,6 @@ tests share it, one after the other, and nothing of a test is left for the next 
 test at the end if the browser's console said an error.
 """
 
-import shutil
 from collections.abc import Iterator
 
 import pytest
@@ -20,8 +19,7 @@ from browser.notebook_page import LIGHT, SHARED, clear, open_notebook, use_theme
 
 @pytest.fixture(scope="session")
 def browser_path() -> str:
-    # without a user interface, it needs a quarter less time
-    found = shutil.which("chromium-headless-shell") or find_browser()
+    found = find_browser()
     if not found:
         skip_or_fail("install Chromium (Debian, Ubuntu: apt install chromium) or Google Chrome")
     return found

@@ -26,7 +26,8 @@ SETTINGS = {
     # all cells are in the page, not only those in sight
     "notebook-extension/tracker": {"windowingMode": "none"},
 }
-BROWSERS = ("chromium", "chromium-browser", "google-chrome")
+# The first has no user interface, and needs a quarter less time.
+BROWSERS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 FLAGS = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run"]
 FLAGS += ["--disable-background-networking", "--disable-component-update", "--disable-sync"]
 WINDOW: ViewportSize = {"width": 1366, "height": 657}

@@ -5,7 +5,6 @@ Processor time is that of all processes of the browser. A size is that of the fi
 """
 
 import gzip
-import shutil
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
@@ -53,7 +52,7 @@ def visitor() -> Iterator[tuple[Page, list[Path]]]:
         stack.enter_context(files)
         Thread(target=files.serve_forever, daemon=True).start()
         stack.callback(files.shutdown)
-        program = shutil.which("chromium-headless-shell") or find_browser()
+        program = find_browser()
         playwright = stack.enter_context(sync_playwright())
         browser = playwright.chromium.launch(executable_path=program, args=FLAGS)
         stack.callback(browser.close)

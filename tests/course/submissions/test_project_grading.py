@@ -151,7 +151,8 @@ def test_the_answers_of_a_server_are_limited(tmp_path, monkeypatch):
     "code, limits, said",
     [
         ("time.sleep(0.5)", {"WHOLE_S": 2}, "wall-clock limit"),
-        ("while True: pass", {"WAITING": 0.1}, "wall-clock limit"),
+        # This loop is in C, so the limit for one step cannot end it first.
+        ("sum(range(10**12))", {"WAITING": 0.1}, "wall-clock limit"),
         ("os.kill(os.getpid(), 9)", {}, "out of memory"),
     ],
 )

@@ -17,7 +17,8 @@ type_check_command = ["mypy", "--output", "json", "--follow-imports", "skip", "r
 pytest_add_cli_args_test_selection = ["tests"]
 """
 
-# Without our changes, mutmut would skip the property and mutate the sentence.
+# Without our changes, mutmut would skip the property, mutate the sentence, and remove the
+# parentheses together with `not`, which is a syntax error.
 CODE = """
 class Term:
     number = 1
@@ -25,6 +26,11 @@ class Term:
     @property
     def following(self) -> int:
         print("A new term begins.")
+        if (
+            not self
+            .number
+        ):
+            raise ValueError
         number: int = self.number + 1
         return number
 """
@@ -59,6 +65,6 @@ def test_mutants_are_rejected_killed_or_reported_as_survivors(tmp_path):
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, encoding="utf-8", check=False)
 
     assert done.returncode == 0, done.stdout + done.stderr
-    for count in ("3 mutants", "1 killed", "1 survived"):  # mypy rejects `number: int = None`
+    for count in ("4 mutants", "2 killed", "1 survived"):  # mypy rejects `number: int = None`
         assert count in done.stdout
     assert re.findall(r"(?m)^\+ +(.*)", done.stdout) == ["number: int = self.number + 2"]

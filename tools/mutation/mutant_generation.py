@@ -56,6 +56,10 @@ class _Visitor(file_mutation.MutationVisitor):
             for each in self.mutations[before:]
             if not _removes_sentence(node, each.mutated_node)
         ]
+        if isinstance(node, cst.UnaryOperation) and node.lpar:
+            # mutmut removes the parentheses of `(not x)` too, but `x` may span several lines.
+            for each in self.mutations[before:]:
+                each.mutated_node = each.mutated_node.with_changes(lpar=node.lpar, rpar=node.rpar)
 
 
 def _removes_sentence(node: cst.CSTNode, mutated: cst.CSTNode) -> bool:

@@ -296,3 +296,28 @@ def test_a_pre_vote_for_the_term_of_a_leader_that_is_heard_is_denied() -> None:
         VoteDenied(20.0, "S2", "S1", 4, Reason.LEADER_HEARD, pre_vote=True)
         in node.step(PreVote(4, "S1", 0, 0), 20.0).events
     )
+
+
+@pytest.mark.parametrize("transferred, saved", [(False, HardState(4)), (True, HardState(5, "S1"))])
+def test_a_follower_that_hears_its_leader_votes_only_in_a_transfer(
+    transferred: bool, saved: HardState
+) -> None:
+    node = node_in_term_4()
+    node.step(AppendEntries(4, "S3", 0, 0, (), 0), 10.0)
+    node.step(RequestVote(5, "S1", 0, 0, transferred=transferred), 20.0)
+    assert node.hard_state == saved
+
+
+def test_a_heartbeat_makes_the_timeout_now_of_an_earlier_round_stale() -> None:
+    node = node_in_term_4()
+    node.step(AppendEntries(4, "S3", 0, 0, (), 0, round=1), 10.0)
+    node.step(AppendEntries(4, "S3", 0, 0, (), 0, round=2), 20.0)
+    node.step(TimeoutNow(4, "S3", round=1, answered=1), 30.0)
+    assert node.state.role is FOLLOWER
+
+
+def test_a_leader_emits_no_commit_without_a_quorum() -> None:
+    network = RaftNetwork(3)
+    network.elect("S1", heard_by="S2")
+    network.propose("S1", "1")
+    assert network.events_of(Committed) == []

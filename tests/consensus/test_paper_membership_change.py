@@ -55,6 +55,18 @@ def test_configuration_survives_a_crash() -> None:
         assert network.voters(name) == "S1 S2"
 
 
+def test_leader_sends_to_a_removed_server_until_the_removal_is_committed() -> None:
+    network = three_of(3)
+    network.change_membership("S1", "S1 S2")
+    network.heartbeat("S1", heard_by="S2")
+    assert network.commit("S1") == 2
+
+    network.step("S1", DeadlineReached())
+    assert [message.leader_commit for message in network.take_messages("S3")] == [2]
+    network.step("S1", DeadlineReached())
+    assert network.take_messages("S3") == []
+
+
 # ---- one voter at a time
 
 

@@ -2,6 +2,8 @@
 follower.
 """
 
+from copy import copy
+
 import pytest
 from helpers.raft_network import network_led_by_s1
 from helpers.snapshots import DATA, IN_CHUNKS, VOTERS, chunks, s3_lags
@@ -52,6 +54,7 @@ def test_follower_that_catches_up_by_snapshot_needs_the_entries_after_it(
     progress: Progress, needed: list[int], catching_up: bool
 ) -> None:
     me = state_with_entries_70_to_100()
+    progress = copy(progress)  # mutation testing runs a test again with the same parameters
     me.progress = {"S2": progress}
     assert needed_by_followers(me, 100) == needed
     update_catching_up(me, 100)
@@ -75,6 +78,22 @@ def test_a_follower_that_is_down_keeps_only_so_many_bytes_in_the_log() -> None:
     me.progress = {"S2": Progress(101, snapshot=Snapshot(5, 1, VOTERS, DATA))}
     take_snapshot(me, 100, DATA)
     assert me.log.base_index == 100 - 16
+
+
+def test_the_byte_limit_counts_backward_from_the_snapshot() -> None:
+    me = state_with_entries_70_to_100()
+    large = Entry(1, Set("x", "v" * (MIN_LOG_BYTES // 2)))
+    for entry in (large, large, large, Entry(1), large):
+        me.log.append(entry)
+    me.commit_index = me.last_applied = 104
+    take_snapshot(me, 104, DATA)
+    assert me.log.base_index == 101
+
+
+def test_new_snapshot_discards_at_least_half_of_its_entries() -> None:
+    me = state_with_entries_70_to_100()
+    take_snapshot(me, 79, DATA)
+    assert me.log.base_index == 74
 
 
 def test_second_snapshot_of_an_index_is_ignored() -> None:

@@ -6,7 +6,7 @@ from helpers.mentions import Mentions
 from helpers.strategies import commands, keys, values
 from hypothesis import given
 
-from raftcore.statemachine.command_text import format_command, parse_command
+from raftcore.statemachine.command_text import format_command, parse_command, parse_commands
 from raftcore.vocabulary.commands import (
     MAX_KEY_BYTES,
     MAX_VALUE_BYTES,
@@ -82,6 +82,7 @@ def test_formatted_command_parses_to_itself(command: Command) -> None:
         (OpenSession(), "OPEN SESSION"),
         (Delete("x"), "DELETE x"),
         (Append("x", "it's"), "APPEND x it's"),
+        (Cas("x", "ABSENT", "2"), 'CAS x "ABSENT" 2'),
         (Cas("x", "", "a b"), 'CAS x "" "a b"'),
         (Set("'x'", '"é"\n'), 'SET "\'x\'" "\\"é\\"\\n"'),
     ],
@@ -213,3 +214,7 @@ def test_curly_quotes_are_quotes(word: str, value: str) -> None:
 def test_a_curly_quote_that_is_not_closed_is_shown() -> None:
     with pytest.raises(CommandError, match=r"close.*“New York"):
         parse_command("SET city “New York")
+
+
+def test_a_list_may_mix_texts_and_commands() -> None:
+    assert parse_commands("commands", ["SET x 1", Get("x")], ()) == (Set("x", "1"), Get("x"))

@@ -12,6 +12,8 @@ from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary.commands import (
     MAX_VALUE_BYTES,
     Append,
+    Call,
+    CallOutcome,
     Cas,
     Command,
     Delete,
@@ -121,6 +123,32 @@ def test_batches_equal_a_dict(entries: list[Entry], batch: int) -> None:
             seen[result.changed_key] = result.new_value
         assert seen == model
     assert dict(machine.kv_store) == model
+
+
+# ---- custom commands and invariants
+
+
+def test_custom_command_sees_the_index_and_time_of_its_entry() -> None:
+    machine = machine_with()
+    machine.commands = {"NOW": lambda store, _: CallOutcome(True, f"{store.index} {store.now_ms}")}
+    assert machine.apply_all(7, [Entry(1, Call("NOW", ()), at_ms=5.0)]) == [Result(True, "7 5.0")]
+
+
+def test_unknown_custom_command_is_refused() -> None:
+    (result,) = machine_with().apply_all(1, [Entry(1, Call("NOW", ()))])
+    assert (result.ok, result.reason) == (False, Reason.REFUSED)
+
+
+def test_invariants_are_checked_only_after_changes() -> None:
+    machine = machine_with()
+    machine.commands = {
+        "WRITE": lambda *_: CallOutcome(True, None, (("x", "2"),)),
+        "READ": lambda *_: CallOutcome(True, "2"),
+    }
+    machine.check_store = lambda *_: []
+    log = [Set("x", "1"), Get("x"), Call("WRITE", ()), Call("READ", ())]
+    machine.apply_all(1, [Entry(1, command) for command in log])
+    assert list(machine.verdicts) == [1, 3]
 
 
 # ---- sessions (thesis 6.3)

@@ -7,7 +7,8 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from raftcore.statemachine.store import Store, decode_value, encode_value
+from raftcore.statemachine.store import MAX_DEPTH, Store, decode_value, encode_value
+from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES
 from raftcore.vocabulary.errors import CommandError
 
 FLOATS = st.floats(allow_nan=False, allow_infinity=False)
@@ -29,6 +30,7 @@ def test_a_value_is_read_as_it_was_written(value) -> None:
 
 def test_numpy_scalars_are_stored_like_those_of_python() -> None:
     assert encode_value([np.int64(1), np.float32(0.5), np.True_]) == "[1,0.5,true]"
+    assert encode_value(np.str_("Oslo")) == "Oslo"
 
 
 def test_reading_changes_nothing() -> None:
@@ -80,3 +82,33 @@ def test_clear_removes_all_keys_without_sorting_them(monkeypatch) -> None:
     store.clear()
     store["b"] = 4
     assert store.changes() == (("a", None), ("b", "4"))
+
+
+def test_a_write_after_a_read_is_collected() -> None:
+    store = Store({"a": "1", "b": "2"})
+    store["sum"] = store["a"] + store["b"]
+    assert store.changes() == (("sum", "3"),)
+    assert len(store) == 3
+
+
+def test_deleting_a_missing_key_names_it() -> None:
+    with pytest.raises(KeyError, match="ada"):
+        del Store({})["ada"]
+
+
+def test_a_key_and_a_value_of_the_largest_size_are_stored() -> None:
+    key = "k" * MAX_KEY_BYTES
+    value = "v" * MAX_VALUE_BYTES
+    store = Store({})
+    store[key] = value
+    assert store.changes() == ((key, value),)
+
+
+@pytest.mark.parametrize("wrap", [lambda x: [x], lambda x: {"a": x}], ids=["list", "dict"])
+def test_values_may_be_nested_up_to_the_limit(wrap) -> None:
+    value = 0.5
+    for _ in range(MAX_DEPTH):
+        value = wrap(value)
+    assert decode_value(encode_value(value)) == value
+    with pytest.raises(CommandError):
+        encode_value(wrap(value))

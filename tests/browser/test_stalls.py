@@ -60,6 +60,16 @@ DELAY_FIRST_CODE = """(ms) => {
         return create.call(URL, new Blob([delay, blob], { type: blob.type }));
     };
 }"""
+DELAY_ALL_MODELS = """() => {
+    const create = URL.createObjectURL;
+    const delay = "await new Promise((resolve) => setTimeout(resolve, 2200));";
+    URL.createObjectURL = (blob) => create.call(URL, new Blob([delay, blob], { type: blob.type }));
+    window.endDelay = () => { URL.createObjectURL = create; };
+}"""
+PLACED_VIEWS = """from raftcore import Cluster
+from widgets import Lab, Ring
+lab = Lab(Cluster(size=3), playing=False)
+display(lab, Ring(lab.cluster, layout={"width": "321px"}))"""
 
 
 @pytest.fixture
@@ -132,6 +142,18 @@ def test_the_browser_is_busy_while_a_view_starts(page: Page):
     put(page, *CELLS)
     expect_all_to_work(page)
     expect_all_to_get_messages(page)
+
+
+def test_views_that_start_late_get_their_classes_and_layout(page: Page):
+    page.evaluate(DELAY_ALL_MODELS)
+    try:
+        put(page, PLACED_VIEWS)
+        expect(page.locator(".rl-panel > .rl-view")).to_have_count(7, timeout=LIMIT_MS)
+        ring = page.locator(".rl-placed:has(> .rl-ring)")
+        expect(ring).to_have_css("width", "321px", timeout=LIMIT_MS)
+        expect(page.locator(".rl-panel:visible")).to_have_count(0)
+    finally:
+        page.evaluate("endDelay()")
 
 
 def test_the_code_of_a_view_loads_late(page: Page):

@@ -23,7 +23,20 @@ async function recoverFromLateStart(widget) {
   } catch {
     const base = Object.getPrototypeOf(widget.constructor).prototype;
     widget.comm?.on_msg(base._handle_comm_msg.bind(widget));
+    widget.once("change:_dom_classes change:layout", () => placeViews(widget));
     widget.comm?.send({ method: "request_state" });
+  }
+}
+
+/**
+ * Applies the model's classes and layout. ipywidgets would do that, but anywidget removes its
+ * listeners when it renders a view.
+ * @param {any} widget
+ */
+async function placeViews(widget) {
+  for (const view of await Promise.all(Object.values(widget.views))) {
+    view.update_classes([], widget.get("_dom_classes"));
+    view.setLayout(widget.get("layout"));
   }
 }
 

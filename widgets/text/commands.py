@@ -157,7 +157,11 @@ def value_text(value: str | None, others: Iterable[str | None] = ()) -> str:
 
 
 def entry_text(entry: Entry) -> str:
-    whose = f", {entry.client_id}'s command {entry.sequence_num}" if entry.client_id else ""
+    whose = ""
+    if entry.sequence_num < 0:  # a client's registration is not one of its commands
+        whose = f", for {entry.client_id}"
+    elif entry.client_id:
+        whose = f", {entry.client_id}'s command {entry.sequence_num}"
     command = entry.command
     if isinstance(command, Configuration):
         what = f"configuration: {describe_configuration(command)}"

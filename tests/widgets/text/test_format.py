@@ -5,8 +5,9 @@ import json
 from hypothesis import given
 from hypothesis import strategies as st
 
+from raftcore import Cluster
 from raftcore.vocabulary.commands import Cas, Set
-from widgets.text.commands import command_text, value_text
+from widgets.text.commands import command_text, entry_text, value_text
 from widgets.text.format import shorten
 
 TEXTS = st.text("ab/", max_size=30)
@@ -37,3 +38,11 @@ def test_commands_in_one_sentence_look_different():
 
 def test_a_compare_and_set_keeps_its_arrow():
     assert "→" in shorten("waiting-for-it→running-at-last", 6)
+
+
+def test_a_registration_names_its_client_without_a_command_number():
+    cluster = Cluster()
+    cluster.client("C1").set("city", "Oslo")
+    _, registration, write = map(entry_text, cluster.servers[cluster.leader].log)
+    assert registration.endswith("C1")
+    assert "command 1" in write

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
 from raftcore import PRODUCTION, Cluster, RuleError
+from raftcore.checks.explain.exchanges import opaque_tally
 from raftcore.conformance import check_node, script
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, silent
@@ -272,3 +273,14 @@ def test_an_error_among_the_messages_of_a_pause_is_not_replaced():
     cluster.run_for(300)
     with pytest.raises(RuleError, match="the first error"):
         cluster.resume("S3")
+
+
+def test_a_tally_names_the_servers_whose_messages_it_counts():
+    with Cluster(size=3, node=OpaqueRaft) as cluster:
+        leader = cluster.run_until_elected()
+        cluster.run_for(100)
+        start = len(cluster.trace)
+        cluster.run_for(200)
+        first, second = sorted(set(cluster.servers) - {leader})
+        tally = opaque_tally(cluster.trace[start:], [first, second])
+    assert tally == Mentions(f"no traffic … {first} … {second}")

@@ -100,7 +100,10 @@ def opaque_tally(events: Iterable[Event], servers: Collection[ServerId]) -> str:
             kinds[sent.message.label, *flags].append(sent.message)
     frequent = sorted(kinds.values(), key=len, reverse=True)[:MAX_KINDS]
     clauses = [f"{counted(len(same), 'message')} like {quoted(same[-1])}" for same in frequent]
-    return f"the servers sent {', and '.join(clauses) or 'nothing'}"
+    names = ", ".join(sorted(servers))
+    if not clauses:
+        return f"there was no traffic among {names}"
+    return f"the traffic among {names} was {', and '.join(clauses)}"
 
 
 def who_stalls(

@@ -13,7 +13,7 @@ WRITE = """
 def write(*numbers):
     for number in numbers:
         cluster.submit("C1", f"SET k{number % 3} {number}")
-        cluster.run_for(100)
+        cluster.run_for(500)  # until the followers have applied it too
 """
 LAB = f"""
 from raftcore import PRODUCTION, Cluster

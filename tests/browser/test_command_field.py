@@ -22,6 +22,7 @@ def test_the_field_shows_the_parameters_then_a_mistake_then_the_answer(notebook:
     bar = opened(notebook, SHOP).locator(".rl-command")
     field = bar.get_by_label("command", exact=True)
     hint = bar.locator(".rl-usage")
+    expect(bar.get_by_label("client", exact=True)).to_have_value("C1", timeout=LIMIT_MS)
 
     field.fill("bu")
     expect(hint).to_have_text("BUY item amount")

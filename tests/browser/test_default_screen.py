@@ -1,6 +1,7 @@
 """What a new user sees on a laptop: `make lab`, the tour's first cell, and no scrolling."""
 
 from collections.abc import Iterator
+from functools import partial
 
 import pytest
 from playwright.sync_api import Browser, Page, expect
@@ -45,9 +46,9 @@ def laptop(browser: Browser, jupyter: Jupyter) -> Iterator[Page]:
 def expect_in_sight(page: Page, parts: list[str]) -> None:
     """Each of these parts is wholly visible."""
     for part in parts:
-        expect(page.locator(part).first, part).to_be_visible()
+        expect(page.locator(part).first, part).to_be_visible(timeout=LIMIT_MS)
         for one in page.locator(part).all():
-            expect(one, part).to_be_in_viewport(ratio=0.99)
+            expect(one, part).to_be_in_viewport(ratio=0.99, timeout=LIMIT_MS)
 
 
 def expect_no_scrolling(page: Page) -> None:
@@ -60,7 +61,7 @@ def expect_whole(page: Page, part: str) -> None:
     """This text is in sight, and its own box cuts off nothing."""
     expect_in_sight(page, [part])
     for one in page.locator(part).all():
-        assert one.evaluate(IS_WHOLE), one.inner_text()
+        wait_until(page, partial(one.evaluate, IS_WHOLE))
 
 
 def dock(notebook: Page, code: str) -> None:
@@ -120,9 +121,11 @@ def test_two_runs_side_by_side_show_their_rings_and_logs(notebook: Page):
 
 def test_the_ring_has_the_room_of_the_tables_until_the_first_entry(notebook: Page):
     dock(notebook, "lab = Lab(Cluster(), playing=False)")
-    expect(notebook.locator(STORES)).to_be_hidden()
-    pane = notebook.locator(".rl-lab").bounding_box()
-    assert notebook.locator(RING).bounding_box()["height"] > pane["height"] / 2
+    notebook.locator(STORES).wait_for(state="attached", timeout=LIMIT_MS)
+    expect(notebook.locator(STORES)).to_be_hidden(timeout=LIMIT_MS)
+    pane = notebook.locator(".rl-lab")
+    ring = notebook.locator(RING)
+    wait_until(notebook, lambda: ring.bounding_box()["height"] > pane.bounding_box()["height"] / 2)
 
     button(notebook, "play").click()
     expect(notebook.locator(STORES)).to_be_visible(timeout=LIMIT_MS)

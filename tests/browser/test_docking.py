@@ -21,7 +21,8 @@ DOCKED = (
 )
 TAB = ".lm-TabBar-tab:has-text('Raft lab')"
 OPEN = "async (path) => void (await jupyterapp.commands.execute('docmanager:open', { path }))"
-CURRENT_IS_CONNECTED = """() => {
+CURRENT_IS_CONNECTED = """(path) => {
+    if (jupyterapp.shell.currentWidget?.context?.path !== path) return false;
     const kernel = jupyterapp.shell.currentWidget.sessionContext?.session?.kernel;
     return kernel?.connectionStatus === "connected" && kernel.status === "idle";
 }"""
@@ -98,7 +99,7 @@ def test_a_lab_gets_half_the_window_whichever_pane_was_clicked_last(
 
             page.locator(TAB).click()  # so the next notebook opens in the lab's half
             page.evaluate(OPEN, "next.ipynb")
-            page.wait_for_function(CURRENT_IS_CONNECTED, timeout=LIMIT_MS)
+            page.wait_for_function(CURRENT_IS_CONNECTED, arg="next.ipynb", timeout=LIMIT_MS)
             page.evaluate(RUN_ALL, LIMIT_MS)
             assert_halves(page, "Raft lab: next", "next.ipynb")
     finally:

@@ -145,8 +145,10 @@ def test_a_notebook_with_saved_widget_state_says_that_its_kernel_stopped(
         expect(live.locator(".rl-stopped")).to_have_count(0)
     finally:
         notebook.evaluate(CLOSE, "saved.ipynb")
-        browser_errors.clear()  # JupyterLab reports the requests that closing has interrupted
         jupyter.end_kernels(but=SHARED)
+        # JupyterLab reports the requests that closing has interrupted, so wait for those reports.
+        notebook.evaluate(EXECUTE, ["pass", LIMIT_MS])
+        browser_errors.clear()
 
 
 def test_a_click_is_confirmed_while_the_kernel_is_busy(notebook: Page, jupyter: Jupyter):

@@ -24,6 +24,7 @@ _PLOT = "use widgets.LivePlot(run), or a function of widgets.figures"
 _THROUGH = 'to choose the server, use cluster.submit("SET city Oslo", through="S1")'
 _CHALLENGE = "use widgets.course.Challenge; describe your own with raftcore.course.ChallengeSpec"
 _ANSWER = "use its answer, which is None until the command ends: answer.ok, answer.value"
+_OPAQUE = "use Facts.LOG not in view.known, with Facts from raftcore.vocabulary.facts"
 _PROGRESS = 'a leader has one for each follower: server.progress["S2"]'
 
 NO_LIVE_COMMANDS = (
@@ -34,7 +35,10 @@ NO_MODEL_COMMANDS = "a model does not run your own commands and invariants; test
 DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "raftcore": {
         "AppendEntriesArgs": "use AppendEntries",
-        "BASIC": "Cluster() runs the paper's Raft without a config; PRODUCTION adds the extensions",
+        "BASIC": (
+            "use Config(snapshot_every=0); Cluster() runs the same Raft with snapshots, and "
+            "PRODUCTION adds the extensions"
+        ),
         "Challenge": _CHALLENGE,
         "KVCommand": f"each kind of command is a class: {class_names('and')}",
         "Lab": "import it from widgets",
@@ -80,11 +84,15 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
         "stop": 'use cluster.crash("S1") for a server, and cluster.close() for the whole run',
         "transport": _NETWORK,
     },
-    "ClusterView": {"nodes": 'use view.servers, which has each server by name: view.servers["S1"]'},
+    "ClusterView": {
+        "is_opaque": _OPAQUE,
+        "nodes": 'use view.servers, which has each server by name: view.servers["S1"]',
+    },
     "ServerView": {
         "commitIndex": "use commit_index",
         "currentTerm": "use current_term",
         "is_leader": 'use server.role == "leader", or cluster.leader',
+        "is_opaque": _OPAQUE,
         "kvStore": "use kv_store",
         "kvstore": "use kv_store",
         "lastApplied": "use last_applied",
@@ -106,6 +114,8 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "LiveCluster": {"commands=": NO_LIVE_COMMANDS, "invariants=": NO_LIVE_COMMANDS},
     "Bounds": {"invariants=": NO_MODEL_COMMANDS},
     "explore": {"commands=": NO_MODEL_COMMANDS, "invariants=": NO_MODEL_COMMANDS},
+    "Challenge": {"name=": "use challenge"},
+    "verify": {"name=": "use challenge"},
     "Recording": {"plot": _PLOT},
     "Lab": {"speed=": "create the lab, and then set lab.speed, where 1 is real time"},
 }

@@ -10,11 +10,13 @@ from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
 from raftcore.custom_rules.application import EVERY_SERVER
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import RaftLabError
+from raftcore.vocabulary.keywords import checks_keywords
 
 SLICE_MS = 100.0
 """Simulated time between checks of whether the challenge is solved."""
 
 
+@checks_keywords
 def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) -> Judgement:
     """Replay a run, and judge whether it solves a challenge.
 

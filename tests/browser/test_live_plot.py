@@ -1,5 +1,7 @@
 """A live plot beside a docked lab in a real JupyterLab."""
 
+from itertools import pairwise
+
 from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, opened, wait_until
@@ -99,3 +101,16 @@ def test_our_styles_reach_plotlys_text_hover_box_and_buttons(notebook: Page):
     expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(1, 2, 3)")
     expect(plot.locator(".rl-live-plot-moment")).to_have_css("right", "120px")
     wait_until(page, lambda: fills_of_hover_box(plot) == ["rgb(4, 5, 6)"])
+
+
+def test_the_times_of_a_narrow_plot_do_not_overlap(notebook: Page):
+    narrow = "cluster.run_for(2_200)\nLivePlot(cluster, 'commit_index', layout={'width': '260px'})"
+    labels = opened(notebook, DOCKED, narrow).locator(".rl-live-plot .xtick text")
+    labels.first.wait_for(timeout=3 * LIMIT_MS)
+
+    def are_apart() -> bool:
+        boxes = labels.evaluate_all("(all) => all.map((it) => it.getBoundingClientRect().toJSON())")
+        gaps = [after["left"] - before["right"] for before, after in pairwise(boxes)]
+        return bool(gaps) and min(gaps) > 0
+
+    wait_until(notebook, are_apart)

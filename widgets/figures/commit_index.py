@@ -122,7 +122,7 @@ class CommitIndexes(Lines):
                     sampled, frame.view.servers, room.scaled(LABEL_PX) * pixel, room.text_px
                 ),
             ],
-            xaxis=whole_run(frame),
+            xaxis=whole_run(frame, room, SERVERS_PX),
             yaxis={
                 "range": [bottom, top + len(lanes) * lane_px * pixel],
                 "tickvals": _ticks(low, high),

@@ -10,7 +10,7 @@ import pandas as pd
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
-from widgets.figures.panels import SMALLEST_TEXT_PX, Panel, PanelDrawing, PlotlyTrace, Room
+from widgets.figures.panels import LEFT_PX, SMALLEST_TEXT_PX, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
 from widgets.palette import SERVERS, server_colour
 from widgets.play.frame import Frame
@@ -21,6 +21,10 @@ Line: TypeAlias = list[tuple[float, float]]
 
 MAX_LINES = 2 * len(SERVERS)
 """Each colour is used for a solid line and a dotted one."""
+
+MIN_TIME_LABELS = 3
+"""With a lower limit, plotly may label only 0."""
+MAX_TIME_LABELS = 5
 
 HEIGHT_PX = 150
 LABEL_PX = 13
@@ -39,7 +43,6 @@ class Lines(Panel):
     name = "lines"
     xaxis: ClassVar[Props] = {
         **TIME_AXIS,
-        "nticks": 5,
         "tickangle": 0,
         "hoverformat": ",.1f",
         "spikethickness": 1,
@@ -84,7 +87,7 @@ class Lines(Panel):
             height_px=height_px,
             right_px=room.scaled(right_px),
             traces=[*line_traces(lines), end_labels(lines, servers, distance, room.text_px)],
-            xaxis=whole_run(frame),
+            xaxis=whole_run(frame, room, right_px),
             yaxis={"title.text": plain(clip(subject, 26))},
             problem=problem,
         )
@@ -112,9 +115,16 @@ class Lines(Panel):
         }
 
 
-def whole_run(frame: Frame) -> Props:
-    """A time axis for the whole run. A new `range` would end the person's zoom."""
-    return {"autorangeoptions.minallowed": 0, "autorangeoptions.maxallowed": max(frame.end_ms, 1)}
+def whole_run(frame: Frame, room: Room, right_px: int) -> Props:
+    """A time axis for the whole run, with as many labels as fit beside the right margin."""
+    characters = room.characters_in(room.width_px - LEFT_PX - room.scaled(right_px))
+    fitting = characters // len(f"{frame.end_ms:,.0f} ms")
+    return {
+        # a new `range` would end the person's zoom
+        "autorangeoptions.minallowed": 0,
+        "autorangeoptions.maxallowed": max(frame.end_ms, 1),
+        "nticks": min(max(fitting, MIN_TIME_LABELS), MAX_TIME_LABELS),
+    }
 
 
 def line_traces(lines: dict[str, Line], **style: object) -> list[PlotlyTrace]:

@@ -381,3 +381,13 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     page.keyboard.press("Escape")
     stores.get_by_role("button", name="more, all equal").click()
     expect(stores.get_by_role("button", name="more, 1 different")).to_be_visible()
+
+
+def test_a_page_whose_scripts_are_blocked_says_what_to_do(browser: Browser, tmp_path: Path):
+    to_html(Cluster(size=3), tmp_path / "run.html")
+    viewer = tmp_path / "viewer.html"  # like JupyterLab's, for a file that is not trusted
+    viewer.write_text('<iframe sandbox src="run.html"></iframe>', encoding="utf-8")
+    with browser.new_context() as context:
+        page = context.new_page()
+        page.goto(viewer.as_uri())
+        assert "Trust HTML" in page.frame_locator("iframe").locator("main").inner_text()

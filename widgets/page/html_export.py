@@ -305,6 +305,7 @@ PAGE = """<!DOCTYPE html>
 <button type="button" class="replay-button" data-do="theme">Light or dark</button>
 </header>
 <p data-wait role="status">Loading the run …</p>
+<noscript><p>This page needs JavaScript. In JupyterLab, click Trust HTML above.</p></noscript>
 <div class="replay rl-lab" hidden>
 <div class="replay-report">{reported}</div>
 <div class="rl-lab-row rl-lab-caption"><div data-part="caption"></div></div>

@@ -105,7 +105,7 @@ def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[
     shows(run_in_first_cell(page, ENDLESS), "has not returned for 2 s (line 4 of cell")
     shows(run_in_first_cell(page, MISTAKEN), "empty sequence (line 4 of cell")
     expect(run_in_first_cell(page, "cluster.recording")).to_have_text(
-        "This cell needs the installed lab: in the browser, Python has no pandas.", timeout=LIMIT_MS
+        "This cell needs the installed lab: on the website, Python has no pandas.", timeout=LIMIT_MS
     )
 
 

@@ -39,7 +39,7 @@ def load_ipython_extension(shell) -> None:
     def show(_shell, kind, error, traceback, tb_offset=None) -> None:
         if lack := lack_behind(error):
             undefined.update(dict.fromkeys(_defined_names(shell.transform_cell(cell)), lack))
-            sentence = f"This cell needs the installed lab: in the browser, Python has no {lack}."
+            sentence = f"This cell needs the installed lab: on the website, Python has no {lack}."
             error._render_traceback_ = lambda: [sentence]  # IPython documents this name
         shell.showtraceback((kind, error, traceback), tb_offset=tb_offset)
 

@@ -67,7 +67,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     else:
         run = other
         text = (
-            f"Your {', '.join(rules)} behaves like Raft in this run, "
+            f"Your {', '.join(rules)} behaves like Raft in the lab's current run, "
             "so the lab shows another one, in which it does not."
         )
     lab.show(run, run.now_ms, playing=playing)

@@ -9,6 +9,7 @@ COUNT = "me.votes.add(reply.voter_id)"
 
 RIGHT = {
     "as in Figure 2": (),
+    "with the role as text": ("me.role is CANDIDATE", "me.role == 'candidate'"),
     "with the method of the state": (COUNT, "me.count_vote(reply.voter_id)"),
     "with a new set": (COUNT, "me.votes = me.votes | {reply.voter_id}"),
     "with early returns": """
@@ -76,7 +77,6 @@ WRONG = {
     "returns the votes": (COUNT, f"{COUNT}\n        return me.votes"),
     "answers the voter": (COUNT, f"{COUNT}\n        me.send(reply.voter_id, reply)"),
     "reads a field that is not there": ("reply.vote_granted", "reply.granted"),
-    "compares the role with text": ("me.role is CANDIDATE", "me.role == 'candidate'"),
     "counts only S2 and S3": (
         "and reply.vote_granted",
         "and reply.vote_granted and reply.voter_id in ('S2', 'S3')",

@@ -4,13 +4,15 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from tools.bench.results import BASELINE, LATEST, NAMES, Result, Results, read, write
+from tools.bench.results import BASELINE, LATEST, NAMES, Result, Results, Row, read, write
 
 PAGE = Path(__file__).parents[2] / "docs" / "benchmarks.md"
 WAITS = {
     "the lab's first picture": "first picture of the lab",
     "its first leader": "first leader",
     "a click in a lab with nine servers (95th percentile)": "click to paint, 95 % within",
+    "the same in a browser throttled 4 times": "click to paint, throttled 4 times, 95 % within",
+    "Undo after 30 simulated minutes of load and faults": "after 30 minutes: Undo, slowest of 5",
     "ten simulated minutes of load and crashes": "ten minutes of load and crashes",
     "saving a run of a million events": "1,000,000 events saved",
     "all pandas tables of that run": "1,000,000 events to tables",
@@ -27,7 +29,11 @@ INTRODUCTION = """# Benchmarks
 | --- | --- | --- |
 {waits}
 
-Times in a browser are elapsed time, and the others in this table are processor time.
+The first four are elapsed time, and the others are processor time.
+
+**These figures come from a slow, shared machine whose speed varied.** The *fixed loop* in the
+tables below took 0.2 to 0.5 s there, and 0.12 s when 0.2.0 was measured. So you can't compare the
+times of the two releases, and ratios to that loop are uncertain by a factor of two.
 
 ## All measurements
 
@@ -42,8 +48,8 @@ The *live* rows measure three server processes with real fsync, sessions and no 
 sets 16 bytes, one command after another, as in `raft-lab live bench`.
 
 `make bench` measures all of this, `make bench-publish` writes this page, and `make bench-check`
-fails where a ratio is 30 % worse. The table *search* takes about an hour; it counts processor time,
-and other programs ran beside it.
+fails where a ratio is 30 % worse. The table *search* takes about an hour. The tables *live*,
+*live lab* and *site* were measured alone, and the others beside other programs.
 
 All rows were measured at commit {commit}.
 """
@@ -58,12 +64,20 @@ def commit_of(results: Results) -> str:
     return results[NAMES[0]].commit
 
 
+def target_text(row: Row) -> str:
+    """The row's target, for a table that has no ratios."""
+    if row.target.endswith("s"):
+        return row.target
+    if row.theirs.startswith("a limit of"):
+        return row.theirs.replace("a limit of", "≤")
+    return f"{row.target} × ({row.theirs})"
+
+
 def waits(results: Results) -> Iterator[str]:
     rows = {row.name: row for result in results.values() for row in result.rows}
     for what, name in WAITS.items():
         row = rows[name]
-        limit = row.target if row.target.endswith("s") else row.theirs.replace("a limit of", "≤")
-        yield f"| {what} | {row.ours} | {limit}{'' if row.met else ', missed'} |"
+        yield f"| {what} | {row.ours} | {target_text(row)}{'' if row.met else ', missed'} |"
 
 
 def table(title: str, result: Result) -> str:

@@ -23,7 +23,7 @@ if sys.platform == "darwin":
 # The memory that earlier tests have used must not pause a lab.
 os.environ["RAFT_LAB_MEMORY_MB"] = "1000000"
 
-# A slow machine is no failure, and a test that is run twice finds the same thing.
+# A slow machine is not a failure, and a test that is run twice finds the same thing.
 settings.register_profile(
     "steady", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
 )

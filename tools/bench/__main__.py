@@ -1,7 +1,7 @@
 """python -m tools.bench [--check] [NAME …]: run benchmarks, print a table, and save it as
 build/bench.json.
 
-A missed target is reported, and is no failure. With --check, the program fails if a ratio is 30 %
+A missed target is reported, but is not an error. With --check, the program fails if a ratio is 30 %
 worse than in tools/bench/baseline.json.
 """
 

@@ -175,7 +175,8 @@ class _Numbering(dict[Any, int]):
 
 
 def masked_array(values: np.ndarray[Any, Any], absent: np.ndarray[Any, Any]) -> pa.Array:
-    """A tenfold faster `pa.array(values, mask=absent)` for contiguous numbers."""
+    """A tenfold faster `pa.array(values, mask=absent)` for numbers."""
+    values = np.ascontiguousarray(values)
     buffers = [pa.py_buffer(np.packbits(~absent, bitorder="little")), pa.py_buffer(values)]
     return pa.Array.from_buffers(pa.from_numpy_dtype(values.dtype), len(values), buffers)
 
@@ -201,9 +202,9 @@ class _StringColumn:
         if None in self.numbers:
             absent |= self.codes == self.numbers[None]
             words[self.numbers[None]] = ""
-        return pa.DictionaryArray.from_arrays(
-            masked_array(self.codes, absent), pa.array(words, pa.string()), safe=False
-        )
+        # unify_dictionaries also looks up the codes of null rows, so -1 would read outside a buffer
+        codes = masked_array(np.maximum(self.codes, 0), absent)
+        return pa.DictionaryArray.from_arrays(codes, pa.array(words, pa.string()))
 
 
 class _NumericColumn:

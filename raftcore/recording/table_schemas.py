@@ -580,7 +580,7 @@ def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
 
 def _text(column: CategoryValues) -> Any:
     words = pa.array(column.words, pa.large_string())  # the type in which pandas keeps text
-    codes = masked_array(column.codes, column.codes < 0)
+    codes = masked_array(np.maximum(column.codes, 0), column.codes < 0)
     # this pool reuses the memory that NumPy has freed
     return pd.array(pc.take(words, codes, memory_pool=pa.system_memory_pool()), dtype=TEXT)
 

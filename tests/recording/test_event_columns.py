@@ -19,11 +19,13 @@ from raftcore import Cluster
 from raftcore.recording.event_columns import (
     EVENT_TYPES,
     SCHEMA,
+    STRING_COLUMNS,
     EventEncoder,
     column_layout,
     filled,
     is_present,
     masked_array,
+    slots,
     to_events,
 )
 from raftcore.vocabulary import events as ev
@@ -210,3 +212,17 @@ def test_what_is_in_the_slots_of_missing_numbers_never_shows(pieces, missing):
     column = pa.chunked_array([numbers.slice(*piece) for piece in pieces], pa.int64())
     assert filled(column, missing).tolist() == column.fill_null(missing).to_pylist()
     assert is_present(column).tolist() == column.is_valid().to_pylist()
+
+
+def test_dictionary_indexes_are_in_range_also_in_null_rows():
+    """Arrow looks them all up when it unifies dictionaries."""
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("city", "Oslo")
+    encoder = EventEncoder()
+    for start in range(0, len(cluster.trace), 7):
+        table = encoder.table(cluster.trace[start : start + 7])
+        table.validate(full=True)
+        for name in STRING_COLUMNS:
+            [column] = table[name].chunks
+            # Arrow itself puts zeros into a column that has only nulls
+            assert set(slots(column.indices)) <= {0, *range(len(column.dictionary))}

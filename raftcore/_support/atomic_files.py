@@ -1,12 +1,21 @@
-"""Atomic file writes: readers see the old or the new contents, even after a power loss."""
+"""Writes a user's files, so that the old ones go only when the new ones are complete."""
 
 import os
+import shutil
 import stat
-from collections.abc import Callable
-from contextlib import suppress
-from errno import EACCES, EBADF, EEXIST, EINVAL, EISDIR
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from errno import EACCES, EBADF, EEXIST, EINVAL, EISDIR, ENOENT, ENOSPC
 from glob import escape
 from pathlib import Path
+
+from raftcore._support.interrupts import Uninterrupted
+
+_ADVICE = {
+    EACCES: "close any program that has it open, check its permissions, or choose another path",
+    ENOSPC: "free some space and try again",
+    ENOENT: "check that its folder exists",
+}
 
 _SUFFIX = ".saving"
 _RANDOM_BYTES = 8
@@ -22,21 +31,104 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     one. Also removes temporary files that killed processes left behind for the same `path`. Raises
     an OSError that names `path`; the old file is then unchanged.
     """
-    target = _file_to_replace(Path(path))
-    token = os.urandom(_RANDOM_BYTES).hex()  # `secrets` would load OpenSSL, 3 MB
-    temporary = target.parent / f"{_prefix(target)}{token}{_SUFFIX}"
-    try:
+    with _explained(Path(path)):
+        target = _file_to_replace(Path(path))
+        temporary = _temporary_path(target)
         try:
-            _save(target, temporary, write)
-        except OSError as error:
-            if error.errno is None or error.filename not in (None, str(temporary)):
-                raise
-            # otherwise a full disk would name no file, or the temporary one
-            raise OSError(error.errno, error.strerror, str(target)) from None
+            try:
+                _save(target, temporary, write)
+            finally:
+                _remove(temporary)
         finally:
-            _remove(temporary)
+            _remove(temporary)  # again, in case an interrupt prevented the first attempt
+
+
+def save_together(
+    folder: Path,
+    files: Iterable[tuple[str, bytes]],
+    obsolete: Iterable[str] = (),
+    mode: int = 0o666,
+) -> None:
+    """Write all these files, or none of them.
+
+    They are written to a hidden folder, and then moved into place. If the process is killed during
+    these moves, the old files that are missing are in that hidden folder.
+
+    Args:
+        folder: Where to write. It is created if necessary.
+        files: Relative paths and contents. A subfolder in these paths is replaced as a whole.
+        obsolete: Names of other files and subfolders to remove, if they exist.
+        mode: The permissions of files that did not exist before.
+
+    Raises:
+        OSError: It names the file. The old files are unchanged.
+    """
+    scratch = _temporary_path(folder / "files")
+    new = scratch / "new"
+    old = scratch / "old"
+    try:
+        with _explained(folder):
+            new.mkdir(parents=True)
+            old.mkdir()
+        names = list(obsolete)
+        for name, contents in files:
+            with _explained(folder / name):
+                _write_new(new / name, contents, mode)
+            names.append(Path(name).parts[0])
+        with Uninterrupted():
+            _exchange(folder, dict.fromkeys(names), new, old)
+            sync_directory(folder)
+            shutil.rmtree(old, ignore_errors=True)
     finally:
-        _remove(temporary)  # again, in case an interrupt prevented the first attempt
+        shutil.rmtree(new, ignore_errors=True)
+        for empty in (old, scratch):
+            with suppress(OSError):  # an old file that could not be moved back stays there
+                empty.rmdir()
+
+
+def _write_new(path: Path, contents: bytes, mode: int) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.touch(mode)
+    path.write_bytes(contents)
+    _sync_file(path)
+
+
+def _exchange(folder: Path, names: Iterable[str], new: Path, old: Path) -> None:
+    """Move these entries from `folder` to `old`, and from `new` to `folder`, or undo all moves."""
+    with ExitStack() as undo:
+        for name in names:
+            target = folder / name
+            with _explained(target):
+                if (new / name).is_file():
+                    target = _file_to_replace(target)
+                _copy_permissions(target, new / name)
+                for source, destination in ((target, old / name), (new / name, target)):
+                    if source.exists():
+                        source.replace(destination)
+                        undo.callback(destination.replace, source)
+        undo.pop_all()
+
+
+@contextmanager
+def _explained(path: Path) -> Iterator[None]:
+    """Add advice to an OSError, and let it name this path instead of a temporary one, or none."""
+    try:
+        yield
+    except OSError as error:
+        if error.errno is None:
+            raise
+        advice = _ADVICE.get(error.errno, "choose another path")
+        raise OSError(error.errno, f"{error.strerror} ({advice})", str(path)) from None
+
+
+def _temporary_path(target: Path) -> Path:
+    token = os.urandom(_RANDOM_BYTES).hex()  # `secrets` would load OpenSSL, 3 MB
+    return target.parent / f"{_prefix(target)}{token}{_SUFFIX}"
+
+
+def _sync_file(path: Path) -> None:
+    with path.open("rb+") as file:
+        os.fsync(file.fileno())
 
 
 def _save(target: Path, temporary: Path, write: Callable[[Path], object]) -> None:
@@ -44,8 +136,7 @@ def _save(target: Path, temporary: Path, write: Callable[[Path], object]) -> Non
     _copy_permissions(target, temporary)
     _remove_leftovers(target, temporary)
     write(temporary)
-    with temporary.open("rb+") as file:
-        os.fsync(file.fileno())
+    _sync_file(temporary)
     temporary.replace(target)
     sync_directory(target.parent)
 
@@ -68,18 +159,11 @@ def _file_to_replace(path: Path) -> Path:
         pass  # a new file, or an error that its creation raises
     else:
         if stat.S_ISDIR(mode):
-            raise IsADirectoryError(EISDIR, os.strerror(EISDIR), str(path))
+            raise IsADirectoryError(EISDIR, os.strerror(EISDIR))
         if not stat.S_ISREG(mode):
-            raise FileExistsError(
-                EEXIST,
-                "this path is a device or a pipe, which cannot be replaced by a file; choose "
-                "another path",
-                str(path),
-            )
+            raise FileExistsError(EEXIST, "A device or a pipe can't be replaced by a file")
         if not mode & _ANY_WRITE:  # a rename would ignore the protection
-            raise PermissionError(
-                EACCES, "this file is write-protected; choose another path", str(path)
-            )
+            raise PermissionError(EACCES, "The file is write-protected")
     return Path(os.path.realpath(path)) if path.is_symlink() else path
 
 

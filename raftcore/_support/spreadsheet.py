@@ -3,7 +3,7 @@
 import csv
 import re
 from collections.abc import Iterable
-from pathlib import Path
+from io import StringIO
 
 from raftcore._support.printable import printable
 
@@ -17,10 +17,11 @@ _BEFORE_INNER_FORMULA = re.compile(r'[,;](?=[ "]*[=+@-])')
 """Matches a separator within a cell that is followed by the start of a formula."""
 
 
-def write_csv(path: Path, rows: Iterable[Iterable[str | int]]) -> None:
-    """Write rows as a CSV file. Raises OSError."""
-    with path.open("w", encoding=ENCODING, newline="") as file:
-        csv.writer(file).writerows([_harmless(cell) for cell in row] for row in rows)
+def rows_as_csv(rows: Iterable[Iterable[str | int]]) -> bytes:
+    """The contents of a CSV file with these rows."""
+    text = StringIO(newline="")
+    csv.writer(text).writerows([_harmless(cell) for cell in row] for row in rows)
+    return text.getvalue().encode(ENCODING)
 
 
 def _harmless(cell: str | int) -> str | int:

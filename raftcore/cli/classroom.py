@@ -7,6 +7,7 @@ from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from raftcore._support.atomic_files import save_atomically
 from raftcore._support.printable import printable
 from raftcore._support.progress_line import ProgressLine
 from raftcore.cli.subcommands import Subcommands
@@ -21,12 +22,12 @@ from raftcore.course.classroom.course_file import (
 )
 from raftcore.course.classroom.formats import FORMATS, joined
 from raftcore.course.classroom.gradebook import NOT_GRADED, Gradebook
-from raftcore.course.classroom.handout import write_handout, write_notebook
-from raftcore.course.classroom.lab_archive import write_lab_archive
+from raftcore.course.classroom.handout import notebook_bytes, write_handout
 from raftcore.course.classroom.results import TEACHER_PAGE, make_cache, write_results
 from raftcore.course.classroom.roster import (
     check_layout,
     collect,
+    places_of,
     read_uploads,
     students_in,
     upload_at,
@@ -110,10 +111,7 @@ def _describe_assignment(command: argparse.ArgumentParser) -> None:
 
 def handout(wanted: argparse.Namespace) -> int:
     """Write the handout. Raises ConfigError and OSError."""
-    course = load_course(wanted.course)
-    write_handout(course.only(wanted.assignment), wanted.output)
-    has_project = any(assignment.project for assignment in course.assignments)
-    write_lab_archive(wanted.output, for_project=has_project)
+    write_handout(load_course(wanted.course), wanted.output, wanted.assignment)
     sys.stdout.write(
         f"The handout is in {wanted.output}. Its README.md tells students what to do.\n"
     )
@@ -124,10 +122,12 @@ def write_assignment(wanted: argparse.Namespace) -> int:
     """Write the teacher's notebook. Returns 2 if the given one can't be graded."""
     try:
         made = NOTEBOOKS[wanted.system](json.loads(wanted.notebook.read_text(encoding="utf-8")))
-        write_notebook(wanted.output, made)
+        contents = notebook_bytes(made)
     except (OSError, ValueError, LookupError, ConfigError) as error:
         sys.stderr.write(f"{wanted.notebook}: {error}\n")
         return 2
+    wanted.output.parent.mkdir(parents=True, exist_ok=True)
+    save_atomically(wanted.output, lambda file: file.write_bytes(contents))
     return 0
 
 
@@ -139,7 +139,7 @@ def grade(wanted: argparse.Namespace) -> int:
     try:
         with TemporaryDirectory(prefix="raft-submissions-") as name:
             scratch = Path(name)
-            if not wanted.one and wanted.submissions.suffix == ".zip":
+            if not wanted.one and wanted.submissions.suffix.lower() == ".zip":
                 wanted.submissions = _unpack_download(wanted.submissions, scratch)
             course = load_course(wanted.course) if wanted.course else _short_course(wanted)
             return (_grade_one if wanted.one else _grade_class)(wanted, course, scratch)
@@ -243,14 +243,7 @@ def _places(submissions: Path, course: Course) -> dict[str, list[Path]]:
         )
     if not course.students:
         raise ConfigError('the course has no students; add roster = "roster.csv"')
-    own = {
-        work.name: [
-            place
-            for place in (submissions / f"{work.name}.zip", submissions / work.name)
-            if place.exists()
-        ]
-        for work in course.assignments
-    }
+    own = {work.name: places_of(work, submissions) for work in course.assignments}
     ids = {student.id for student in course.students}
     is_divided = any(places and name not in ids for name, places in own.items())
     return own if is_divided else {name: [submissions] for name in own}

@@ -17,7 +17,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore._support.atomic_files import save_atomically, sync_directory
+from raftcore._support.atomic_files import save_together, sync_directory
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
 from raftcore.live.link_faults import with_real_links
 from raftcore.live.real_clock import CLOCK, RealClock
@@ -256,10 +256,9 @@ def create_cluster(
     _check_socket_paths(folder, servers.values())
     _make_directory(folder)
     _refuse_earlier_cluster(folder, names)
-    for name in names:
-        (folder / f"{name}{NEW}").touch(mode=0o600)
+    files = {f"{name}{NEW}": b"" for name in names}
     if addresses:
-        _make_certificates(folder, names)
+        files |= _certificates(names)
     cluster_id = f"{token_hex(8)}-{members}-{config.session_timeout_ms}"
     cluster = ClusterFile(
         cluster_id=cluster_id,
@@ -269,11 +268,11 @@ def create_cluster(
         traced=traced,
         config=config,
     )
-    for trace in trace_files(folder, names) if traced else ():
-        trace.touch(mode=0o600)
-        trace.write_bytes(cluster.trace_header)
+    if traced:
+        files |= {trace.name: cluster.trace_header for trace in trace_files(folder, names)}
     text = json.dumps(msgspec.to_builtins(cluster), indent=2)
-    save_atomically(folder / FILE_NAME, lambda file: file.write_text(text + "\n", encoding="utf-8"))
+    files[FILE_NAME] = f"{text}\n".encode()
+    save_together(folder, files.items(), mode=0o600)
     return DataDirectory(folder, cluster)
 
 
@@ -314,15 +313,15 @@ def _make_directory(folder: Path) -> None:
     _check_access(folder)
 
 
-def _make_certificates(folder: Path, names: Sequence[ServerId]) -> None:
+def _certificates(names: Sequence[ServerId]) -> dict[str, bytes]:
     try:
         # needs a package that other clusters do not
-        from raftcore.live.certificates import write_certificates  # noqa: PLC0415
+        from raftcore.live.certificates import certificate_files  # noqa: PLC0415
     except ModuleNotFoundError as error:
         raise ConfigError(
             f"certificates need the package {error.name}; pip install trustme"
         ) from None
-    write_certificates(folder, names)
+    return certificate_files(names)
 
 
 def open_cluster(path: str | Path) -> DataDirectory:

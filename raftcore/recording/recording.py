@@ -14,7 +14,7 @@ import pandas as pd
 import pyarrow as pa
 from msgspec.structs import asdict, replace
 
-from raftcore._support.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically, save_together
 from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
@@ -443,12 +443,10 @@ class Recording:
             folder: Where to write the files. It is created if necessary.
 
         Raises:
-            OSError: A file can't be written.
+            OSError: A file can't be written. The old files are then unchanged.
         """
-        place = check_path(folder)
-        place.mkdir(parents=True, exist_ok=True)
-        for name, table in self._tables().items():
-            save_atomically(place / f"{name}.csv", partial(_write_bytes, data=csv_bytes(table)))
+        files = ((f"{name}.csv", csv_bytes(table)) for name, table in self._tables().items())
+        save_together(check_path(folder), files)
 
     def save_tables(self, folder: str | Path) -> None:
         """Write each table to its own Parquet file, for pandas, polars, DuckDB and others.
@@ -459,14 +457,11 @@ class Recording:
             folder: Where to write events.parquet and the rest. It is created if necessary.
 
         Raises:
-            OSError: A file can't be written.
+            OSError: A file can't be written. The old files are then unchanged.
         """
-        place = check_path(folder)
-        place.mkdir(parents=True, exist_ok=True)
-        for name, table in self._tables().items():
-            with Uninterrupted():  # pyarrow's writer loses interrupts
-                data = table.to_parquet(index=False)
-                save_atomically(place / f"{name}.parquet", partial(_write_bytes, data=data))
+        tables = self._tables()
+        files = ((f"{name}.parquet", _parquet_bytes(table)) for name, table in tables.items())
+        save_together(check_path(folder), files)
 
     def _tables(self) -> dict[str, pd.DataFrame]:
         """All tables as of this moment, since the run may continue."""
@@ -495,6 +490,11 @@ def _from_bytes(data: bytes, name: str) -> Recording:
         table,
         (lambda: violations) if violations is not None else None,
     )
+
+
+def _parquet_bytes(table: pd.DataFrame) -> bytes:
+    with Uninterrupted():  # pyarrow's writer loses interrupts
+        return table.to_parquet(index=False)
 
 
 def _write_bytes(file: Path, data: bytes) -> None:

@@ -96,7 +96,7 @@ def test_full_disk_names_the_path_and_keeps_the_old_file(tmp_path: Path):
 
     path = tmp_path / "run.json"
     save(path, "old")
-    with pytest.raises(OSError, match=r"No space left on device: '.*run\.json'"):
+    with pytest.raises(OSError, match=r"No space left on device.*: '.*run\.json'"):
         save_atomically(path, write)
     assert [(file, file.read_text()) for file in tmp_path.iterdir()] == [(path, "old")]
 

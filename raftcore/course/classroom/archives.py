@@ -78,3 +78,12 @@ class Unpacker:
             self._files_left -= 1
             if min(self._bytes_left, self._files_left) < 0:
                 raise UnreadableArchive(self._too_large)
+
+
+def zip_bytes(members: Iterable[tuple[str, bytes]]) -> bytes:
+    """The contents of a ZIP file whose members have these names and contents."""
+    file = BytesIO()
+    with ZipFile(file, "w", ZIP_DEFLATED) as archive:
+        for name, contents in members:
+            archive.writestr(name, contents)
+    return file.getvalue()

@@ -1,14 +1,15 @@
 """What students get: a folder for each assignment. It has no roster, no seed and no tests."""
 
 import json
-import shutil
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from raftcore._support.atomic_files import save_together
 from raftcore._support.lab_files import lab_files, rewrite_links
 from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
+from raftcore.course.classroom.lab_archive import HOW_TO_START, lab_archive
 from raftcore.course.classroom.pages import slug
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
@@ -21,9 +22,11 @@ HOMEWORK = "homework.ipynb"
 
 README = """# {title}
 
-You need the Raft lab. If `raft-lab.zip` is here, unpack it, and run `make lab` in its folder.
-Otherwise, install the `.whl` file that is here with pip, and run `raft-lab`.
-Either command tells you which folder your labs are in. Move each assignment's folder from here
+You need Python 3.11 or newer, and the Raft lab. If `raft-lab.zip` is here, unpack it.
+{how_to_start}
+If a `.whl` file is here instead, install it with pip, and run `raft-lab`.
+
+The lab tells you which folder your labs are in. Move each assignment's folder from here
 into that folder, so that its links to the labs work. Then open its notebooks in JupyterLab.
 """
 
@@ -47,21 +50,32 @@ Reach the goal above the lab with as few actions as possible. There are hints, a
 back a mistake."""
 
 
-def write_handout(course: Course, folder: Path) -> None:
-    """Write the students' handout into a new folder. Raises ConfigError and OSError."""
+def write_handout(course: Course, folder: Path, only: str | None = None) -> None:
+    """Write the handout for all assignments, or only one, into a new folder.
+
+    Raises ConfigError and OSError.
+    """
     if folder.exists():
         raise ConfigError(
             f"{folder} already exists; remove it, or name another folder with --output"
         )
+    files = [(f"{folder.name}/{name}", data) for name, data in _handout_files(course, only)]
+    save_together(folder.parent, files)
+
+
+def _handout_files(course: Course, only: str | None) -> Iterator[tuple[str, bytes]]:
+    assignments = course.only(only).assignments
     modules = [Path(module) for module in course.modules]
-    for assignment in course.assignments:
-        _write_assignment(assignment, modules, folder / assignment.name)
-    text = README.format(title=course.title) + "".join(map(_instructions, course.assignments))
-    (folder / "README.md").write_text(text, encoding="utf-8")
+    for assignment in assignments:
+        for name, contents in _assignment_files(assignment, modules).items():
+            yield f"{assignment.name}/{name}", contents
+    text = README.format(title=course.title, how_to_start=HOW_TO_START)
+    text += "".join(map(_instructions, assignments))
+    yield "README.md", text.encode()
+    yield lab_archive(for_project=any(assignment.project for assignment in course.assignments))
 
 
-def _write_assignment(assignment: Assignment, modules: list[Path], folder: Path) -> None:
-    folder.mkdir(parents=True)
+def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, bytes]:
     imports = [f"import {module.stem}" for module in modules]
     labs = lab_files()
     copies = [f"project/{PARTS[part].notebook}" for part in assignment.project]
@@ -74,33 +88,32 @@ def _write_assignment(assignment: Assignment, modules: list[Path], folder: Path)
             made[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
     if assignment.questions or assignment.challenges:
         made[HOMEWORK] = homework_cells(assignment, imports)
-    for name, cells in made.items():
-        write_notebook(folder / name, _notebook(cells))
-    for name in copies:
-        (folder / Path(name).name).write_bytes(labs[name])
+    files = {name: notebook_bytes(_notebook(cells)) for name, cells in made.items()}
+    files |= {Path(name).name: labs[name] for name in copies}
+    if made:
+        files |= {module.name: module.read_bytes() for module in modules}
     for part, points in assignment.points.items():
-        _set_points(folder / PARTS[part].notebook, part, points)
-    for file in modules if made else ():
-        shutil.copyfile(file, folder / file.name)
-    for notebook in folder.glob("*.ipynb"):
-        if notebook.name not in made:
-            _remove_dead_links(notebook)
+        name = PARTS[part].notebook
+        files[name] = _with_points(files[name], part, points)
+    for name, contents in files.items():
+        if name.endswith(".ipynb") and name not in made:
+            files[name] = _without_dead_links(contents, files)
+    return files
 
 
-def _set_points(notebook: Path, part: str, points: dict[str, int]) -> None:
+def _with_points(notebook: bytes, part: str, points: dict[str, int]) -> bytes:
     """Pass the teacher's points to each call that grades this part."""
     call = f'grade_project(load_raft(FILE), "{part}"'
     old, new = (_quoted(code)[1:-1] for code in (call, f"{call}, points={json.dumps(points)}"))
-    notebook.write_text(notebook.read_text(encoding="utf-8").replace(old, new), encoding="utf-8")
+    return notebook.decode().replace(old, new).encode()
 
 
-def _remove_dead_links(notebook: Path) -> None:
+def _without_dead_links(notebook: bytes, names: Container[str]) -> bytes:
     """Remove links to exercises or parts that are not in this assignment."""
     text = rewrite_links(
-        notebook.read_text(encoding="utf-8"),
-        lambda link: link if link.startswith("../") or (notebook.parent / link).is_file() else None,
+        notebook.decode(), lambda link: link if link.startswith("../") or link in names else None
     )
-    notebook.write_text(text, encoding="utf-8")
+    return text.encode()
 
 
 def _notebook_name(exercise: Exercise) -> str:
@@ -184,8 +197,7 @@ def _notebook(cells: Iterator[dict[str, Any]]) -> dict[str, Any]:
     }
 
 
-def write_notebook(path: Path, notebook: dict[str, Any]) -> None:
-    """Write a notebook in Jupyter's formatting. Raises OSError."""
-    path.parent.mkdir(parents=True, exist_ok=True)
+def notebook_bytes(notebook: dict[str, Any]) -> bytes:
+    """The contents of a notebook's file, in Jupyter's formatting."""
     text = json.dumps(notebook, indent=1, ensure_ascii=False, sort_keys=True)
-    path.write_text(text + "\n", encoding="utf-8")
+    return f"{text}\n".encode()

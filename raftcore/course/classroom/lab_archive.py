@@ -4,10 +4,10 @@ import posixpath
 from base64 import urlsafe_b64encode
 from hashlib import sha256
 from pathlib import Path
-from zipfile import ZIP_DEFLATED, ZipFile
 
 from raftcore._support.hidden_files import is_hidden
 from raftcore._support.lab_files import PARENTS, is_for_students, original, originals, rewrite_links
+from raftcore.course.classroom.archives import zip_bytes
 
 ROOT = PARENTS["raftcore"]
 SOLVE_THE_PROJECT = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")
@@ -21,17 +21,27 @@ CONTENTS = {
 
 FOR_SETUP = ("pyproject.toml", "constraints.txt", "environment.yml", "Makefile", "LICENSE")
 FOR_PIP = ("METADATA", "WHEEL", "entry_points.txt", "licenses/LICENSE")
-README = b"# The Raft lab\n\nRun `make lab`, or see [other ways](docs/use/troubleshooting.md).\n"
+
+HOW_TO_START = r"""On Linux and macOS, run `make lab` in the lab's folder.
+On Windows, run these commands there, and next time only the last one:
+
+    py -m venv .venv
+    .venv\Scripts\python -m pip install --constraint constraints.txt .
+    .venv\Scripts\raft-lab
+"""
+README = f"""# The Raft lab
+
+{HOW_TO_START}
+If that fails, see [troubleshooting](docs/use/troubleshooting.md).
+""".encode()
 
 
-def write_lab_archive(folder: Path, *, for_project: bool) -> None:
-    """Write a ZIP file of the source, or a wheel if the lab came from one. Raises OSError."""
+def lab_archive(*, for_project: bool) -> tuple[str, bytes]:
+    """The name and contents of a ZIP file of the source, or a wheel if the lab came from one."""
     files = _student_files(SOLVE_THE_PROJECT if for_project else ())
     installed = next(ROOT.glob("raft_lab-*.dist-info"), None)
     name, members = _as_wheel(files, installed) if installed else _as_source(files)
-    with ZipFile(folder / name, "w", ZIP_DEFLATED) as archive:
-        for member, contents in members.items():
-            archive.writestr(member, contents)
+    return name, zip_bytes(members.items())
 
 
 def _student_files(left_out: tuple[str, ...]) -> dict[str, bytes]:

@@ -1,12 +1,13 @@
 """The folder with the results. Each command rewrites everything except the cache."""
 
-import shutil
+from collections.abc import Iterator
 from pathlib import Path
-from zipfile import ZIP_DEFLATED, ZipFile
 
 from msgspec.structs import replace
 
-from raftcore._support.spreadsheet import write_csv
+from raftcore._support.atomic_files import save_together
+from raftcore._support.spreadsheet import rows_as_csv
+from raftcore.course.classroom.archives import zip_bytes
 from raftcore.course.classroom.course_file import Assignment, Student
 from raftcore.course.classroom.gradebook import Gradebook
 from raftcore.course.classroom.pages import FEEDBACK, replay_name, slug, student_page, teacher_page
@@ -15,6 +16,7 @@ from raftcore.course.submissions.outcome import Outcome
 from raftcore.vocabulary.errors import ConfigError
 
 SOURCES = "sources"
+UPLOAD = "upload.csv"
 TEACHER_PAGE = "grades.html"
 
 MAX_STEM = 60
@@ -33,49 +35,43 @@ def make_cache(folder: Path) -> Path:
 
 
 def write_results(book: Gradebook, folder: Path) -> None:
-    """Write the tables, the pages and the sources. Raises OSError."""
-    for part in (folder / FEEDBACK, folder / SOURCES):
-        if part.exists():
-            shutil.rmtree(part)
-    for old in (*folder.glob(f"{FEEDBACK}-*.zip"), folder / "upload.csv"):
-        old.unlink(missing_ok=True)
+    """Replace the tables, the pages and the sources, or none of them. Raises OSError."""
+    archives = [file.name for file in folder.glob(f"{FEEDBACK}-*.zip")]
+    save_together(folder, _result_files(book), obsolete=[FEEDBACK, SOURCES, UPLOAD, *archives])
+
+
+def _result_files(book: Gradebook) -> Iterator[tuple[str, bytes]]:
     for assignment in book.course.assignments:
-        _write_archive(book, assignment, folder / f"{FEEDBACK}-{assignment.name}.zip")
+        yield f"{FEEDBACK}-{assignment.name}.zip", zip_bytes(_feedback_pages(book, assignment))
     if book.course.roster:
-        write_csv(folder / "upload.csv", book.upload_table())
-    write_csv(folder / "totals.csv", book.totals_table())
-    write_csv(folder / "grades.csv", book.criteria_table())
-    _write(folder / TEACHER_PAGE, teacher_page(book).encode())
+        yield UPLOAD, rows_as_csv(book.upload_table())
+    yield "totals.csv", rows_as_csv(book.totals_table())
+    yield "grades.csv", rows_as_csv(book.criteria_table())
+    yield TEACHER_PAGE, teacher_page(book).encode()
     for student in book.course.students:
-        _write_student(book, student, folder)
+        yield from _student_files(book, student)
 
 
-def _write_archive(book: Gradebook, assignment: Assignment, file: Path) -> None:
+def _feedback_pages(book: Gradebook, assignment: Assignment) -> Iterator[tuple[str, bytes]]:
     """A page for each submission, named so that the platform finds its sender."""
     only = replace(book, course=book.course.only(assignment.name))
     students = {student.id: student for student in book.course.students}
-    with ZipFile(file, "w", ZIP_DEFLATED) as archive:
-        for name, author in book.collected[assignment.name].feedback.items():
-            page = student_page(only, students.get(author, Student(author)), is_one_file=True)
-            archive.writestr(name, page)
+    for name, author in book.collected[assignment.name].feedback.items():
+        page = student_page(only, students.get(author, Student(author)), is_one_file=True)
+        yield name, page.encode()
 
 
-def _write_student(book: Gradebook, student: Student, folder: Path) -> None:
-    own = folder / FEEDBACK / student.id
-    _write(own / "index.html", student_page(book, student).encode())
+def _student_files(book: Gradebook, student: Student) -> Iterator[tuple[str, bytes]]:
+    own = f"{FEEDBACK}/{student.id}"
+    yield f"{own}/index.html", student_page(book, student).encode()
     for assignment, task, mark in book.marks_of(student):
         if not isinstance(mark, Outcome):
             continue
         if mark.replay:
-            _write(own / replay_name(assignment, task), mark.replay)
+            yield f"{own}/{replay_name(assignment, task)}", mark.replay
         for name, text in mark.sources.items():
             # JPlag and MOSS compare one language at a time, and choose files by their extension
             language, ending = ("go", ".go") if name.endswith(".go") else ("python", ".py")
-            place = folder / SOURCES / assignment.name / slug(task.title) / language
+            place = f"{SOURCES}/{assignment.name}/{slug(task.title)}/{language}"
             stem = Path(name).name.removesuffix(ending)[-MAX_STEM:]
-            _write(place / assignment.author(student) / (stem + ending), text.encode())
-
-
-def _write(path: Path, content: bytes) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_bytes(content)
+            yield f"{place}/{assignment.author(student)}/{stem}{ending}", text.encode()

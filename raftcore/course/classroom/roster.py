@@ -361,6 +361,14 @@ def _uploads_in(folder: Path) -> Iterator[Upload]:
             yield upload_at(path)
 
 
+def places_of(assignment: Assignment, folder: Path) -> list[Path]:
+    """The download and then the subfolder with this assignment's name, ignoring case."""
+    name = _folded(assignment.name)
+    paths = sorted(folder.iterdir())
+    downloads = [path for path in paths if _folded(path.name) == f"{name}.zip"]
+    return downloads + [path for path in paths if _folded(path.name) == name]
+
+
 def upload_at(path: Path) -> Upload:
     """Describe a file or folder by its name, which may come from Moodle or Canvas."""
     name = _as_utf8(path.name)

@@ -95,7 +95,7 @@ def test_joint_work_counts_for_all_and_is_listed_unless_they_are_a_group(
 def test_an_unknown_layout_is_an_error_without_results(
     files: dict[str, str | bytes], how: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    course = 'students = [{id = "ada"}]\n[[assignments]]\nname = "a"\nexercises = ["01"]'
+    course = 'students = [{id = "ada"}]\n[[assignments]]\nname = "one"\nexercises = ["01"]'
     Path("course.toml").write_text(course)
     Path("class.zip").write_bytes(zipped(files))
     assert main(["grade", "class.zip", *how.split(), "--output", "out"]) == 2

@@ -6,14 +6,14 @@ from pathlib import Path
 import pytest
 from helpers.sandboxes import real_sandbox
 
-from raftcore._support.spreadsheet import write_csv
+from raftcore._support.spreadsheet import rows_as_csv
 from raftcore.cli.main import main
 
 
 @pytest.mark.parametrize("separator", ",;")
 def test_no_cell_is_a_formula_with_either_separator(separator):
     texts = ["=1", "a;=1", "a,+A1", 'a;"@A1', "a; -A1", "a\n=1", "a\r=1", "a\t=1", "\x1b=1"]
-    write_csv(Path("table.csv"), [["ada", text, text] for text in texts])
+    Path("table.csv").write_bytes(rows_as_csv([["ada", text, text] for text in texts]))
     with Path("table.csv").open(encoding="utf-8-sig", newline="") as file:
         cells = [cell for row in csv.reader(file, delimiter=separator) for cell in row]
     assert not [cell for cell in cells if cell.lstrip(' "').startswith(tuple("=+-@"))]

@@ -1,0 +1,224 @@
+"""Whatever writes a user's files may fail at any step, and the old files survive."""
+
+import errno
+import io
+import os
+import shutil
+from collections.abc import Callable
+from functools import cache
+from pathlib import Path
+
+import pyarrow as pa
+import pytest
+from helpers.classes import answer, write_files
+from helpers.needs import needs_posix
+from helpers.paths import PLAIN_RAFT
+from helpers.product_code import called_name, files_with
+
+from raftcore import Cluster
+from raftcore._support.lab_files import LABS, lab_files
+from raftcore.cli.main import _run, main
+from raftcore.study.part_files import write_parquet
+from widgets import Step, Story, to_html
+
+COURSE = """students = [{ id = "ada" }]
+[[assignments]]
+name = "one"
+challenges = ["Two leaders"]
+"""
+GRADE = ["grade", "submitted", "--course", "course.toml", "--cores", "1"]
+
+Writer = Callable[[Path], object]
+
+
+@cache
+def short_run() -> Cluster:
+    cluster = Cluster(size=1)
+    cluster.run_for(400)
+    return cluster
+
+
+def command(*words: object) -> None:
+    _run([str(word) for word in words])
+
+
+def create_live_cluster(folder: Path) -> None:
+    from raftcore.live.cluster_file import create_cluster  # noqa: PLC0415  not on Windows
+
+    create_cluster(folder, 1, traced=True, addresses=["127.0.0.1:7001"])
+
+
+def save_campaign_part(folder: Path) -> None:
+    write_parquet(folder / "part.parquet", pa.table({"seed": [1]}))
+
+
+def write_assignment(folder: Path) -> None:
+    notebook = LABS / "exercises/01_answer_request_vote.ipynb"
+    command("assignment", notebook, "--for", "nbgrader", "--output", folder / "01.ipynb")
+
+
+def write_junit(folder: Path) -> None:
+    options = ["--only", "random", "--runs", "1", "--cores", "1"]
+    command("test", "--node", f"{PLAIN_RAFT}:PlainRaft", *options, "--junit", folder / "junit.xml")
+
+
+def write_story(folder: Path) -> None:
+    Story("A story", short_run(), [Step(0, "It starts.")]).to_html(folder / "story.html")
+
+
+REPLACE_FILES: dict[str, Writer] = {
+    "recording": lambda folder: short_run().recording.save(folder / "run.parquet"),
+    "to_csv": lambda folder: short_run().recording.to_csv(folder / "csv"),
+    "save_tables": lambda folder: short_run().recording.save_tables(folder / "tables"),
+    "to_edn": lambda folder: short_run().recording.to_edn(folder / "run.edn"),
+    "scenario": lambda folder: short_run().scenario.save(folder / "run.json"),
+    "page": lambda folder: to_html(short_run(), folder / "run.html"),
+    "story": write_story,
+    "answers": lambda folder: answer(folder, "ada"),
+    "campaign": save_campaign_part,
+    "assignment": write_assignment,
+    "junit": write_junit,
+    "grades": lambda folder: command(*GRADE, "--output", folder),
+}
+ADD_FILES: dict[str, Writer] = {
+    "handout": lambda folder: command("handout", "course.toml", "--output", folder / "handout"),
+    "live cluster": create_live_cluster,
+}
+MARKS = {"live cluster": needs_posix("real servers"), "junit": pytest.mark.slow}
+
+TESTED_HERE = {
+    "raftcore/_support/atomic_files.py",
+    "raftcore/cli/classroom.py",
+    "raftcore/cli/conformance.py",
+    "raftcore/cli/copy_labs.py",
+    "raftcore/course/classroom/handout.py",
+    "raftcore/course/classroom/results.py",
+    "raftcore/course/predictions/saved_answers.py",
+    "raftcore/live/cluster_file.py",
+    "raftcore/recording/recording.py",
+    "raftcore/study/part_files.py",
+    "raftcore/vocabulary/scenario.py",
+    "widgets/page/html_export.py",
+    "widgets/story.py",
+}
+ONLY_OWN_FILES = {
+    # temporary folders, caches and generated code
+    "raftcore/cli/open_tour.py",
+    "raftcore/course/classroom/archives.py",
+    "raftcore/course/classroom/class_grading.py",
+    "raftcore/course/project/student_file.py",
+    "raftcore/course/submissions/project_build.py",
+    "raftcore/live/temporary_folder.py",
+    "raftcore/nodes/go_program.py",
+    "widgets/js/write_types.py",
+    # a server's disk, which fails in tests/live
+    "raftcore/live/os_disk.py",
+    "raftcore/live/server_process.py",
+}
+
+
+class FailingDisk:
+    """Counts the steps that write in a folder, and lets one of them fail."""
+
+    def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.steps = 0
+        self.failing_step = 0
+        real_open = io.open
+        real_replace = os.replace
+
+        def open_file(file, mode="r", *arguments, **options):
+            opened = real_open(file, mode, *arguments, **options)
+            if str(folder) in str(file) and opened.writable() and self._count_step():
+                opened.close()
+                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))  # `write` names no file
+            return opened
+
+        def replace(source, target):
+            if str(folder) in str(target) and self._count_step():
+                # as on Windows, if another program has the file open
+                raise PermissionError(errno.EACCES, "Access is denied", str(source))
+            real_replace(source, target)
+
+        monkeypatch.setattr(io, "open", open_file)
+        monkeypatch.setattr(os, "replace", replace)
+
+    def fail_at(self, step: int) -> None:
+        self.steps = 0
+        self.failing_step = step
+
+    def _count_step(self) -> bool:
+        self.steps += 1
+        return self.steps == self.failing_step
+
+
+def contents(folder: Path) -> dict[Path, bytes | None]:
+    return {path: path.read_bytes() if path.is_file() else None for path in folder.rglob("*")}
+
+
+@pytest.fixture
+def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.chdir(tmp_path)
+    write_files(tmp_path, {"course.toml": COURSE, "submitted/ada/note.txt": ""})
+    folder = tmp_path / "Jürgen"
+    folder.mkdir(mode=0o700)
+    return folder
+
+
+def test_every_module_that_writes_or_deletes_files_is_listed():
+    calls = {"write_text", "write_bytes", "unlink", "rmtree", "copyfile", "ZipFile"}
+    calls |= {"save_atomically", "save_together"}
+    found = files_with(lambda node: called_name(node) in calls, "raftcore", "widgets")
+    assert found == TESTED_HERE | ONLY_OWN_FILES
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=MARKS.get(name, ())) for name in REPLACE_FILES | ADD_FILES]
+)
+def test_a_failed_write_changes_nothing_and_can_be_repeated(name, folder, monkeypatch):
+    write = (REPLACE_FILES | ADD_FILES)[name]
+    if name in REPLACE_FILES:
+        write(folder)
+    disk = FailingDisk(folder, monkeypatch)
+    write(folder)
+    steps = disk.steps
+    assert steps
+    complete = contents(folder)
+    if name in ADD_FILES:
+        shutil.rmtree(folder)
+        folder.mkdir(mode=0o700)
+    for file in filter(Path.is_file, contents(folder)):  # so that old and new files differ
+        file.write_bytes(file.read_bytes() + b"\n")
+    old = contents(folder)
+
+    for step in {*range(1, steps, 1 + steps // 6), steps}:
+        disk.fail_at(step)
+        with pytest.raises(OSError, match="Jürgen") as failure:
+            write(folder)
+        assert contents(folder) == old, f"after a failure in step {step} of {steps}"
+        assert Path(failure.value.filename) in (folder, *complete)
+        advice = "close" if failure.type is PermissionError else "free"
+        assert failure.value.strerror.count(advice) == 1
+
+    disk.fail_at(0)
+    write(folder)
+    assert contents(folder).keys() == complete.keys()
+
+
+def test_a_failed_copy_of_the_labs_is_completed_by_the_next(folder, monkeypatch):
+    write_files(folder, {"00_tour.ipynb": "my work"})
+    FailingDisk(folder, monkeypatch).fail_at(10)
+    with pytest.raises(OSError, match=r"free.*Jürgen"):
+        command("labs", folder)
+    command("labs", folder)
+    for name, expected in (lab_files() | {"00_tour.ipynb": b"my work"}).items():
+        assert (folder / name).read_bytes() == expected
+
+
+def test_feedback_pages_survive_if_the_table_can_not_be_replaced(folder, capsys):
+    command(*GRADE, "--output", folder)
+    (folder / "grades.csv").unlink()
+    (folder / "grades.csv").mkdir()
+    old = contents(folder)
+    assert main([*GRADE, "--output", str(folder)]) == 2
+    assert "grades.csv" in capsys.readouterr().err
+    assert contents(folder) == old

@@ -11,7 +11,7 @@ HERE  := .venv/$(if $(filter Windows_NT,$(OS)),Scripts,bin)
 READY := .venv/.ready
 TOOLS := .venv/.ready-tools
 BENCH := .venv/.ready-bench
-MUTMUT := .venv/.ready-mutation
+EXTRAS := .venv/.ready-extras
 NODE_TOOLS := node_modules/.ready
 GET   := $(HERE)/python -m pip --disable-pip-version-check -qq install --constraint constraints.txt --editable
 
@@ -26,7 +26,7 @@ export PYTHONDONTWRITEBYTECODE :=
 help:
 	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
 	@echo 'make go-nodes build the nodes Etcd and Hashicorp, which need Go and two Debian packages (docs/your_raft/reference/implementations.md)'
-	@echo 'make test     run the labs and the tests, except those that are slow or need real time, Go or a browser'
+	@echo 'make test     run the labs and the tests, except those that are slow or need real time, PySyncObj, Go or a browser'
 	@echo 'make test-all run the other tests too; they need Chromium or Google Chrome, and Node.js for the site'
 	@echo '              make test-rest runs only those others, or one part of them: make test-slow, test-browser, test-go or test-site'
 	@echo 'make test-lowest   play a lab and build the tables with the lowest versions that pyproject.toml allows'
@@ -60,22 +60,22 @@ $(READY): pyproject.toml constraints.txt
 	    { echo '$(PYTHON) comes without venv or ensurepip. On Debian and Ubuntu: apt install python3-venv' >&2; exit 1; }
 	@echo 'Installing the lab in .venv. This takes a minute or two, once …'
 	@test -x $(HERE)/python || '$(PYTHON)' -m venv .venv || { rm -rf .venv; exit 1; }
-	@$(GET) '.[pysyncobj]'
+	@$(GET) . --only-binary :all:
 	@touch $@
 
 $(TOOLS): $(READY)
 	@echo 'Installing the tools for tests and checks, once …'
-	@$(GET) '.[test,dev,scale]'
+	@$(GET) '.[test,dev,scale]' --only-binary :all:
 	@touch $@
 
 $(BENCH): $(TOOLS)
 	@echo 'Installing the packages that the benchmarks compare with, once …'
-	@$(GET) '.[bench]'
+	@$(GET) '.[bench,pysyncobj]'
 	@touch $@
 
-$(MUTMUT): $(TOOLS)
-	@echo 'Installing mutmut, once …'
-	@$(GET) '.[mutation]'
+$(EXTRAS): $(TOOLS)
+	@echo 'Installing mutmut and PySyncObj, once …'
+	@$(GET) '.[mutation,pysyncobj]'
 	@touch $@
 
 $(NODE_TOOLS): package.json package-lock.json
@@ -95,18 +95,18 @@ PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0 --i
 NO_BROWSER := --ignore=tests/browser --ignore=tests/site
 
 test: $(TOOLS)
-	@$(PYTEST) $(NO_BROWSER) -m 'not (slow or real_time or go)'
+	@$(PYTEST) $(NO_BROWSER) -m 'not (slow or real_time or pysyncobj or go)'
 
 test-all: test test-rest
 
-test-rest: $(MUTMUT) site
-	@$(PYTEST) -m 'slow or real_time or go or browser'
+test-rest: $(EXTRAS) site
+	@$(PYTEST) -m 'slow or real_time or pysyncobj or go or browser'
 
 # Together, these four run what test-rest runs. The workflow runs them side by side.
-test-slow: $(MUTMUT)
-	@$(PYTEST) $(NO_BROWSER) -m '(slow or real_time) and not go'
+test-slow: $(EXTRAS)
+	@$(PYTEST) $(NO_BROWSER) -m '(slow or real_time or pysyncobj) and not go'
 
-test-go: $(TOOLS) go-nodes
+test-go: $(EXTRAS) go-nodes
 	@$(PYTEST) $(NO_BROWSER) -m go
 
 test-browser: $(TOOLS)
@@ -199,15 +199,15 @@ SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarc
 wheel-check: build/uv/.ready
 	@for python in $(PYTHONS); do for system in $(SYSTEMS); do \
 	    echo "Python $$python on $$system"; \
-	    build/uv/bin/uv pip compile --quiet pyproject.toml --constraint constraints.txt --only-binary :all: \
+	    build/uv/bin/uv pip compile --quiet pyproject.toml --extra test --extra dev --extra scale --constraint constraints.txt --only-binary :all: \
 	        --python build/uv/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
 	done; done
-	@echo 'Every dependency of the lab has wheels for all of these.'
+	@echo 'Every dependency of make lab and make test has wheels for all of these.'
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -c 'import sys; from raftcore.fuzz import hunt; found = hunt(seeds=$(RUNS), keep_going=True); sys.exit(found and found.as_code())'
 
-mutants: $(MUTMUT)
+mutants: $(EXTRAS)
 	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)
 
 bench: $(BENCH) site
@@ -238,11 +238,11 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(if $(NPM),npm run --silent tidy)
 
 # Run this with the oldest supported Python, so that the versions work with newer ones too. Then run make wheel-check.
-# Later versions of soupsieve refuse Python 3.11.4 and older, as in Debian 12. Those of argon2-cffi-bindings have no wheel for Intel Macs.
+# Later versions of soupsieve refuse Python 3.11.4 and older, as in Debian 12. Those of argon2-cffi-bindings and cryptography have no wheel for Intel Macs.
 # With jsonschema 4.25 and later, Jupyter and pytest start 2 s later.
 pins: build/pins/bin/python
-	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation,site]' \
-	    'soupsieve<3' 'argon2-cffi-bindings<26' 'jsonschema<4.25'
+	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation,pysyncobj,site]' \
+	    'soupsieve<3' 'argon2-cffi-bindings<26' 'cryptography<49' 'jsonschema<4.25'
 	@{ sed -n '/^#/p' constraints.txt; build/pins/bin/python -m pip --disable-pip-version-check freeze --exclude-editable; } > build/constraints.txt
 	@mv build/constraints.txt constraints.txt
 	@echo "$$(grep -c == constraints.txt) versions in constraints.txt"

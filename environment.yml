@@ -1,4 +1,4 @@
-# For conda, and for Binder (repo2docker): the lab, pysyncobj and tools for tests, with the bounds of pyproject.toml, held by tests/distribution/test_environment.py.
+# For conda, and for Binder (repo2docker): the lab and tools for tests, with the bounds of pyproject.toml, held by tests/distribution/test_environment.py.
 # `make conda-check` creates this environment and tries it.
 #
 #     conda env create -f environment.yml && conda activate raft-lab && raft-lab
@@ -29,5 +29,4 @@ dependencies:
   - hypothesis>=6.100
   - pip:
       - sidecar>=0.8.1  # not every mirror of conda-forge has it
-      - pysyncobj==0.3.17
       - -e .

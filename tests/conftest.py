@@ -67,7 +67,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     # Some tests send interrupts. A shell that starts the tests in the background makes them ignore
     # those, and an earlier test may have left its own handler.
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    for mark in item.iter_markers("go"):
+    for mark in (*item.iter_markers("go"), *item.iter_markers("pysyncobj")):
         if missing := mark.kwargs["missing"]:
             skip_or_fail(missing)
 

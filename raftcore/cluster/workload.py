@@ -8,6 +8,7 @@ from itertools import pairwise
 from math import ceil
 from statistics import fmean
 
+from raftcore._support.portable_math import ln
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.actions import (
     FIRST_WORKLOAD_CLIENT,
@@ -58,7 +59,8 @@ def _commands_in_progress(workload: StartWorkload, config: Config, size: int) ->
     reply_ms = _mean(config.reply_delays_ms, request_ms) + _mean(config.late_replies_ms, 0.0)
     round_trip_ms = request_ms + reply_ms
     # a lost request or reply costs a timeout
-    retries = 1 / max((1 - config.loss) ** 2, 1e-9) - 1
+    delivered = 1 - config.loss
+    retries = 1 / max(delivered * delivered, 1e-9) - 1
     to_leader_ms = round_trip_ms + retries * config.client_retry_ms
     to_majority_ms = round_trip_ms if size > 1 else 0.0
     syncs = 2 if size > 1 else 1  # the leader's, and then a follower's
@@ -103,7 +105,9 @@ class Workload:
         self._is_stopped = True
 
     def _schedule(self) -> None:
-        self._world.call_after(self._random.expovariate(self._settings.rate / 1_000), self._submit)
+        rate_per_ms = self._settings.rate / 1_000
+        wait_ms = -ln(1 - self._random.random()) / rate_per_ms  # exponentially distributed
+        self._world.call_after(wait_ms, self._submit)
 
     def _submit(self) -> None:
         if self._is_stopped:

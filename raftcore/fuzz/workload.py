@@ -8,6 +8,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore._support.portable_math import power
 from raftcore.checks.explain.eligible_leaders import guarantees_leader
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.cluster.cluster import AnyRules, Cluster
@@ -266,7 +267,7 @@ class RandomRun(FaultInjector):
 
     def _set_clock(self, nemesis: SplitBrainNemesis) -> None:
         # a slow and a fast clock together drift less than leases allow for
-        apart = (1 + self.cluster.config.max_clock_drift) ** 0.4
+        apart = power(1 + self.cluster.config.max_clock_drift, 0.4)
         if self.random.random() < 0.15:
             nemesis.drift_clocks_apart(1 / apart, apart)
         else:

@@ -59,7 +59,7 @@ position of the packet in flight.
 
 
 def describe_packet(packet: Packet | MessageSent) -> str:
-    return f"{describe_message(packet.message)} {packet.source} → {packet.target}"
+    return f"{describe_message(packet.message)} {packet.source} -> {packet.target}"
 
 
 def describe_message(message: Message) -> str:

@@ -245,6 +245,6 @@ def _go(
         cwd=folder,
         env=os.environ | _ENVIRONMENT | environment,
         capture_output=True,
-        text=True,
+        encoding="utf-8",
         check=False,
     )

@@ -149,6 +149,8 @@ def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
         delays = [quantile((step + 0.5) / STEPS) for step in range(STEPS)]
     except OverflowError:
         delays = [inf]
+    # the last bits of exp and log differ between systems
+    delays = [float(f"{delay:.9g}") for delay in delays]
     shortest = delays[0]
     longest = delays[-1]
     if longest > LONGEST_MS:

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from helpers.needs import needs_pysyncobj
 
 from raftcore import Cas, Cluster, Recording, Scenario, Set
 from raftcore.checks.linearizability import Verdict, check, history
@@ -35,7 +36,7 @@ def test_a_mistake_names_the_choices_and_changes_nothing(mistake, choices: str):
     assert cluster.scenario.actions == ()
 
 
-@pytest.mark.parametrize("node", [None, PySyncObj])
+@pytest.mark.parametrize("node", [None, pytest.param(PySyncObj, marks=needs_pysyncobj)])
 def test_only_one_client_gets_a_lock(node: type[Node] | None):
     cluster = Cluster(size=3, node=node)
     assert [name for name in ("C1", "C2") if cluster.client(name).cas("lock", None, name)] == ["C1"]

@@ -4,6 +4,7 @@ from itertools import count
 from typing import Literal
 
 import pytest
+from helpers.needs import needs_pysyncobj
 
 from raftcore import (
     Call,
@@ -185,7 +186,13 @@ def run_with_faults(cluster: Cluster, *texts: str) -> None:
 
 
 @pytest.mark.parametrize(
-    "node", [None, OpaqueRaft, PySyncObj, pytest.param(Etcd, marks=[needs(Etcd), pytest.mark.slow])]
+    "node",
+    [
+        None,
+        OpaqueRaft,
+        pytest.param(PySyncObj, marks=needs_pysyncobj),
+        pytest.param(Etcd, marks=[needs(Etcd), pytest.mark.slow]),
+    ],
 )
 def test_faults_retries_and_snapshots_cause_no_violation(node) -> None:
     config = Config(snapshot_every=5, client_retry_ms=40)

@@ -83,7 +83,7 @@ def test_conda_environment_has_the_same_dependencies_and_bounds():
     packages = by_name(
         [line for line in from_conda + last["pip"] if re.split("[<>=]", line)[0] not in own]
     )
-    extras = {name: EXTRAS[name] for name in ("pysyncobj", "pytest-xdist", "hypothesis")}
+    extras = {name: EXTRAS[name] for name in ("pytest-xdist", "hypothesis")}
 
     assert {name: str(need.specifier) for name, need in packages.items()} == {
         name: str(need.specifier) for name, need in (RUNTIME | extras).items()

@@ -4,6 +4,7 @@ import re
 from contextlib import closing
 
 import pytest
+from helpers.needs import needs_pysyncobj
 from helpers.paths import ROOT
 from solutions.plain_raft import PlainRaft
 
@@ -137,6 +138,7 @@ def test_data_page_examples_run(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@needs_pysyncobj
 def test_studies_page_examples_run(tmp_path, monkeypatch):
     """With fewer runs, and in one process, since each takes a second to start."""
     monkeypatch.chdir(tmp_path)
@@ -160,6 +162,7 @@ def test_planted_bugs_page_example_runs():
     assert names["found"]
 
 
+@needs_pysyncobj
 def test_your_raft_examples_run(capsys):
     """Except the one that needs the reader's own program, and the test of the reader's Raft."""
     folder = ROOT / "docs" / "your_raft"

@@ -5,9 +5,11 @@ from typing import NoReturn
 
 import pytest
 
+from raftcore.nodes import PySyncObj
 from raftcore.nodes.go_program import GoProgram, why_no_go
 
 needs_go = pytest.mark.go(missing=why_no_go())
+needs_pysyncobj = pytest.mark.pysyncobj(missing=PySyncObj.why_missing)
 
 
 def needs(node: GoProgram) -> pytest.MarkDecorator:

@@ -6,7 +6,7 @@ from typing import Any
 
 import nbformat
 import pytest
-from helpers.needs import needs
+from helpers.needs import needs, needs_pysyncobj
 from helpers.notebooks import code_cells, names_after
 
 from raftcore._support.lab_files import LABS
@@ -33,6 +33,7 @@ def answers() -> dict[str, Any]:
 
 
 @pytest.mark.slow
+@needs_pysyncobj
 def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
     table = names_after(cells_with("is left out", "play(cluster)"))["table"]
     assert ("etcd" in table) == (not Etcd.why_missing)

@@ -145,7 +145,7 @@ def test_search_from_a_path_finds_a_distant_violation() -> None:
         "S2 times out",
     ):
         choose(model_path, choice)
-    choose(model_path, "deliver RequestVote(term 2, last entry 0 of term 0) S2 → S3")
+    choose(model_path, "deliver RequestVote(term 2, last entry 0 of term 0) S2 -> S3")
     explored = explore(model_path)
     assert explored.violation
     assert explored.violation.property == "Leader Completeness"
@@ -312,12 +312,14 @@ def test_steps_are_chosen_and_taken_back() -> None:
         "S3 crashes",
     )
     model_path.choose(0)
-    request = "RequestVote(term 1, last entry 0 of term 0) S1 → S2"
+    request = "RequestVote(term 1, last entry 0 of term 0) S1 -> S2"
     assert [
         f"{kind} {request}" in model_path.enabled for kind in ("deliver", "lose", "duplicate")
     ] == [True] * 3
     model_path.choose(model_path.enabled.index(f"deliver {request}"))
-    model_path.choose(model_path.enabled.index("deliver RequestVoteReply(term 1, granted) S2 → S1"))
+    model_path.choose(
+        model_path.enabled.index("deliver RequestVoteReply(term 1, granted) S2 -> S1")
+    )
     assert model_path.view.leaders[0].id == "S1"
     assert "C1 asks S1 for SET x 1" in model_path.enabled
 
@@ -386,11 +388,11 @@ def test_server_receives_nothing_while_its_disk_syncs() -> None:
     choose(model_path, "S1's disk syncs")
     choose(model_path, "S2 times out")
     about_s2 = [
-        words for words in model_path.enabled if words.startswith("S2") or words.endswith("→ S2")
+        words for words in model_path.enabled if words.startswith("S2") or words.endswith("-> S2")
     ]
     assert about_s2 == ["S2's disk syncs", "S2 crashes"]
     choose(model_path, "S2's disk syncs")
-    assert "deliver RequestVote(term 1, last entry 0 of term 0) S1 → S2" in model_path.enabled
+    assert "deliver RequestVote(term 1, last entry 0 of term 0) S1 -> S2" in model_path.enabled
 
 
 def test_trace_has_the_entries_that_a_restart_recovers() -> None:
@@ -418,14 +420,14 @@ def test_trace_has_the_entries_that_a_restart_recovers() -> None:
     for words in (
         "S2 times out",
         "S2's disk",
-        "deliver RequestVote(term 2, last entry 0 of term 0) S2 → S3",
+        "deliver RequestVote(term 2, last entry 0 of term 0) S2 -> S3",
         "S3's disk",
     ):
         choose(model_path, words)
     for words in (
         "deliver RequestVoteReply(term 2",
         "S2's disk",
-        "deliver AppendEntries(term 2, entries up to 1 after 0) S2 → S1",
+        "deliver AppendEntries(term 2, entries up to 1 after 0) S2 -> S1",
     ):
         choose(model_path, words)
     assert model_path.view.servers["S1"].log[1].term == 2

@@ -8,12 +8,15 @@ import threading
 from importlib import import_module
 
 import pytest
+from helpers.needs import needs_pysyncobj
 from helpers.paths import ROOT
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Role, RuleError
 from raftcore.nodes import PySyncObj, pysyncobj
+
+pytestmark = needs_pysyncobj
 
 
 def elected(node=PySyncObj, size=3, **options) -> Cluster:

@@ -4,6 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import pytest
+from helpers.needs import needs_pysyncobj
 from helpers.paths import PLAIN_RAFT_PROGRAM
 from solutions.plain_raft import PlainRaft
 
@@ -30,6 +31,7 @@ def test_each_ready_made_run_takes_a_node(run):
 
 
 @pytest.mark.slow
+@needs_pysyncobj
 def test_classes_programs_and_the_built_in_raft_run_in_workers_and_are_continued(tmp_path):
     program = Program(PLAIN_RAFT_PROGRAM)
     points = grid(node=[None, PySyncObj, program], size=[1])

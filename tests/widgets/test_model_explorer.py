@@ -82,8 +82,8 @@ def test_an_action_on_a_message_chooses_its_transition() -> None:
     ring._on_message(None, {"type": "ReleaseMessage", "message": second}, None)
     ring._on_message(None, {"type": "DropMessage", "message": first}, None)
     assert explorer._choices.state["taken"][1:] == [
-        "deliver RequestVote(term 1, last entry 0 of term 0) S1 → S3",
-        "lose RequestVote(term 1, last entry 0 of term 0) S1 → S2",
+        "deliver RequestVote(term 1, last entry 0 of term 0) S1 -> S3",
+        "lose RequestVote(term 1, last entry 0 of term 0) S1 -> S2",
     ]
     ring._on_message(None, {"type": "DropMessage", "message": first}, None)
     assert "not possible in a model" in explorer.notice

@@ -53,15 +53,15 @@ class Operation(Struct, frozen=True):
     def __str__(self) -> str:
         call = f"{self.client} {format_command(self.command)}"
         if self.ok is None:
-            return f"{call} → no answer"
+            return f"{call} -> no answer"
         if self.value is UNSET:
-            return call if self.ok else f"{call} → failed"
+            return call if self.ok else f"{call} -> failed"
         if isinstance(self.command, Call):
             if not self.ok:
-                return f"{call} → failed: {self.value}"
-            return call if self.value is None else f"{call} → {self.value}"
+                return f"{call} -> failed: {self.value}"
+            return call if self.value is None else f"{call} -> {self.value}"
         value = "absent" if self.value is None else self.value
-        return f"{call} → {value}" if self.ok else f"{call} → failed, holds {value}"
+        return f"{call} -> {value}" if self.ok else f"{call} -> failed, holds {value}"
 
 
 def history(run: Run) -> tuple[Operation, ...]:

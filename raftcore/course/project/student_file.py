@@ -102,7 +102,7 @@ def _build_go(main: str, sources: dict[str, bytes]) -> Program:
         cwd=built.parent,
         env=os.environ | GO_SETTINGS,
         capture_output=True,
-        text=True,
+        encoding="utf-8",
         check=False,
     )
     if done.returncode:

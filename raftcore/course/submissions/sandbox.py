@@ -60,7 +60,8 @@ ON_MACOS = (
 ON_WINDOWS = (
     "Code can't be graded on Windows itself, even with --no-isolation. Grade in WSL 2: run `wsl "
     "--install -d Debian` in PowerShell as an administrator. docs/teach/reference/isolation.md "
-    "has the remaining steps, which we have not tried."
+    "has the remaining steps, which we have not tried. An assignment that has only questions and "
+    "challenges can be graded here: choose it with --assignment NAME."
 )
 
 
@@ -112,7 +113,7 @@ class Sandbox(Struct, frozen=True):
         except OSError as error:
             return f"needs a filter from libseccomp ({error})"
         done = subprocess.run(  # noqa: S603  our own code
-            trial, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+            trial, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", check=False
         )
         said = done.stderr.strip() or f"exit code {done.returncode}"
         return f"does not work here ({said})" if done.returncode else ""

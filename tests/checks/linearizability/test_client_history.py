@@ -177,8 +177,8 @@ def test_an_append_with_a_lost_answer_happens_once() -> None:
     cluster.run_for(2_000)
     assert checked_operations(cluster) == [
         "C1 SET x a",
-        "C1 APPEND x b → no answer",
-        "C2 GET x → ab",
+        "C1 APPEND x b -> no answer",
+        "C2 GET x -> ab",
     ]
     *before, read = history(cluster)
     for impossible in ("abb", "b", None):
@@ -190,7 +190,7 @@ def test_a_retried_compare_and_set_gets_its_first_answer() -> None:
     done.client("C2").set("x", "a")
     restore_answers(done)
     done.run_for(1_500)
-    assert checked_operations(done) == ["C1 SET x a", "C1 CAS x a b", "C2 SET x a", "C2 GET x → a"]
+    assert checked_operations(done) == ["C1 SET x a", "C1 CAS x a b", "C2 SET x a", "C2 GET x -> a"]
 
     refused = cluster_with_lost_answers("CAS x b c")
     refused.client("C2").set("x", "b")
@@ -198,9 +198,9 @@ def test_a_retried_compare_and_set_gets_its_first_answer() -> None:
     refused.run_for(1_500)
     assert checked_operations(refused) == [
         "C1 SET x a",
-        "C1 CAS x b c → failed, holds a",
+        "C1 CAS x b c -> failed, holds a",
         "C2 SET x b",
-        "C2 GET x → b",
+        "C2 GET x -> b",
     ]
 
 
@@ -213,7 +213,11 @@ def test_without_a_session_a_retried_compare_and_set_has_an_unknown_outcome() ->
         for event in cluster.trace
         if isinstance(event, MessageSent)
     )
-    assert checked_operations(cluster) == ["C1 SET x a", "C1 CAS x a b → no answer", "C2 GET x → b"]
+    assert checked_operations(cluster) == [
+        "C1 SET x a",
+        "C1 CAS x a b -> no answer",
+        "C2 GET x -> b",
+    ]
 
 
 def test_an_expired_session_makes_the_outcome_unknown() -> None:
@@ -232,8 +236,8 @@ def test_an_expired_session_makes_the_outcome_unknown() -> None:
     )
     assert checked_operations(cluster) == [
         "C1 SET x a",
-        "C1 APPEND x b → no answer",
-        "C2 GET x → ab",
+        "C1 APPEND x b -> no answer",
+        "C2 GET x -> ab",
     ]
 
 
@@ -250,12 +254,12 @@ def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
     cluster.run_for(100)
     *others, read = history(cluster)
     assert (str(read), read.stale, [operation.stale for operation in others]) == (
-        "C1 GET x → old",
+        "C1 GET x -> old",
         True,
         [False, False],
     )
     assert check(history(cluster)).verdict is Verdict.LINEARIZABLE
-    assert str(check((*others, replace(read, stale=False))).cannot_follow) == "C1 GET x → old"
+    assert str(check((*others, replace(read, stale=False))).cannot_follow) == "C1 GET x -> old"
     assert not cluster.violations  # Raft guarantees leases only within max_clock_drift
 
 
@@ -268,7 +272,7 @@ def test_an_operation_as_text() -> None:
     ]
     assert lines == [
         "C1 SET x 1",
-        "C1 GET x → absent",
-        "C1 CAS x 1 2 → failed, holds 5",
-        "C1 SET x 1 → no answer",
+        "C1 GET x -> absent",
+        "C1 CAS x 1 2 -> failed, holds 5",
+        "C1 SET x 1 -> no answer",
     ]

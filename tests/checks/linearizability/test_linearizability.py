@@ -85,7 +85,7 @@ def test_a_value_that_was_read_stays_visible() -> None:
     assert result.verdict is Verdict.NOT_LINEARIZABLE
     assert result.cannot_follow == new_then_old[2]
     assert result.longest_prefix[:2] == (new_then_old[0], new_then_old[1])
-    assert "C2 GET x → absent contradicts earlier answers" in result.sentence
+    assert "C2 GET x -> absent contradicts earlier answers" in result.sentence
     assert result.steps == 4
 
 
@@ -346,7 +346,7 @@ def test_an_invalid_budget_is_refused(budget: object) -> None:
 def test_invalid_operations_are_refused_with_their_number() -> None:
     with pytest.raises(ConfigError, match="operation 2 has the command 'DELETE x'"):
         check([wrote("1", 1, 2), Operation("C1", "DELETE x", 3, 4, True)])  # type: ignore[arg-type]
-    with pytest.raises(ConfigError, match=r"operation 1, C2 GET x → 1, ended at 1.*began at 3"):
+    with pytest.raises(ConfigError, match=r"operation 1, C2 GET x -> 1, ended at 1.*began at 3"):
         check([read("1", 3, 1)])
     with pytest.raises(ConfigError, match=r"item 1 .*'GET x'"):
         check(["GET x"])  # type: ignore[list-item]

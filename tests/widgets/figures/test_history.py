@@ -91,7 +91,7 @@ def test_the_contradicting_operation_is_red_and_those_without_a_place_are_pale()
     assert list(bars.marker.opacity) == [1.0, 1.0, PALE]
     assert list(traces(figure)["moments"].text) == ["1"]
     assert "Not linearizable" in figure.layout.title.text
-    assert "C2 GET x → absent contradicts" in figure.layout.title.subtitle.text
+    assert "C2 GET x -&gt; absent contradicts" in figure.layout.title.subtitle.text
     assert figure.layout.xaxis.title.text == "line"
 
 
@@ -130,7 +130,7 @@ def test_a_long_history_is_cut_to_the_part_before_the_contradiction() -> None:
     colours = bars_of(figure)[1]
     assert len(colours) == MAX_OPERATIONS
     assert colours.count(RED) == 1
-    assert [note.text for note in figure.layout.annotations] == ["GET x → 7"]
+    assert [note.text for note in figure.layout.annotations] == ["GET x -> 7"]
 
 
 def test_an_argument_that_is_no_history_is_refused() -> None:

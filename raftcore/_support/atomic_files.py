@@ -5,7 +5,7 @@ import shutil
 import stat
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from errno import EACCES, EBADF, EEXIST, EINVAL, EISDIR, ENOENT, ENOSPC
+from errno import EACCES, EBADF, EEXIST, EINVAL, EISDIR, ENOENT, ENOSPC, EXDEV
 from glob import escape
 from pathlib import Path
 
@@ -14,7 +14,8 @@ from raftcore._support.interrupts import Uninterrupted
 _ADVICE = {
     EACCES: "close any program that has it open, check its permissions, or choose another path",
     ENOSPC: "free some space and try again",
-    ENOENT: "check that its folder exists",
+    ENOENT: "check that its folder exists, and that the path is not too long",
+    EXDEV: "remove this link to another disk, or choose another path",
 }
 
 _SUFFIX = ".saving"
@@ -63,7 +64,7 @@ def save_together(
     Raises:
         OSError: It names the file. The old files are unchanged.
     """
-    scratch = _temporary_path(folder / "files")
+    scratch = folder / f"{_SUFFIX}-{os.urandom(3).hex()}"  # short, since Windows limits paths
     new = scratch / "new"
     old = scratch / "old"
     try:
@@ -101,6 +102,8 @@ def _exchange(folder: Path, names: Iterable[str], new: Path, old: Path) -> None:
             with _explained(target):
                 if (new / name).is_file():
                     target = _file_to_replace(target)
+                elif target.is_symlink():
+                    raise FileExistsError(EEXIST, "A symbolic link is in the way")
                 _copy_permissions(target, new / name)
                 for source, destination in ((target, old / name), (new / name, target)):
                     if source.exists():

@@ -13,7 +13,7 @@ import pytest
 from helpers.interrupt_at_line import at_line, lines_of
 from helpers.needs import needs_posix
 
-from raftcore._support.atomic_files import save_atomically
+from raftcore._support.atomic_files import save_atomically, save_together
 
 
 def save(path: Path, text: str = "new") -> None:
@@ -198,3 +198,12 @@ def test_a_folder_that_can_not_be_synced_is_no_error(
     save(tmp_path / "run.json")
     tmp_path.chmod(0o700)
     assert [file.name for file in tmp_path.iterdir()] == ["run.json"]
+
+
+@needs_posix("symbolic links")
+def test_a_link_to_a_folder_is_not_replaced(tmp_path: Path):
+    (tmp_path / "web").mkdir()
+    (tmp_path / "feedback").symlink_to("web")
+    with pytest.raises(FileExistsError, match="feedback"):
+        save_together(tmp_path, [("grades.csv", b""), ("feedback/ada.html", b"")])
+    assert sorted(path.name for path in tmp_path.rglob("*")) == ["feedback", "web"]

@@ -13,6 +13,7 @@ from helpers.product_code import called_name, files_with
 
 from raftcore import Cluster
 from raftcore.cli.main import main
+from raftcore.course.classroom.lab_archive import how_to_start
 from raftcore.study import networks
 
 INEXACT = re.compile(r"(log|exp)(2|10|1p|m1)?|pow|a?(sin|cos|tan)h?|erfc?|\w+variate|gauss|\w*cdf")
@@ -135,3 +136,8 @@ def test_an_assignments_folder_is_found_in_any_case(name, tmp_path, monkeypatch,
     write_files(tmp_path, {"course.toml": course, f"class/{name}/ada/note.txt": ""})
     assert main(["grade", "class", "--course", "course.toml", "--cores", "1"]) == 0
     assert "ada" in capsys.readouterr().out
+
+
+def test_a_handout_with_a_wheel_has_the_commands_for_each_system():
+    folders = re.findall(r"venv.(\w+).* pip install .*lab\.whl", how_to_start("lab.whl"))
+    assert folders == ["bin", "Scripts"]

@@ -9,7 +9,7 @@ from raftcore._support.atomic_files import save_together
 from raftcore._support.lab_files import lab_files, rewrite_links
 from raftcore.course.classroom.assignment_notebooks import new_cell
 from raftcore.course.classroom.course_file import Assignment, Course
-from raftcore.course.classroom.lab_archive import HOW_TO_START, lab_archive
+from raftcore.course.classroom.lab_archive import how_to_start, lab_archive
 from raftcore.course.classroom.pages import slug
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
@@ -22,10 +22,8 @@ HOMEWORK = "homework.ipynb"
 
 README = """# {title}
 
-You need Python 3.11 or newer, and the Raft lab. If `raft-lab.zip` is here, unpack it.
+You need Python 3.11 or newer, and the Raft lab.
 {how_to_start}
-If a `.whl` file is here instead, install it with pip, and run `raft-lab`.
-
 The lab tells you which folder your labs are in. Move each assignment's folder from here
 into that folder, so that its links to the labs work. Then open its notebooks in JupyterLab.
 """
@@ -69,10 +67,12 @@ def _handout_files(course: Course, only: str | None) -> Iterator[tuple[str, byte
     for assignment in assignments:
         for name, contents in _assignment_files(assignment, modules).items():
             yield f"{assignment.name}/{name}", contents
-    text = README.format(title=course.title, how_to_start=HOW_TO_START)
+    has_project = any(assignment.project for assignment in course.assignments)
+    archive, contents = lab_archive(for_project=has_project)
+    yield archive, contents
+    text = README.format(title=course.title, how_to_start=how_to_start(archive))
     text += "".join(map(_instructions, assignments))
     yield "README.md", text.encode()
-    yield lab_archive(for_project=any(assignment.project for assignment in course.assignments))
 
 
 def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, bytes]:

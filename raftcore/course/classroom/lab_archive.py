@@ -22,16 +22,29 @@ CONTENTS = {
 FOR_SETUP = ("pyproject.toml", "constraints.txt", "environment.yml", "Makefile", "LICENSE")
 FOR_PIP = ("METADATA", "WHEEL", "entry_points.txt", "licenses/LICENSE")
 
-HOW_TO_START = r"""On Linux and macOS, run `make lab` in the lab's folder.
+FROM_SOURCE = r"""On Linux and macOS, run `make lab` in the lab's folder.
 On Windows, run these commands there, and next time only the last one:
 
     py -m venv .venv
     .venv\Scripts\python -m pip install --constraint constraints.txt .
     .venv\Scripts\raft-lab
 """
+FROM_WHEEL = r"""Run these commands in this folder, and next time only the last one.
+On Linux and macOS:
+
+    python3 -m venv .venv
+    .venv/bin/python -m pip install --only-binary :all: {wheel}
+    .venv/bin/raft-lab
+
+On Windows:
+
+    py -m venv .venv
+    .venv\Scripts\python -m pip install --only-binary :all: {wheel}
+    .venv\Scripts\raft-lab
+"""
 README = f"""# The Raft lab
 
-{HOW_TO_START}
+{FROM_SOURCE}
 If that fails, see [troubleshooting](docs/use/troubleshooting.md).
 """.encode()
 
@@ -42,6 +55,13 @@ def lab_archive(*, for_project: bool) -> tuple[str, bytes]:
     installed = next(ROOT.glob("raft_lab-*.dist-info"), None)
     name, members = _as_wheel(files, installed) if installed else _as_source(files)
     return name, zip_bytes(members.items())
+
+
+def how_to_start(archive: str) -> str:
+    """Instructions, in Markdown, for a student who has the archive with this name."""
+    if archive.endswith(".whl"):
+        return FROM_WHEEL.format(wheel=archive)
+    return f"Unpack `{archive}`. {FROM_SOURCE}"
 
 
 def _student_files(left_out: tuple[str, ...]) -> dict[str, bytes]:

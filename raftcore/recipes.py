@@ -13,6 +13,7 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import summary
 from raftcore.cluster.cluster import Cluster
 from raftcore.staging import RECIPE_SEED, led_by_s1, lose_answer
 from raftcore.trace.view import ClusterView
@@ -22,7 +23,6 @@ from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 from raftcore.vocabulary.messages import AppendEntries
-from raftcore.vocabulary.reprs import summary
 
 BEFORE_TIMEOUT_MS = 20.0
 """How long before an election timeout a recipe pauses, so that the viewer sees it coming."""

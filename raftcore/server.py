@@ -18,6 +18,8 @@ from typing import Literal, Protocol, final
 
 from msgspec.structs import astuple
 
+from raftcore._support.reprs import summary
+from raftcore._support.source_lines import definition_place
 from raftcore.consensus.extensions.snapshots import max_log_bytes
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import (
@@ -54,8 +56,6 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Entry, Envelope
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState, Snapshot, is_snapshot_data
-from raftcore.vocabulary.reprs import summary
-from raftcore.vocabulary.source_lines import definition_place
 
 MAX_INBOX = 10_000
 """How many messages may wait at a server. Further ones are dropped, as by a full socket buffer."""

@@ -9,13 +9,13 @@ from random import Random
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import DEFAULTS, Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import as_list
 
 RECIPE_SEED = 22

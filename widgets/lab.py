@@ -12,11 +12,11 @@ from typing import Self
 from IPython.display import display
 
 from raftcore import Cluster
+from raftcore._support.reprs import summary
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords
-from raftcore.vocabulary.reprs import summary
 from widgets.compare_layout import CompareLayout, RunViews
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_children, place

@@ -4,11 +4,10 @@ from typing import cast
 
 from IPython.display import display
 
+from raftcore._support.reprs import short_repr, summary
 from raftcore.modelcheck import ModelPath
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.reprs import summary
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_widgets, place
 from widgets.jupyter.unsendable import Unsendable

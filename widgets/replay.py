@@ -1,8 +1,8 @@
 """The lab on a recording. Actions are possible only in a fork of it."""
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from widgets.jupyter.boxes import LayoutLike
 from widgets.lab import Lab
 from widgets.play.run_adapter import adapt_run

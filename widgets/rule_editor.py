@@ -11,6 +11,7 @@ from random import Random
 import traitlets
 
 from raftcore import FIGURE_2, Cluster, Config, Rules
+from raftcore._support.reprs import short_repr
 from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure
 from raftcore.custom_rules.edited_rule import FILE, EditedRule
@@ -21,7 +22,6 @@ from raftcore.fuzz.hunt import DEFAULT_RUNS, Counterexample, minimize
 from raftcore.fuzz.runner import run_seed
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, RuleError
-from raftcore.vocabulary.keywords import short_repr
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike, place
 from widgets.lab import Lab

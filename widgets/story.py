@@ -6,11 +6,11 @@ from pathlib import Path
 from IPython.display import display
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.reprs import short_repr, summary
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
-from raftcore.vocabulary.reprs import summary
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list, check_path
 from widgets.jupyter import cell_outputs

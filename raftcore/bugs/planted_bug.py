@@ -5,6 +5,7 @@ from collections.abc import Callable
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import summary
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.liveness.convergence import (
     check_answered,
@@ -17,7 +18,6 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, hunt
 from raftcore.staging import MANUAL_ELECTIONS
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.reprs import summary
 
 
 class PlantedBug(Struct, frozen=True, kw_only=True):

@@ -6,11 +6,11 @@ assume Raft's own rules and honest disks; otherwise there are none.
 
 from enum import StrEnum
 
+from raftcore._support.reprs import short_repr
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.scalars import as_int
 

@@ -17,6 +17,7 @@ from warnings import catch_warnings
 import msgspec
 from msgspec.structs import asdict
 
+from raftcore._support.reprs import shortened
 from raftcore.cli.subcommands import Subcommands
 from raftcore.live.client import Client
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
@@ -35,7 +36,6 @@ from raftcore.vocabulary.commands import (
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed
-from raftcore.vocabulary.keywords import shortened
 
 if TYPE_CHECKING:
     from raftcore.live.live_cluster import LiveCluster

@@ -10,13 +10,14 @@ from typing import Literal, cast
 
 from msgspec.structs import replace
 
+from raftcore._support.arguments import without_none
 from raftcore.cluster.workload import clients_needed, why_too_few_clients
 from raftcore.statemachine.command_text import parse_commands
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.keywords import checks_keywords, without_none
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_action
 

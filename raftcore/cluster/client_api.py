@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+from raftcore._support.reprs import summary
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.statemachine.store import as_text
 from raftcore.vocabulary.basic_types import ClientId
@@ -10,7 +11,6 @@ from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import checks_keywords
-from raftcore.vocabulary.reprs import summary
 
 
 @gives_directions

@@ -22,7 +22,9 @@ from typing import TYPE_CHECKING, Self, TypeAlias
 
 from msgspec.structs import replace
 
+from raftcore._support.arguments import takes_one_argument
 from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.reprs import short_repr, summary
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.client_api import Client
@@ -59,9 +61,8 @@ from raftcore.vocabulary.errors import (
     UnknownRulesError,
 )
 from raftcore.vocabulary.events import Completed, Event
-from raftcore.vocabulary.keywords import checks_keywords, short_repr, takes_one_argument
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable
 from raftcore.vocabulary.validation import check_action, check_kinds, check_time, sorted_names
@@ -321,7 +322,7 @@ class Cluster(ActionMethods):
     def fork(self, at_ms: float | None = None, reference: Rules | None = None) -> "Cluster":
         """Return an independent copy of this run, as it is now or as it was earlier.
 
-        The past is replayed from the latest checkpoint before that time. Your own code can't be
+        The past is replayed from the latest savepoint before that time. Your own code can't be
         copied, so all of its calls are replayed, and any error that a custom rule raised is raised
         again. Actions that were already scheduled at that time stay scheduled.
 
@@ -859,7 +860,7 @@ class Cluster(ActionMethods):
 def begin_fork(
     cluster: Cluster, at_ms: float, without: Container[int] = (), reference: Rules | None = None
 ) -> Cluster:
-    """Create a fork at a checkpoint or at time 0. Its `run_to(at_ms)` then replays the rest.
+    """Create a fork at a savepoint or at time 0. Its `run_to(at_ms)` then replays the rest.
 
     Args:
         cluster: The run to fork.
@@ -881,12 +882,12 @@ def begin_fork(
     with simulation.lock:  # another thread may act, and swap the rules
         functions = simulation.world.rules.functions
         inherited = simulation.actions_for_fork(at_ms, without)
-        checkpoints = simulation.checkpoints_for_fork(at_ms, without)
+        savepoints = simulation.savepoints_for_fork(at_ms, without)
     rules = replace(simulation.initial_rules, functions=functions, reference=reference)
     fork = cluster.from_scenario(
         simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
     )
-    fork.simulation.begin_replay(simulation, checkpoints, inherited)
+    fork.simulation.begin_replay(simulation, savepoints, inherited)
     fork.origin = ForkPoint(cluster, at_ms, len(inherited))
     cluster._add_fork(fork)  # noqa: SLF001  private to this module
     return fork

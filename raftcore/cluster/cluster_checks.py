@@ -4,11 +4,12 @@ from collections.abc import Callable, Mapping
 from typing import Literal, Self, TypeAlias
 
 from raftcore._support.copying import copy_state
+from raftcore._support.reprs import short_repr
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.state_invariants.state_monitor import CheckedDisk, CheckedServer, StateMonitor
 from raftcore.checks.violation import Violation
-from raftcore.cluster.checkpoints import MAX_MONITORS, MONITOR_EVERY, thinned
 from raftcore.cluster.clock import VirtualClock
+from raftcore.cluster.savepoints import MAX_MONITORS, MONITOR_EVERY, thinned
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.comparison import RuleComparison
 from raftcore.trace.trace import Trace
@@ -16,7 +17,6 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_bool
 from raftcore.vocabulary.scenario import Scenario
 
@@ -106,7 +106,7 @@ class ClusterChecks:
             )
         return self._monitor
 
-    def take_checkpoint(self) -> None:
+    def take_savepoint(self) -> None:
         """Keep a copy of the monitor, unless there is a recent one."""
         self.check()
         copies = self._monitor_copies

@@ -13,6 +13,7 @@ from typing import Any, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
+from raftcore._support.reprs import member_name
 from raftcore.custom_rules.rule_code import (
     Reference,
     RuleNames,
@@ -29,7 +30,6 @@ from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
-from raftcore.vocabulary.reprs import member_name
 from raftcore.vocabulary.scenario import Scenario
 
 INDENT = "    "

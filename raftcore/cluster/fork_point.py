@@ -3,10 +3,10 @@
 import weakref
 from collections.abc import Iterable
 
+from raftcore._support.reprs import summary
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Event, Printed
-from raftcore.vocabulary.reprs import summary
 
 
 class ForkPoint:

@@ -18,6 +18,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr, shortened
 from raftcore.cluster.simulation import RequestedAction
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.edited_rule import EditedRule
@@ -28,7 +29,6 @@ from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
-from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, based_on_production, check_scenario
 from raftcore.vocabulary.validation import check_time
 

@@ -4,11 +4,11 @@ from collections.abc import Iterable
 from html import escape
 from typing import NoReturn
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ServerNotFound
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.keywords import short_repr
 
 
 class ServerTable(dict[ServerId, ServerView]):

@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from math import inf
 
+from raftcore._support.reprs import summary
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import (
@@ -28,7 +29,6 @@ from raftcore.vocabulary.errors import UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, Event, Invoked, Queued
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.reprs import summary
 
 Send = Callable[[Address, Iterable[Envelope]], None]
 

@@ -24,19 +24,20 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.reprs import summary
 from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.apply_action import Handler, apply_action
-from raftcore.cluster.checkpoints import (
-    CHECKPOINT_EVERY,
-    MAX_CHECKPOINTS,
-    RunCheckpoint,
-    copy_world,
-    events_to_next_checkpoint,
-    thinned,
-)
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
+from raftcore.cluster.savepoints import (
+    MAX_SAVEPOINTS,
+    SAVEPOINT_EVERY,
+    RunSavepoint,
+    copy_world,
+    events_to_next_savepoint,
+    thinned,
+)
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.workload import read_share
 from raftcore.cluster.world import SimWorld
@@ -56,7 +57,6 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
 )
 from raftcore.vocabulary.events import Completed, Event
-from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_action, check_time
@@ -163,10 +163,10 @@ class Simulation:
         """A heap of the requests that are still to come."""
         self._last_order = 0
 
-        self.checkpoints: list[RunCheckpoint] = []
+        self.savepoints: list[RunSavepoint] = []
         """The states from which forks can start, oldest first."""
-        self._next_checkpoint = CHECKPOINT_EVERY
-        """The length of the trace at which a checkpoint is due."""
+        self._next_savepoint = SAVEPOINT_EVERY
+        """The length of the trace at which a savepoint is due."""
 
         self._supervise_world()
         self._run_clock: RunClock = self.checks.run
@@ -402,9 +402,9 @@ class Simulation:
         trace = self._trace
         while True:
             action_ms = self._scheduled[0].due_ms if self._scheduled else math.inf
-            is_checkpoint_due = trace is not None and len(trace) >= self._next_checkpoint
-            if is_checkpoint_due and action_ms > clock.now_ms:
-                self._take_checkpoint()
+            is_savepoint_due = trace is not None and len(trace) >= self._next_savepoint
+            if is_savepoint_due and action_ms > clock.now_ms:
+                self._take_savepoint()
             stop_ms = min(until_ms, action_ms)
             if not self._run_clock(clock, stop_ms, limit):
                 # the steps are used up, perhaps because custom rules send messages without end
@@ -435,31 +435,31 @@ class Simulation:
         has_other_checks = self.checks.state_invariants or self.checks.comparison
         return not has_custom_code and not has_other_checks
 
-    def _take_checkpoint(self) -> None:
-        """Add a checkpoint, if this run can be copied."""
+    def _take_savepoint(self) -> None:
+        """Add a savepoint, if this run can be copied."""
         assert self._trace is not None
-        self._next_checkpoint = len(self._trace) + events_to_next_checkpoint(self.world)
+        self._next_savepoint = len(self._trace) + events_to_next_savepoint(self.world)
         if not self._can_be_copied:
             return
         self._trace.chunks_before(len(self._trace))  # so that the first Undo need not build all
-        checkpoint = RunCheckpoint(
+        savepoint = RunSavepoint(
             world=copy_world(self.world, Trace(())),
             position=len(self._trace),
             requested=len(self.requested_actions),
             taken=len(self.taken_actions),
         )
-        self.checkpoints = thinned([*self.checkpoints, checkpoint], MAX_CHECKPOINTS)
-        self.checks.take_checkpoint()
+        self.savepoints = thinned([*self.savepoints, savepoint], MAX_SAVEPOINTS)
+        self.checks.take_savepoint()
 
-    def checkpoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunCheckpoint]:
-        """The checkpoints before `at_ms`, and before the actions at the positions `without`."""
+    def savepoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunSavepoint]:
+        """The savepoints before `at_ms`, and before the actions at the positions `without`."""
         undone_ms = [
             request.action.at_ms
             for position, request in enumerate(self.requested_actions)
             if position in without
         ]
         end_ms = min([at_ms, *undone_ms])
-        return [checkpoint for checkpoint in self.checkpoints if checkpoint.world.now_ms < end_ms]
+        return [savepoint for savepoint in self.savepoints if savepoint.world.now_ms < end_ms]
 
     def actions_for_fork(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
         """Copy the actions requested up to `at_ms`. Those at the positions `without` are undone."""
@@ -472,29 +472,29 @@ class Simulation:
     def begin_replay(
         self,
         parent: Self,
-        checkpoints: list[RunCheckpoint],
+        savepoints: list[RunSavepoint],
         requests: list[RequestedAction],
     ) -> None:
-        """Move this new run to the last of its parent's checkpoints, and schedule what follows."""
-        if checkpoints and self._can_be_copied:  # unlike its parent, it may have reference rules
-            self.checkpoints = checkpoints
-            self._restore(parent, checkpoints[-1], requests)
+        """Move this new run to the last of its parent's savepoints, and schedule what follows."""
+        if savepoints and self._can_be_copied:  # unlike its parent, it may have reference rules
+            self.savepoints = savepoints
+            self._restore(parent, savepoints[-1], requests)
         self.repeat(requests[len(self.requested_actions) :])
 
     def _restore(
-        self, parent: Self, checkpoint: RunCheckpoint, requests: list[RequestedAction]
+        self, parent: Self, savepoint: RunSavepoint, requests: list[RequestedAction]
     ) -> None:
         assert self._trace is not None
         assert parent._trace is not None
-        self._trace.inherit(parent._trace, checkpoint.position)
-        self._next_checkpoint = checkpoint.position + events_to_next_checkpoint(checkpoint.world)
-        self.checks.inherit(parent.checks, checkpoint.position)
-        self.world = copy_world(checkpoint.world, self._trace)
+        self._trace.inherit(parent._trace, savepoint.position)
+        self._next_savepoint = savepoint.position + events_to_next_savepoint(savepoint.world)
+        self.checks.inherit(parent.checks, savepoint.position)
+        self.world = copy_world(savepoint.world, self._trace)
         # later actions may swap in functions that were not known yet
         self.world.rules = replace(self.world.rules, functions=self.initial_rules.functions)
-        self.taken_actions = parent.taken_actions[: checkpoint.taken]
+        self.taken_actions = parent.taken_actions[: savepoint.taken]
         self._supervise_world()
-        for request in requests[: checkpoint.requested]:
+        for request in requests[: savepoint.requested]:
             if request.action.at_ms > self.world.now_ms:
                 self._request(request)
             else:

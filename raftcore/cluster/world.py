@@ -12,6 +12,7 @@ from typing import cast
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.cluster.sim_client import SimClient
@@ -55,7 +56,6 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.initial_logs import log_of
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState

@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.progress_line import progress_callback
+from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import (
     DEPOSED,
     NO_ANSWER,
@@ -39,7 +40,7 @@ from raftcore.nodes.mit import MitRaft
 from raftcore.vocabulary.actions import MessageAction
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list
 from raftcore.workers import count_cores

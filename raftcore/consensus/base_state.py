@@ -10,6 +10,7 @@ from math import inf
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import summary
 from raftcore.consensus.leader_state import LeaderState, rescaled_moment
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
@@ -28,7 +29,6 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.reprs import summary
 
 
 class SnapshotTransfer:

@@ -10,6 +10,7 @@ nothing is sent or applied until everything saved so far is synced. `Saved` repo
 
 from collections.abc import Callable, Iterable
 
+from raftcore._support.reprs import summary
 from raftcore.consensus import hooks
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.extensions.reads import confirm_rounds
@@ -34,7 +35,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.reprs import summary
 
 
 class RaftNode:

@@ -13,6 +13,7 @@ from typing import Any, get_args, get_type_hints
 from msgspec import Struct
 from msgspec.structs import astuple
 
+from raftcore._support.reprs import changed_fields, short_repr
 from raftcore.consensus import election, replication
 from raftcore.consensus.extensions import (
     membership,
@@ -33,7 +34,7 @@ from raftcore.vocabulary.extension_messages import (
     PreVoteReply,
     TimeoutNow,
 )
-from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
+from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -46,7 +47,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.persistent_state import Session
 from raftcore.vocabulary.quorum import is_quorum
-from raftcore.vocabulary.reprs import changed_fields
 from raftcore.vocabulary.sessions import answer_repeated_command
 
 

@@ -7,6 +7,7 @@ draws and checks a run.
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, fields
 
+from raftcore._support.reprs import summary
 from raftcore.consensus.base_state import BaseState
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.log import Log
@@ -18,7 +19,6 @@ from raftcore.vocabulary.events import LeaderRecognized, RoleChanged, VoteCounte
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
-from raftcore.vocabulary.reprs import summary
 
 
 @dataclass(slots=True, kw_only=True, init=False, eq=False, repr=False)

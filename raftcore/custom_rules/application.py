@@ -10,6 +10,9 @@ from array import array
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeAlias
 
+from raftcore._support.arguments import takes_one_argument
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import is_user_code, user_frame
 from raftcore.custom_rules.errors import safe_repr
 from raftcore.custom_rules.names import name_rule
 from raftcore.custom_rules.parameters import Parameters
@@ -20,8 +23,6 @@ from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
 from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
-from raftcore.vocabulary.keywords import short_repr, takes_one_argument
-from raftcore.vocabulary.source_lines import is_user_code, user_frame
 
 Function: TypeAlias = Callable[..., Any]
 

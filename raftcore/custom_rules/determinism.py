@@ -10,14 +10,14 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import definition_place
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.inferred_events import reported_state
 from raftcore.custom_rules.node_plugin import MAX_QUOTED, NodeStep
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.source_lines import definition_place
 
 NONDETERMINISTIC = "Nondeterministic rule"
 """The name of this problem in hunts and in the model checker."""

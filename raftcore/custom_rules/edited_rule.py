@@ -10,13 +10,13 @@ from typing import Any
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import line_of
 from raftcore.consensus import election, pre_vote, replication
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.errors import error_at, raised_error
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.source_lines import line_of
 
 FILE = "the edited rule"
 """The text's name in error messages: "line 3 of the edited rule"."""

@@ -11,9 +11,8 @@ from traceback import clear_frames
 from types import CodeType, FrameType, TracebackType
 from typing import Any
 
-from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.source_lines import (
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import (
     PACKAGE_DIR,
     definition_place,
     frames_of,
@@ -21,6 +20,7 @@ from raftcore.vocabulary.source_lines import (
     line_of,
     user_frame,
 )
+from raftcore.vocabulary.errors import RuleError
 
 safe_repr = partial(short_repr, limit=200)
 """A value that a custom rule created, as text; longer than in other errors, so that a message or an

@@ -13,6 +13,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import member_name
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.completion import complete
@@ -34,7 +35,6 @@ from raftcore.vocabulary.basic_types import LEADER, Address, Index
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, Message
-from raftcore.vocabulary.reprs import member_name
 
 
 def guarded(rules: Rules) -> Rules:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection
 from contextlib import suppress
 from typing import Any
 
+from raftcore._support.reprs import short_repr
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rule_code import (
     RuleNames,
@@ -19,7 +20,6 @@ from raftcore.server import Server
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import COLON, NODE, SERVER_CLASS, CustomRule, is_dotted_name
 from raftcore.vocabulary.errors import UnknownRulesError
-from raftcore.vocabulary.keywords import short_repr
 
 
 def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) -> CustomRule:

@@ -10,6 +10,7 @@ from typing import Any, TypeAlias, TypeGuard
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import asdict, replace
 
+from raftcore._support.reprs import changed_fields, short_repr
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.application import (
     AnyCommands,
@@ -46,8 +47,6 @@ from raftcore.vocabulary.config import MAX_COUNT, Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS, Application, CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.facts import Facts, known_of_node
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.reprs import changed_fields
 from raftcore.vocabulary.scalars import as_float
 
 RAFT = Rules()

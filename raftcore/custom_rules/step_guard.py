@@ -8,6 +8,7 @@ from math import ceil
 from types import TracebackType
 from typing import Literal
 
+from raftcore._support.source_lines import frames_of, is_user_code
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.errors import (
     ControlError,
@@ -19,7 +20,6 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
     RuleError,
 )
-from raftcore.vocabulary.source_lines import frames_of, is_user_code
 
 FAILURES = (
     RuleError,

@@ -7,6 +7,7 @@ only to runs with custom code. Some grow with the run's causes of traffic: its a
 from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
+from raftcore._support.source_lines import definition_place, is_user_code, line_of, user_frame
 from raftcore.custom_rules.errors import (
     hide_wrapper_frames,
     raised_error,
@@ -16,7 +17,6 @@ from raftcore.custom_rules.errors import (
 from raftcore.custom_rules.step_guard import is_refusal
 from raftcore.custom_rules.timeout import RuleTimeout
 from raftcore.vocabulary.errors import RUNAWAY, RuleError
-from raftcore.vocabulary.source_lines import definition_place, is_user_code, line_of, user_frame
 
 MAX_PER_INSTANT = 100_000
 """The limit on calls at one simulated time, without an action between them."""

@@ -20,6 +20,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore._support.source_lines import code_of, is_user_code
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.errors import (
     error_at,
@@ -29,7 +30,6 @@ from raftcore.custom_rules.errors import (
     running_place,
 )
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
-from raftcore.vocabulary.source_lines import code_of, is_user_code
 
 RULE_TIMEOUT_S = 2.0
 """Processor time for one call of a custom rule."""

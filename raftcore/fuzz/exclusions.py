@@ -5,9 +5,9 @@ from typing import Self
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from raftcore.vocabulary.step_rules import SafetyRule

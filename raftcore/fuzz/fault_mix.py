@@ -6,9 +6,9 @@ from random import Random
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
+from raftcore._support.reprs import changed_fields, short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
-from raftcore.vocabulary.reprs import changed_fields
+from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list
 

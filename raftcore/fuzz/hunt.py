@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.progress_line import silent
+from raftcore._support.reprs import short_repr
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.causes import Cause, Diagnosis
 from raftcore.checks.format import counted
@@ -52,7 +53,7 @@ from raftcore.vocabulary.actions import SetDisk
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_seeds

@@ -9,9 +9,9 @@ from typing import Any, TypeAlias
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 CLIENT = "client"
 """The name in the certificate that all clients share. A server's has its own name."""

@@ -16,6 +16,7 @@ from typing import Self, cast
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr, summary
 from raftcore.cluster.sim_client import SimClient
 from raftcore.live.cluster_file import new_client_name, open_cluster, start_clock, trace_file
 from raftcore.live.outgoing import Outgoing
@@ -41,12 +42,10 @@ from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get
 from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, Event
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, Envelope
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.validation import (
     check_action,
     check_command,

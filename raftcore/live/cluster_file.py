@@ -18,6 +18,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_together, sync_directory
+from raftcore._support.reprs import short_repr, shortened
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
 from raftcore.live.link_faults import with_real_links
 from raftcore.live.real_clock import CLOCK, RealClock
@@ -28,7 +29,6 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId, is_server_name
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
-from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_path

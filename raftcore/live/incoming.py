@@ -10,6 +10,7 @@ from typing import Any, Protocol, cast, get_args
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.live.addresses import CLIENT, is_of
 from raftcore.live.large_requests import ReadingTurns
 from raftcore.live.wire import (
@@ -36,7 +37,6 @@ from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, is_serv
 from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, Call, Get, OpenSession
 from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
 from raftcore.vocabulary.errors import CommandError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import ClientRequest, Rpc
 from raftcore.vocabulary.validation import check_command, names_in_action

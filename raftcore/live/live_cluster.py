@@ -19,6 +19,8 @@ from weakref import finalize
 from msgspec import UNSET
 from msgspec.structs import asdict, replace
 
+from raftcore._support.arguments import without_none
+from raftcore._support.reprs import short_repr, summary
 from raftcore.cluster.cluster import AnyRules
 from raftcore.cluster.world import client_not_found
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
@@ -37,9 +39,8 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
-from raftcore.vocabulary.keywords import checks_keywords, short_repr, without_none
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.validation import check_action, check_path, names_in_action, sorted_names
 from raftcore.workers import pack
 

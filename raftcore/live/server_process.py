@@ -15,6 +15,7 @@ from itertools import chain
 from random import SystemRandom
 from typing import Any
 
+from raftcore._support.reprs import short_repr
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_change
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.extensions.transfer import why_no_transfer
@@ -59,7 +60,6 @@ from raftcore.vocabulary.events import (
     SnapshotTaken,
     Synced,
 )
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Envelope

@@ -16,6 +16,7 @@ from typing import TypeVar
 
 import msgspec
 
+from raftcore._support.reprs import shortened
 from raftcore.live.os_disk import write_all
 from raftcore.live.wire import ENCODER, Parcel
 from raftcore.vocabulary.basic_types import Address
@@ -28,7 +29,6 @@ from raftcore.vocabulary.events import (
     MessageDropped,
     MessageSent,
 )
-from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.messages import Envelope, Message
 from raftcore.vocabulary.reasons import Reason
 

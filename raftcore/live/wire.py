@@ -11,10 +11,10 @@ from typing import Any, Generic, TypeAlias, TypeVar
 import msgspec
 from msgspec import Struct
 
+from raftcore._support.reprs import shortened
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import UNREADABLE, RaftLabError
-from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Rpc

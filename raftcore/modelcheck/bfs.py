@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr, summary
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure, Violation
@@ -25,8 +26,7 @@ from raftcore.modelcheck.state import ModelState
 from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, SymmetryBroken
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
-from raftcore.vocabulary.reprs import summary
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_int
 
 STATES_PER_REPORT = 10_000

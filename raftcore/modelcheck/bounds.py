@@ -5,13 +5,14 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
+from raftcore._support.reprs import short_repr
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.directions import NO_MODEL_COMMANDS
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
+from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.scalars import as_bool, as_int
 from raftcore.vocabulary.scenario import MAX_SERVERS
 

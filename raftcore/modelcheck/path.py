@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr, summary
 from raftcore.checks.violation import Violation
 from raftcore.cluster.codegen import cluster_arguments, import_lines
 from raftcore.custom_rules.rule_code import RuleNames
@@ -25,8 +26,6 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list

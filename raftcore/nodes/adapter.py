@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeAlias
 
+from raftcore._support.reprs import short_repr
 from raftcore.consensus.base_state import refuse
 from raftcore.consensus.node_io import (
     DeadlineReached,
@@ -41,7 +42,6 @@ from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import RUNAWAY, RuleError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.node_format import ClientCommand
 from raftcore.vocabulary.persistent_state import HardState, Snapshot

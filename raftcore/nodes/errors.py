@@ -2,10 +2,10 @@
 
 import msgspec
 
+from raftcore._support.source_lines import definition_place
 from raftcore.nodes.protocol import AnyOutput, Output, State, without_progress
 from raftcore.nodes.wire import validated_copy
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.source_lines import definition_place
 
 INVALID_OUTPUT = "Invalid output"
 """The name of this problem in hunts."""

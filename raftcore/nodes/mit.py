@@ -14,13 +14,13 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
 from raftcore.nodes.figure2.trial import recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.program import ProgramProcess
 from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OnSnapshot, OpaqueOutput
 from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import Opaque
 from raftcore.vocabulary.node_format import quoted
 

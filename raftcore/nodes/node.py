@@ -5,6 +5,8 @@ from collections.abc import Iterable
 from random import Random
 from typing import Any, ClassVar, assert_never, cast, get_args
 
+from raftcore._support.reprs import short_repr, summary
+from raftcore._support.source_lines import definition_place
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import (
     AnyOutput,
@@ -31,11 +33,8 @@ from raftcore.nodes.protocol import (
     State,
 )
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import Entry, Opaque
 from raftcore.vocabulary.persistent_state import Snapshot
-from raftcore.vocabulary.reprs import summary
-from raftcore.vocabulary.source_lines import definition_place
 
 _MESSAGES = frozenset((*get_args(Message), Opaque))
 

@@ -22,12 +22,12 @@ from typing import ClassVar
 
 import msgspec
 
+from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, ConfigError, RuleError
-from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scalars import as_float
 
 MAX_LINE_BYTES = 1 << 28

@@ -3,9 +3,9 @@
 import numpy as np
 import pandas as pd
 
+from raftcore._support.reprs import short_repr
 from raftcore.recording.event_rows import Array
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_float
 
 MAX_MOMENTS = 1_000_000

@@ -19,12 +19,12 @@ import pyarrow.parquet as pq
 from msgspec import Struct
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.reprs import short_repr, shortened
 from raftcore._version import __version__
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.validation import check_actions, check_names
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
-from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"

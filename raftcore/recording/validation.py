@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Mapping
 import pyarrow as pa
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr, shortened
 from raftcore.recording.event_columns import (
     EVENT_TYPES,
 )
@@ -21,7 +22,6 @@ from raftcore.vocabulary.errors import (
     ConfigError,
     FileError,
 )
-from raftcore.vocabulary.keywords import short_repr, shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 _BATCH_EVENTS = 1 << 17

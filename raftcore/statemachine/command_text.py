@@ -14,6 +14,7 @@ from typing import Any
 
 from msgspec.structs import astuple
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.commands import (
     EXAMPLES,
     VERBS,
@@ -28,7 +29,6 @@ from raftcore.vocabulary.commands import (
 )
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import as_list, check_command
 
 ABSENT = "ABSENT"

@@ -12,6 +12,7 @@ from typing import TypeAlias
 
 import msgspec
 
+from raftcore._support.reprs import shortened
 from raftcore.statemachine.key_value_store import execute
 from raftcore.statemachine.store import Store
 from raftcore.vocabulary.basic_types import ClientId, Index
@@ -25,7 +26,6 @@ from raftcore.vocabulary.commands import (
     failure_reason,
 )
 from raftcore.vocabulary.errors import UNREADABLE, CorruptSnapshotError
-from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Session, SnapshotData

@@ -9,10 +9,10 @@ from typing import Any
 
 import msgspec
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES, Changes, size_bytes
 from raftcore.vocabulary.errors import UNREADABLE, CommandError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int
 
 MAX_DEPTH = 50

@@ -10,13 +10,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from raftcore._support.progress_line import progress_callback
+from raftcore._support.reprs import short_repr
 from raftcore.study.batches import JobQueue
 from raftcore.study.parameters import Point, Value, labels
 from raftcore.study.progress import RunCounter
 from raftcore.study.source_hashes import hash_sources
 from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.validation import check_path, check_seeds
 from raftcore.workers import LocalProcesses, pack

@@ -11,11 +11,11 @@ The time without a leader after a crash is in
 
 from typing import TYPE_CHECKING, cast
 
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 if TYPE_CHECKING:
     import pandas as pd

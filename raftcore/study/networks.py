@@ -10,11 +10,11 @@ from math import exp, floor, inf, log10
 from statistics import NormalDist
 from typing import Any
 
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.study.measures import require_cluster
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import LONGEST_MS, as_float, check_positive
 
 STEPS = 200

@@ -7,9 +7,9 @@ from math import isnan
 from random import Random
 from typing import Any, TypeAlias
 
+from raftcore._support.reprs import short_repr
 from raftcore.custom_rules.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
 from raftcore.vocabulary.validation import as_list
 

@@ -9,11 +9,11 @@ from collections.abc import Mapping
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 __all__ = ["FAILURES", "lose_links"]
 

@@ -10,6 +10,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.cluster.loopback_transport import quantile_at
 from raftcore.consensus.replication import handle_append_entries_reply
@@ -25,7 +26,6 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.initial_logs import FIGURE_7
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.scalars import check_range
 from raftcore.vocabulary.validation import as_list

@@ -14,10 +14,10 @@ from types import CodeType
 from msgspec import Struct
 from msgspec.structs import asdict
 
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import code_of, is_user_code
 from raftcore.custom_rules.node_plugin import is_node_type
 from raftcore.study.parameters import Named, Point, arguments, labels
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.source_lines import code_of, is_user_code
 
 
 def hash_sources(run: object, measure: object, parameters: Sequence[Point]) -> dict[str, str]:

@@ -6,8 +6,8 @@ latency of 0.1 is a tenth of the range.
 
 from math import comb, inf
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_float, check_count
 
 __all__ = ["earliest_timeout", "expected_downtime", "split_vote_rate"]

@@ -5,10 +5,10 @@ from itertools import zip_longest
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 
 BATCH_EVENTS = 4_096

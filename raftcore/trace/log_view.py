@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
+from raftcore._support.reprs import summary
 from raftcore.vocabulary.basic_types import Index, Term
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.reprs import summary
 
 CHUNK = 256
 """The number of entries in a full chunk. Chunk n starts at index `n * CHUNK + 1`."""

@@ -2,6 +2,7 @@
 
 from typing import Protocol
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
@@ -10,7 +11,6 @@ from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import NodeStarted, RecognitionStarted
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.step_rules import OBSERVABLE_RULES
 

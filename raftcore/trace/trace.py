@@ -15,6 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.reprs import short_repr, summary
 from raftcore.trace.fold import DEFAULTS, FOLDS, apply_event, empty_view
 from raftcore.trace.fork_events import CHUNK_LENGTH, EventChunk, ForkEvents
 from raftcore.trace.selection import EventTypes, Selection
@@ -23,8 +24,6 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_float
 
 KEYFRAME_EVERY = 256

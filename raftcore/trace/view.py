@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
+from raftcore._support.reprs import short_repr, summary
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartNemesis, StartWorkload
@@ -45,13 +46,11 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.reprs import summary
 
 LEADERSHIP: frozenset[type[Event]] = frozenset(
     {

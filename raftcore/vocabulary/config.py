@@ -8,11 +8,11 @@ from itertools import pairwise
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
+from raftcore._support.reprs import changed_fields, member_name, short_repr
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import KeywordsOnly, short_repr
+from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.reprs import changed_fields, member_name
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_float,

@@ -4,9 +4,9 @@ from keyword import iskeyword
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import ServerId, is_server_name
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 COLON = ":"  # between a rule's module and its name
 LONGEST_NAME = 500

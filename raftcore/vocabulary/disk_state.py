@@ -3,8 +3,8 @@
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import LONGEST_MS, as_float, as_int, check_bool
 
 

@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from itertools import pairwise
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import Index, ServerId, Term, is_server_name
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.scalars import as_int
 

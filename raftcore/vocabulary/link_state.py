@@ -3,8 +3,8 @@
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_bool, check_probability, check_range
 
 

@@ -7,6 +7,7 @@ from typing import Annotated, TypeAlias
 
 from msgspec import Meta, Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import MAX_COUNT
@@ -16,7 +17,6 @@ from raftcore.vocabulary.extension_messages import (
     PreVote,
     PreVoteReply,
 )
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,

@@ -8,8 +8,8 @@ from math import inf
 from numbers import Real
 from operator import index
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 LONGEST_MS = 1e12
 """The longest duration and the end of every run: about 32 years. Up to this value, a float

@@ -11,14 +11,14 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.reprs import short_repr, shortened, summary
 from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
-from raftcore.vocabulary.keywords import KeywordsOnly, short_repr, shortened
-from raftcore.vocabulary.reprs import summary
+from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.validation import (
     ACTION_TYPES,

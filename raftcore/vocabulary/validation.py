@@ -15,6 +15,7 @@ from typing import Any
 from msgspec import UNSET
 from msgspec.structs import astuple, fields, replace
 
+from raftcore._support.reprs import member_name, short_repr
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, is_client_name, is_server_name
@@ -36,9 +37,7 @@ from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.reprs import member_name
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_bool,

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from math import ceil
 from pathlib import Path
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 
 OWN_CGROUPS = Path("/proc/self/cgroup")

@@ -11,7 +11,7 @@ from functools import partial
 from threading import Lock
 from typing import ParamSpec, TypeVar
 
-from raftcore.vocabulary.reprs import summary
+from raftcore._support.reprs import summary
 from raftcore.workers.cores import count_cores
 from raftcore.workers.process import Worker
 

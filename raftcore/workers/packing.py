@@ -15,7 +15,7 @@ from typing import Any, ClassVar
 import cloudpickle
 from msgspec import StructMeta
 
-from raftcore.vocabulary.source_lines import is_user_module
+from raftcore._support.source_lines import is_user_module
 
 GENERATORS = {"random": "_inst", "numpy.random.mtrand": "_rand"}
 """The name of each library's global random generator, by module.

@@ -12,8 +12,8 @@ from multiprocessing.connection import Connection
 from threading import Event, Lock, Thread
 from typing import TypeAlias, TypeVar, cast
 
+from raftcore._support.source_lines import PARENT_CELLS, notebook_cells
 from raftcore.vocabulary.errors import RuleError
-from raftcore.vocabulary.source_lines import PARENT_CELLS, notebook_cells
 
 Result = TypeVar("Result")
 

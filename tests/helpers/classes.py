@@ -6,7 +6,7 @@ from pathlib import Path
 from raftcore.course import CHALLENGES
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.saved_answers import FILE_NAME, save_answer
-from raftcore.vocabulary.student_seed import student_seed
+from raftcore.course.student_seed import student_seed
 
 QUESTION = "Can the old leader still commit its newest entry?"
 

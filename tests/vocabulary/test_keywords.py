@@ -10,11 +10,11 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config, Rules, Scenario
+from raftcore._support.reprs import short_repr
 from raftcore.consensus import replication
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.modelcheck import Bounds, explore
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from widgets import Lab
 
 MISSPELT: dict[str, tuple[Callable[..., object], str, str]] = {

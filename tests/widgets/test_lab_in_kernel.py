@@ -118,7 +118,7 @@ def test_a_packed_function_still_names_its_cell(execute: Execute) -> None:
     execute("def work(): pass", "cell")
     execute(
         "import pickle\n"
-        "from raftcore.vocabulary.source_lines import definition_place\n"
+        "from raftcore._support.source_lines import definition_place\n"
         "from raftcore.workers import pack\n"
         "place = definition_place(pickle.loads(pack(work)))\n"
         "assert 'cell In[' in place, place",

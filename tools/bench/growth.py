@@ -107,7 +107,7 @@ def fork(player: Player, at_ms: float) -> None:
 
 
 def act_later(player: Player) -> None:
-    """Take an action after a few seconds, so that the distance to a checkpoint varies."""
+    """Take an action after a few seconds, so that the distance to a savepoint varies."""
     player.cluster.run_for(3_300)
     player.cluster.isolate("S1")
     player.publish()

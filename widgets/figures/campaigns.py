@@ -8,9 +8,9 @@ import numpy as np
 import pandas as pd
 import plotly.graph_objects as go
 
+from raftcore._support.reprs import short_repr
 from raftcore.study.published import Lines, check_columns
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.validation import as_list
 from widgets.figures.canvas import Figure, Numbers, canvas, empty
 from widgets.palette import SERVERS

@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 
 import plotly.graph_objects as go
 
+from raftcore._support.reprs import short_repr
 from raftcore.checks.linearizability import (
     BUDGET,
     LinearizabilityResult,
@@ -24,7 +25,6 @@ from raftcore.checks.linearizability import (
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Command, Get
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import (
     BAR_LABEL,

@@ -7,12 +7,12 @@ from typing import ClassVar
 import pandas as pd
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.checks.fates import Fate
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 from widgets.figures.canvas import GREEN, GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (

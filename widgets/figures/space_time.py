@@ -6,10 +6,10 @@ from math import isinf
 import numpy as np
 import plotly.graph_objects as go
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_float, as_int
 from widgets.figures.canvas import (
     BLUE,

@@ -11,8 +11,8 @@ import ipywidgets
 import traitlets
 from ipywidgets.widgets.trait_types import InstanceDict
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 LayoutLike: TypeAlias = "ipywidgets.Layout | dict[str, str] | None"
 

@@ -15,10 +15,11 @@ from inspect import signature
 from threading import RLock
 from typing import TYPE_CHECKING, Literal, Self, TypeAlias, get_args
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.keywords import checks_keywords
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike

@@ -11,11 +11,11 @@ from typing import SupportsFloat, TypeAlias
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import short_repr
 from widgets.text.format import clip
 
 Measure: TypeAlias = Callable[[ClusterView], Mapping[str, SupportsFloat | None]]

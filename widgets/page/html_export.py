@@ -16,6 +16,7 @@ from pathlib import Path
 from msgspec.structs import asdict
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.reprs import member_name
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
@@ -24,7 +25,6 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.events import RecognitionEnded
-from raftcore.vocabulary.reprs import member_name
 from raftcore.vocabulary.step_rules import observed_rules_text
 from raftcore.vocabulary.validation import check_path
 from widgets.assets import read_assets

@@ -6,19 +6,19 @@ from typing import Self, cast
 from msgspec import Struct
 
 from raftcore import Cluster, diff
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.run_progress import RunProgress
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import BranchInfo
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import RunChecker
-from widgets.play.trace_reader import CHECKPOINT_EVERY
+from widgets.play.trace_reader import SAVEPOINT_EVERY
 from widgets.text.commands import action_text, done_text
 
 
@@ -82,7 +82,7 @@ class Branch:
         trace = self.run.trace
         end_ms = self.adapter.end_ms
         with closing(RunProgress(end_ms, "opening the run: read")) as progress:
-            for position in range(CHECKPOINT_EVERY, trace.position_at(end_ms), CHECKPOINT_EVERY):
+            for position in range(SAVEPOINT_EVERY, trace.position_at(end_ms), SAVEPOINT_EVERY):
                 self.adapter.check_to(position)
                 self.checker.read_to(position)
                 self._notable_events.read_to(position)

@@ -12,11 +12,11 @@ from typing import Any, Literal, TypeAlias, get_args
 
 from msgspec import Struct, ValidationError, convert
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action, ChangeMembership, Submit
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.validation import sorted_names
 from widgets.text.commands import action_text

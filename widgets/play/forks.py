@@ -1,6 +1,6 @@
 """Forks of a run.
 
-A fork replays its run from a checkpoint, which may be time 0. It does so in portions: meanwhile the
+A fork replays its run from a savepoint, which may be time 0. It does so in portions: meanwhile the
 lab continues, and a person can cancel it.
 """
 
@@ -55,7 +55,7 @@ class ForkBuilder:
     """Makes the fork of a branch at a moment. Raises what RunAdapter.begin_fork raises.
 
     Attributes:
-        cluster: The fork. It starts at a checkpoint, and is complete once `advance` returns True.
+        cluster: The fork. It starts at a savepoint, and is complete once `advance` returns True.
         pending_action: The command to execute in the complete fork, if any.
         undone: For an Undo, the command that the fork leaves out.
     """

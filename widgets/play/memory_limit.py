@@ -7,8 +7,8 @@ and labs of a kernel share the memory. In Pyodide it can't be measured, so a lab
 import os
 import sys
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 LIMIT_VARIABLE = "RAFT_LAB_MEMORY_MB"
 

@@ -88,12 +88,12 @@ class _Context(Struct):
     committer: ServerId = ""
 
 
-class _Checkpoint(Struct, frozen=True):
+class _Savepoint(Struct, frozen=True):
     context: _Context
     counts: dict[NotableKind, int]
 
 
-class NotableEvents(TraceReader[_Checkpoint]):
+class NotableEvents(TraceReader[_Savepoint]):
     """An index of a run's notable events, which reads each event of the trace once.
 
     Besides the types in KINDS, these are notable:
@@ -123,15 +123,15 @@ class NotableEvents(TraceReader[_Checkpoint]):
         )
         self._found["violation"] = sorted(found, key=_position)
 
-    def _checkpoint(self) -> _Checkpoint:
+    def _savepoint(self) -> _Savepoint:
         counts: dict[NotableKind, int] = {
             kind: len(found) for kind, found in self._found.items() if kind != "violation"
         }
-        return _Checkpoint(copy_state(self._context), counts)
+        return _Savepoint(copy_state(self._context), counts)
 
-    def _restore(self, parent: Self, checkpoint: _Checkpoint) -> None:
-        self._context = copy_state(checkpoint.context)
-        for kind, count in checkpoint.counts.items():
+    def _restore(self, parent: Self, savepoint: _Savepoint) -> None:
+        self._context = copy_state(savepoint.context)
+        for kind, count in savepoint.counts.items():
             self._found[kind] = parent._found[kind][:count]
 
     def _absorb(self, batch: Sequence[Event]) -> None:

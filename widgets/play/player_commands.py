@@ -8,10 +8,10 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore._support.reprs import short_repr
 from raftcore.recipes import RECIPES
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.keywords import short_repr
 from widgets.play import commands, share
 from widgets.play.failure_moment import opening_ms
 from widgets.play.frame import ClipboardText

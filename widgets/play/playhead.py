@@ -11,11 +11,11 @@ from contextlib import suppress
 from itertools import count, pairwise
 
 from raftcore import Cluster
+from raftcore._support.reprs import short_repr
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_int
 from widgets.play.branch import (
     Branch,

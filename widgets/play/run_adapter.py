@@ -12,6 +12,7 @@ from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
 from raftcore import Cluster, Rules
+from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
@@ -23,7 +24,6 @@ from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
 from widgets.play.commands import (
     AddServer,
@@ -131,7 +131,7 @@ class RunAdapter:
         return [RequestedAction(action.at_ms, action) for action in self.run.scenario.actions]
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> Cluster:
-        """A cluster at a checkpoint, or at time 0, that will repeat this run up to `at_ms`.
+        """A cluster at a savepoint, or at time 0, that will repeat this run up to `at_ms`.
 
         `without` has the positions of the actions to leave out. Raises ControlError and
         UnknownRulesError.

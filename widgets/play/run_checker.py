@@ -11,7 +11,7 @@ from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.linearizability.client_history import (
     ClientHistory,
-    HistoryCheckpoint,
+    HistorySavepoint,
     Operation,
 )
 from raftcore.checks.liveness.convergence import NotConverged
@@ -146,12 +146,12 @@ class CheckReport(Struct, frozen=True):
         return frozenset(begin.servers if begin and begin.at_ms <= at_ms else ())
 
 
-class _Checkpoint(Struct, frozen=True):
-    history: HistoryCheckpoint
+class _Savepoint(Struct, frozen=True):
+    history: HistorySavepoint
     fault_count: int
 
 
-class RunChecker(TraceReader[_Checkpoint]):
+class RunChecker(TraceReader[_Savepoint]):
     """Checks one run. Each event is read once. A player's lock guards it."""
 
     def __init__(self, run: Run) -> None:
@@ -238,13 +238,13 @@ class RunChecker(TraceReader[_Checkpoint]):
         if not scenario.commands and not scenario.invariants:
             super().inherit(parent, shared)
 
-    def _checkpoint(self) -> _Checkpoint:
-        return _Checkpoint(self._history.checkpoint(), self._liveness.fault_count)
+    def _savepoint(self) -> _Savepoint:
+        return _Savepoint(self._history.savepoint(), self._liveness.fault_count)
 
-    def _restore(self, parent: Self, checkpoint: _Checkpoint) -> None:
-        self._history.inherit(parent._history, checkpoint.history, self._trace)
+    def _restore(self, parent: Self, savepoint: _Savepoint) -> None:
+        self._history.inherit(parent._history, savepoint.history, self._trace)
         self._history_checker.inherit(parent._history_checker)
-        self._liveness.inherit(parent._liveness, checkpoint.fault_count)
+        self._liveness.inherit(parent._liveness, savepoint.fault_count)
 
     def _absorb(self, batch: Sequence[Event]) -> None:
         self._history.absorb(batch)

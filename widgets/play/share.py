@@ -7,9 +7,9 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import Scenario
 from widgets.play.run_adapter import adapt_run
 

@@ -2,8 +2,8 @@
 
 import math
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_float
 
 DEFAULT_SPEED = 1 / 20

@@ -7,8 +7,9 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.validation import as_list, check_time
 

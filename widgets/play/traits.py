@@ -12,9 +12,9 @@ from typing import Any, TypeVar
 from traitlets import All, Bunch, HasTraits, TraitType
 
 from raftcore import Cluster
+from raftcore._support.reprs import short_repr
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.keywords import short_repr
 from widgets.play.pacer import Pacer, start_pacer
 from widgets.play.player import CLOSED, Player
 from widgets.play.schedule import FRAME_INTERVAL_S

@@ -16,10 +16,10 @@ import traitlets
 from IPython.display import display
 from msgspec.structs import replace
 
+from raftcore._support.reprs import summary
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.reprs import summary
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike, OptionalLayout, place
 from widgets.jupyter.unsendable import Unsendable

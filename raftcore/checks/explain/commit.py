@@ -3,6 +3,7 @@
 The "holder" is the server whose copy of the entry the question is about.
 """
 
+from raftcore._support.reprs import short_repr
 from raftcore.checks.explain.connectivity import (
     clause,
     clauses_by_server,
@@ -23,7 +24,6 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import AppendRefused, MessageSent
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.quorum import groups_without_majority, has_majority
 from raftcore.vocabulary.scalars import as_int

@@ -3,6 +3,7 @@
 Each helper describes one place where a command can wait, and returns "" if it is not there.
 """
 
+from raftcore._support.reprs import short_repr
 from raftcore.checks.explain.commit import why_not_committed
 from raftcore.checks.explain.connectivity import (
     clauses_by_server,
@@ -21,7 +22,6 @@ from raftcore.vocabulary.commands import OpenSession, ReadMode
 from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
 
 

@@ -14,13 +14,12 @@ from itertools import accumulate
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr, summary
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.linearizability.log_order import legal_prefix
 from raftcore.checks.linearizability.search import Search
 from raftcore.vocabulary.commands import Call, StoreCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.reprs import summary
 from raftcore.vocabulary.scalars import as_int
 
 BUDGET = 2_000_000

@@ -98,7 +98,7 @@ class ExemptRead(Struct, frozen=True):
     why: str
 
 
-class HistoryCheckpoint(Struct, frozen=True):
+class HistorySavepoint(Struct, frozen=True):
     """The state of a history after `position` events that its operations don't show."""
 
     position: int
@@ -149,18 +149,18 @@ class ClientHistory:
     def first(self, count: int) -> tuple[Operation, ...]:
         return tuple(self._operations[:count])
 
-    def checkpoint(self) -> HistoryCheckpoint:
-        return HistoryCheckpoint(self._position, copy_state(self._leases))
+    def savepoint(self) -> HistorySavepoint:
+        return HistorySavepoint(self._position, copy_state(self._leases))
 
-    def inherit(self, parent: Self, checkpoint: HistoryCheckpoint, trace: Trace) -> None:
-        """Make this new history what `parent` was at a checkpoint, sharing the answered operations.
+    def inherit(self, parent: Self, savepoint: HistorySavepoint, trace: Trace) -> None:
+        """Make this new history what `parent` was at a savepoint, sharing the answered operations.
 
         `trace` must have the parent's events up to there, and no custom commands.
         """
         assert self._executions is None
-        position = checkpoint.position
+        position = savepoint.position
         self._position = position
-        self._leases = copy_state(checkpoint.leases)
+        self._leases = copy_state(savepoint.leases)
         self.exempt_reads = parent.exempt_reads[: parent.count_exempt_reads(position)]
         begun = parent.count_begun(position)
         self._initial_entries = {

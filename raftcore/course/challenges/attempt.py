@@ -5,6 +5,8 @@ from bisect import bisect_right
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import line_of, user_frame
 from raftcore.course.challenges.challenge import (
     LIMIT_MS,
     MAX_POINTS,
@@ -16,9 +18,7 @@ from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Action, SetLink
 from raftcore.vocabulary.events import Acted, Event
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.source_lines import line_of, user_frame
 
 
 class Judgement(Struct, frozen=True):

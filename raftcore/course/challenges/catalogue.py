@@ -1,5 +1,6 @@
 """All challenges by name, in lab order."""
 
+from raftcore._support.reprs import short_repr
 from raftcore.course.challenges.applications import APPLICATIONS
 from raftcore.course.challenges.challenge import ChallengeSpec
 from raftcore.course.challenges.clients import CLIENTS
@@ -12,7 +13,6 @@ from raftcore.course.challenges.safety import SAFETY
 from raftcore.course.challenges.snapshots import SNAPSHOTS
 from raftcore.course.challenges.timing import TIMING
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 BY_LAB = {
     "01 Elections": ELECTIONS,

@@ -11,6 +11,8 @@ from typing import TypeAlias, get_args
 from msgspec import Struct
 from msgspec.structs import force_setattr
 
+from raftcore._support.arguments import takes_one_argument
+from raftcore._support.reprs import short_repr, summary
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -26,8 +28,7 @@ from raftcore.vocabulary.actions import (
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import KeywordsOnly, short_repr, takes_one_argument
-from raftcore.vocabulary.reprs import summary
+from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list

@@ -6,15 +6,15 @@ that situation, whatever name the file has or contains.
 
 from pathlib import Path
 
+from raftcore._support.reprs import short_repr
 from raftcore.course.challenges import verify
 from raftcore.course.challenges.challenge import MAX_POINTS
 from raftcore.course.grading.report import Grade, Result
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.saved_answers import FILE_NAME, SavedAnswer, load_answers
+from raftcore.course.student_seed import student_seed
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.vocabulary.errors import ConfigError, FileError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.student_seed import student_seed
 
 
 def answer_grade(question: str, points: int, text: str) -> Grade:

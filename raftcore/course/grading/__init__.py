@@ -14,7 +14,7 @@ from raftcore.course.grading.exercise import Criterion, Exercise
 from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import grade
 from raftcore.course.grading.report import Grade, Report, Result
-from raftcore.vocabulary.student_seed import student_seed
+from raftcore.course.student_seed import student_seed
 
 __all__ = [
     "EXERCISES",

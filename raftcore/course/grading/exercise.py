@@ -6,10 +6,10 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.reprs import summary
 from raftcore.custom_rules.difference_text import Effects
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.vocabulary.config import FIGURE_2, Config
-from raftcore.vocabulary.reprs import summary
 
 PLAIN = replace(FIGURE_2, client_sessions=True)
 """Figure 2, and client sessions, without which a repeated command is applied twice."""

@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from msgspec import Struct
 from msgspec.structs import asdict, replace
 
+from raftcore._support.reprs import short_repr
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.cluster_runs import (
     ClusterRuns,
@@ -41,7 +42,6 @@ from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import short_repr
 
 FIGURES = "Play the paper's Figures 7 and 8 on all servers"
 FIGURE_POINTS = 1

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import Any, TypeVar
 
+from raftcore._support.source_lines import code_of
 from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
@@ -19,7 +20,6 @@ from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.custom_rules.timeout import with_timeout
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
-from raftcore.vocabulary.source_lines import code_of
 
 Result = TypeVar("Result")
 

@@ -10,9 +10,9 @@ from typing import TypeAlias
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.checks.format import join_with_and
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 from raftcore.vocabulary.scalars import as_float
 
 GivenAnswer: TypeAlias = str | float | tuple[str, ...]

@@ -1,14 +1,15 @@
 """A question that was asked about one moment of a run."""
 
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, GivenAnswer
 from raftcore.course.predictions.question import find_question
 from raftcore.course.predictions.situations import UnsuitableRun
+from raftcore.course.student_seed import student_seed
 from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords, short_repr
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.student_seed import student_seed
 
 ANSWER_LIMIT_S = 20.0
 """Processor time in which a question must find its answer.

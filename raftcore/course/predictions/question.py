@@ -14,11 +14,10 @@ from inspect import getdoc
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr, summary
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
-from raftcore.vocabulary.reprs import summary
 
 
 class Question(Struct, frozen=True):

@@ -9,6 +9,7 @@ import msgspec
 from msgspec import Struct
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.reprs import shortened
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import GivenAnswer
@@ -16,7 +17,6 @@ from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
 from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import UNREADABLE, ControlError, FileError, RaftLabError
-from raftcore.vocabulary.keywords import shortened
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 from raftcore.vocabulary.validation import check_path
 

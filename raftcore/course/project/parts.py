@@ -4,9 +4,9 @@ from collections.abc import Mapping
 
 from msgspec import Struct
 
+from raftcore._support.reprs import short_repr
 from raftcore.conformance.scenarios import ELECTIONS, PERSISTENCE, REPLICATION, SCENARIOS, SNAPSHOTS
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 MAX_POINTS = 20
 """Of each part, by default. Safety is worth what the scenarios leave."""

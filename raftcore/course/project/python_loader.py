@@ -22,9 +22,9 @@ NODE_MODULES = (
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
     *("vocabulary/directions", "vocabulary/keywords"),
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),
-    *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/source_lines"),
+    *("vocabulary/reasons", "vocabulary/scalars", "_support/source_lines"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
-    *("vocabulary/reprs", "course/project/python_loader", "course/submissions/project_runner"),
+    *("_support/reprs", "course/project/python_loader", "course/submissions/project_runner"),
 )
 """All that a Python server gets of the lab."""
 

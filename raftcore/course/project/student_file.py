@@ -11,13 +11,13 @@ import tempfile
 import weakref
 from pathlib import Path
 
+from raftcore._support.reprs import short_repr
 from raftcore.course.project.project_files import NO_RAFT, is_raft, read_sources
 from raftcore.course.project.python_loader import STEP_S, load_node
 from raftcore.custom_rules.node_plugin import NodeType
 from raftcore.custom_rules.timeout import limited
 from raftcore.nodes import Node, Program
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import short_repr
 
 GO_SETTINGS = {
     "CGO_ENABLED": "0",

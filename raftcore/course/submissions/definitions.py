@@ -20,10 +20,10 @@ from typing import Any, cast
 
 from msgspec import Struct
 
+from raftcore._support.reprs import shortened
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.submissions.source_text import SourceCell
 from raftcore.course.submissions.submitted_modules import SubmittedModules
-from raftcore.vocabulary.keywords import shortened
 
 MODULE = "submission"
 

@@ -5,11 +5,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from raftcore._support.source_lines import code_of, is_user_module
 from raftcore.course import grading
 from raftcore.course.grading.grade import find_exercise, no_points
 from raftcore.course.submissions.definitions import NotFound, check_imports, find_definition
 from raftcore.course.submissions.source_text import SourceCell, parsed, read_submission
-from raftcore.vocabulary.source_lines import code_of, is_user_module
 
 
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> grading.Report:

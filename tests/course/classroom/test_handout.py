@@ -18,7 +18,7 @@ from raftcore.cli.main import main
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.handout import homework_cells, write_handout
 from raftcore.course.project import PARTS
-from raftcore.vocabulary.student_seed import student_seed
+from raftcore.course.student_seed import student_seed
 from tools.dist import build
 from tools.fingerprints import RAFTS
 

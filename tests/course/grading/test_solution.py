@@ -8,6 +8,7 @@ from itertools import count, repeat
 import pytest
 
 from raftcore import Rules
+from raftcore._support.source_lines import is_user_code
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.exercises import EXERCISES
@@ -18,7 +19,6 @@ from raftcore.custom_rules.comparison import RuleCall
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import HardState
-from raftcore.vocabulary.source_lines import is_user_code
 
 
 def election_call() -> RecordedCall:

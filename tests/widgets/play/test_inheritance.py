@@ -23,8 +23,8 @@ from widgets.views.base import View
 
 
 @pytest.fixture
-def many_checkpoints(monkeypatch):
-    monkeypatch.setattr(trace_reader, "CHECKPOINT_EVERY", 97)
+def many_savepoints(monkeypatch):
+    monkeypatch.setattr(trace_reader, "SAVEPOINT_EVERY", 97)
 
 
 def eventful(seed: int) -> Cluster:
@@ -63,7 +63,7 @@ def computed(branch: Branch) -> dict[str, object]:
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_forks_of_forks_equal_their_replays_after_all_have_continued(seed, many_checkpoints):
+def test_forks_of_forks_equal_their_replays_after_all_have_continued(seed, many_savepoints):
     chance = Random(seed)
     head = Playhead(eventful(seed))
     assert computed(head.main.branch)["exempt reads"]
@@ -108,7 +108,7 @@ def shown(lab: Lab) -> dict[str, object]:
     return data
 
 
-def test_after_two_undos_a_lab_shows_the_same_as_a_new_lab_on_a_replay(many_checkpoints):
+def test_after_two_undos_a_lab_shows_the_same_as_a_new_lab_on_a_replay(many_savepoints):
     cluster = eventful(1)
     cluster.isolate("S1")
     cluster.run_for(1_000)

@@ -6,10 +6,10 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, find_challenge
 from raftcore.course.challenges.attempt import why_other_start
 from raftcore.course.challenges.challenge import ALL_ACTIONS, Start
+from raftcore.course.student_seed import student_seed
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.keywords import checks_keywords
-from raftcore.vocabulary.student_seed import student_seed
 from widgets.course.challenge.challenge_panel import ChallengePanel
 from widgets.jupyter.boxes import Box, LayoutLike
 from widgets.lab import Lab

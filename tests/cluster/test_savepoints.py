@@ -1,4 +1,4 @@
-"""A fork that starts from a checkpoint equals one that replays the run from time 0."""
+"""A fork that starts from a savepoint equals one that replays the run from time 0."""
 
 import gc
 import weakref
@@ -19,7 +19,7 @@ from msgspec import UNSET, Struct
 from raftcore import Cluster, Config, Rules
 from raftcore._support.copying import copy_state
 from raftcore.checks.monitor import Monitor
-from raftcore.cluster import checkpoints, cluster_checks, simulation
+from raftcore.cluster import cluster_checks, savepoints, simulation
 from raftcore.cluster.cluster import begin_fork
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
@@ -37,9 +37,9 @@ SEEDS = [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in ran
 
 
 @pytest.fixture(autouse=True)
-def frequent_checkpoints(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(simulation, "CHECKPOINT_EVERY", EVERY)
-    monkeypatch.setattr(checkpoints, "CHECKPOINT_EVERY", EVERY)
+def frequent_savepoints(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(simulation, "SAVEPOINT_EVERY", EVERY)
+    monkeypatch.setattr(savepoints, "SAVEPOINT_EVERY", EVERY)
     monkeypatch.setattr(cluster_checks, "MONITOR_EVERY", 2 * EVERY)
 
 
@@ -55,7 +55,7 @@ def random_run(seed: int) -> Cluster:
     run.run_faults(rounds=30)
     run.cluster.start_workload(rate=40, read_share=0)
     run.cluster.start_nemesis()
-    while len(run.cluster.simulation.checkpoints) < 3:
+    while len(run.cluster.simulation.savepoints) < 3:
         run.cluster.run_for(200)
     run.cluster.run_for(200)
     return run.cluster
@@ -73,10 +73,10 @@ def assert_equal_runs(one: Cluster, other: Cluster) -> None:
 
 
 def checked_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -> Cluster:
-    """A fork from a checkpoint, compared with a replay after it and its parent have continued."""
+    """A fork from a savepoint, compared with a replay after it and its parent have continued."""
     cluster.trace.view()  # so that there are keyframes to inherit
     fork = begin_fork(cluster, at_ms, without)
-    with patch.object(cluster.simulation, "checkpoints", []):
+    with patch.object(cluster.simulation, "savepoints", []):
         replay = begin_fork(cluster, at_ms, without)
     assert fork.now_ms > replay.now_ms == 0
     cluster.run_for(100)
@@ -97,7 +97,7 @@ def replayed(cluster: Cluster) -> Cluster:
 @pytest.mark.parametrize("seed", SEEDS)
 def test_forks_of_forks_of_random_runs_equal_replays(seed: int):
     cluster = random_run(seed)
-    first_ms = cluster.simulation.checkpoints[0].world.now_ms
+    first_ms = cluster.simulation.savepoints[0].world.now_ms
     random = Random(seed)
     fork = cluster
     for _ in range(2):
@@ -144,7 +144,7 @@ def test_a_copy_has_every_field_and_shares_nothing_mutable(seed: int):
     run = random_run(seed).simulation
     monitor = run.checks.update_monitor()
     original = reachable(run.world, monitor)
-    copied = reachable(checkpoints.copy_world(run.world, Trace(())), copy_state(monitor))
+    copied = reachable(savepoints.copy_world(run.world, Trace(())), copy_state(monitor))
     shared = (original.keys() & copied.keys()) - {id(run.world.scenario.logs)}
     assert [original[key] for key in shared if is_mutable(original[key])] == []
     assert attributes(copied) == attributes(original)
@@ -172,11 +172,11 @@ def test_an_action_that_was_refused_later_is_tried_again():
     checked_fork(cluster, 3_000)
 
 
-def test_actions_at_the_instant_of_a_checkpoint_are_taken_once():
+def test_actions_at_the_instant_of_a_savepoint_are_taken_once():
     cluster = busy(config=Config(delay_ms=(0, 0), sync_ms=0))
     for number in range(30):
         cluster.submit(f"SET x {number}")
-    assert cluster.simulation.checkpoints[-1].world.now_ms == 1_000
+    assert cluster.simulation.savepoints[-1].world.now_ms == 1_000
     cluster.run_for(1)
     checked_fork(cluster, 1_000, without={1})
     checked_fork(checked_fork(cluster, 1_001), 1_001)
@@ -233,7 +233,7 @@ def count_keys(store: Store) -> int:
     return len(store)
 
 
-def test_swapped_rules_are_replayed_from_the_checkpoint_before_the_swap():
+def test_swapped_rules_are_replayed_from_the_savepoint_before_the_swap():
     cluster = busy()
     cluster.swap_rules(Rules(answer_request_vote=my_vote))
     cluster.run_to(2_000)
@@ -275,11 +275,11 @@ def test_a_fork_shares_the_past_but_does_not_keep_the_future(checks: Any):
     assert not any(isinstance(holder, list) for holder in gc.get_referrers(last))
 
 
-def test_old_checkpoints_are_thinned_evenly(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(simulation, "MAX_CHECKPOINTS", 10)
+def test_old_savepoints_are_thinned_evenly(monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(simulation, "MAX_SAVEPOINTS", 10)
     cluster = busy()
     cluster.run_for(10_000)
-    positions = [checkpoint.position for checkpoint in cluster.simulation.checkpoints]
+    positions = [savepoint.position for savepoint in cluster.simulation.savepoints]
     assert len(positions) == 10
     assert max(end - start for start, end in pairwise([0, *positions])) < len(cluster.trace) / 4
 
@@ -288,14 +288,14 @@ def test_copies_of_large_disks_do_not_pile_up():
     cluster = busy()
     cluster.submit(f"SET large {'x' * 100_000}")
     cluster.run_for(3_000)
-    worlds = [checkpoint.world for checkpoint in cluster.simulation.checkpoints]
+    worlds = [savepoint.world for savepoint in cluster.simulation.savepoints]
     copied_bytes = sum(disk.used_bytes for world in worlds for disk in world.disks.values())
     assert copied_bytes < 300 * len(cluster.trace)
     checked_fork(cluster, cluster.now_ms)
 
 
 @pytest.mark.slow
-def test_an_interrupt_leaves_usable_checkpoints():
+def test_an_interrupt_leaves_usable_savepoints():
     def run_and_fork(cluster: Cluster) -> None:
         cluster.run_for(600)
         cluster.fork()

@@ -3,8 +3,8 @@
 from hashlib import sha256
 from unicodedata import normalize
 
+from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import short_repr
 
 
 def student_seed(student: str | int, assignment: str | int) -> int:

@@ -1,7 +1,7 @@
-"""Checkpoints: copies of a run's state, from which a fork replays only the rest of the past.
+"""Savepoints: copies of a run's state, from which a fork replays only the rest of the past.
 
-A checkpoint never changes and refers to nothing after its time, so runs can share it.
-docs/decisions/0026-checkpoints.md has the reasons and the costs.
+A savepoint never changes and refers to nothing after its time, so runs can share it.
+docs/decisions/0026-savepoints.md has the reasons and the costs.
 """
 
 from typing import TypeVar
@@ -13,16 +13,16 @@ from raftcore.checks.monitor import Monitor
 from raftcore.cluster.world import SimWorld
 from raftcore.trace.trace import Trace
 
-CHECKPOINT_EVERY = 40_000
-"""The usual number of events between two checkpoints. Most runs are shorter, and pay nothing."""
+SAVEPOINT_EVERY = 40_000
+"""The usual number of events between two savepoints. Most runs are shorter, and pay nothing."""
 
 DISK_BYTES_PER_EVENT = 200
 """The memory that copies of disks may take for each event: about as much as the event itself."""
 
-MONITOR_EVERY = 3 * CHECKPOINT_EVERY
+MONITOR_EVERY = 3 * SAVEPOINT_EVERY
 """Copies of the monitor are rarer: they are larger, and checking is faster than simulating."""
 
-MAX_CHECKPOINTS = 96
+MAX_SAVEPOINTS = 96
 MAX_MONITORS = 16
 """Copies can grow with the run, so without these limits their memory would grow quadratically."""
 
@@ -30,7 +30,7 @@ RECENT_COPIES = 2
 """How many of the latest copies are always kept, for Undo."""
 
 
-class RunCheckpoint(Struct, frozen=True, kw_only=True):
+class RunSavepoint(Struct, frozen=True, kw_only=True):
     """A run between two steps, with no action due at that instant. Later ones may be scheduled.
 
     Attributes:
@@ -46,7 +46,7 @@ class RunCheckpoint(Struct, frozen=True, kw_only=True):
     taken: int
 
 
-Copy = TypeVar("Copy", RunCheckpoint, Monitor)
+Copy = TypeVar("Copy", RunSavepoint, Monitor)
 
 
 def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
@@ -54,10 +54,10 @@ def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
     return copy_state(world, [(world.trace, trace), (world.emit, trace.emit)])
 
 
-def events_to_next_checkpoint(world: SimWorld) -> int:
+def events_to_next_savepoint(world: SimWorld) -> int:
     """Large disks are copied less often, so that their copies don't outgrow the run."""
     disk_bytes = sum(disk.used_bytes for disk in world.disks.values())
-    return max(CHECKPOINT_EVERY, disk_bytes // DISK_BYTES_PER_EVENT)
+    return max(SAVEPOINT_EVERY, disk_bytes // DISK_BYTES_PER_EVENT)
 
 
 def thinned(copies: list[Copy], limit: int) -> list[Copy]:
@@ -68,7 +68,7 @@ def thinned(copies: list[Copy], limit: int) -> list[Copy]:
 
     def gap_without(number: int) -> int:
         # rounded, so that the oldest of similar gaps is chosen and the spacing stays even
-        return round((positions[number + 2] - positions[number]) / CHECKPOINT_EVERY)
+        return round((positions[number + 2] - positions[number]) / SAVEPOINT_EVERY)
 
     dropped = min(range(len(copies) - RECENT_COPIES), key=gap_without)
     return copies[:dropped] + copies[dropped + 1 :]

@@ -1,0 +1,83 @@
+"""Short texts for values, in error messages and in `__repr__`."""
+
+import re
+import sys
+from collections.abc import Callable, Mapping
+from enum import Enum
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import asdict
+
+LONGEST_VALUE = 160
+"""How many characters of an attribute a `__repr__` shows."""
+
+MAX_REPR_LENGTH = 80
+"""How many characters of an invalid value an error shows."""
+
+LONGEST_REMARK = 300
+"""How many characters of another library's message an error repeats."""
+
+_ADDRESS = re.compile(" at 0x[0-9a-fA-F]+(?=>|$)")
+
+
+def short_repr(
+    value: object, limit: int = MAX_REPR_LENGTH, show: Callable[[Any], str] = repr
+) -> str:
+    """The value as text for an error message, at most `limit` characters.
+
+    Memory addresses are left out, since they differ in each run.
+
+    >>> short_repr("S1"), len(short_repr("x" * 10_000_000))
+    ("'S1'", 80)
+    """
+    text = _ADDRESS.sub("", show(value))
+    # half of a surrogate pair can't be sent to a browser
+    text = text.encode(errors="backslashreplace").decode()
+    return text if len(text) <= limit else f"{text[: limit - 1]}…"
+
+
+def shortened(words: object) -> str:
+    """The beginning and the end of an error's message, which may repeat a whole invalid input.
+
+    >>> shortened("no such field"), len(shortened("x" * 10_000_000))
+    ('no such field', 300)
+    """
+    text = short_repr(words, sys.maxsize, str)
+    if len(text) <= LONGEST_REMARK:
+        return text
+    beginning = text[: LONGEST_REMARK - MAX_REPR_LENGTH - 1]
+    return f"{beginning}…{text[-MAX_REPR_LENGTH:]}"
+
+
+def summary(owner: object, *attributes: str, **facts: object) -> str:
+    """The object's class with these attributes and other facts. Long values are cut off.
+
+    >>> summary(range(2, 5), "start", length=3)
+    '<range start=2, length=3>'
+    """
+    values = {name: getattr(owner, name) for name in attributes} | facts
+    return f"<{type(owner).__name__} {_listed(values)}".rstrip() + ">"
+
+
+def changed_fields(owner: Struct) -> str:
+    """The call that makes this struct, without default values. Long values are cut off."""
+    defaults = asdict(type(owner)())
+    changed = {name: value for name, value in asdict(owner).items() if value != defaults[name]}
+    return f"{type(owner).__name__}({_listed(changed)})"
+
+
+def member_name(member: Enum) -> str:
+    """The member as one writes it in Python, such as ReadMode.LEASE."""
+    return f"{type(member).__name__}.{member.name}"
+
+
+def _listed(values: Mapping[str, object]) -> str:
+    return ", ".join(f"{name}={_shown(value)}" for name, value in values.items())
+
+
+def _shown(value: object) -> str:
+    if isinstance(value, Enum):
+        return member_name(value)
+    text = getattr(value, "__name__", "") or repr(value)
+    return text if len(text) <= LONGEST_VALUE else f"{text[:LONGEST_VALUE]}…"

@@ -242,7 +242,7 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
     events = trace[: trace.position_at(at_ms)]
     group = _largest_group(view)
     # Each branch finds `step`, the departure to blame, and `traffic`, what the messages show.
-    can_read_messages = Facts.MESSAGES in view.known
+    can_read_messages = view.known >= Facts.FIGURE_2
     if kind == DEPOSED:
         step = _held_lock(view, group) or _why_deposed(trace, events)
         if step is None:

@@ -23,8 +23,8 @@ class _Registration(NamedTuple):
     unless: Facts | None
 
     def applies(self, known: Facts) -> bool:
-        is_superseded = self.unless is not None and self.unless in known
-        return self.needs in known and not is_superseded
+        is_superseded = self.unless is not None and known >= self.unless
+        return known >= self.needs and not is_superseded
 
 
 _REGISTRATIONS: dict[Callable[..., object], _Registration] = {}

@@ -52,7 +52,7 @@ class Monitor:
     def _select_handlers(self) -> None:
         """Collect the handlers that can work with the facts that are known about the servers."""
         state = self._state
-        invariants = [one for one in self._invariants if one.needs in state.known]
+        invariants = [one for one in self._invariants if state.known >= one.needs]
         self._handlers: dict[type, list[Handler]] = {
             ev.NodeStarted: [self._node_started],
             ev.EntriesAppended: [state.insert_appended],
@@ -72,7 +72,7 @@ class Monitor:
 
     def _node_started(self, position: int, event: ev.NodeStarted) -> None:
         """Drop the checks that need facts which this server's Raft does not report."""
-        known = self._state.known & event.known
+        known = min(self._state.known, event.known)
         if known != self._state.known:
             self._state.known = known
             self._select_handlers()

@@ -45,22 +45,22 @@ NOT_REPORTED = "An opaque node does not report what this check needs."
 
 def possibly_hidden(known: Facts) -> frozenset[str]:
     """The names of the situations that can occur unseen if only these facts are known."""
-    hidden = frozenset(one.name for one in SITUATIONS if one.needs not in known)
-    return hidden if Facts.INTERNALS in known else hidden | _MAY_BE_UNREPORTED
+    hidden = frozenset(one.name for one in SITUATIONS if known < one.needs)
+    return hidden if known >= Facts.ALL else hidden | _MAY_BE_UNREPORTED
 
 
 @cache
 def unchecked_invariants(known: Facts) -> Mapping[str, str]:
     """The names of the trace's invariants that are not checked on every server, with reasons."""
-    reasons = {one.name: NOT_REPORTED for one in INVARIANTS if one.needs not in known}
-    if Facts.INTERNALS not in known:
+    reasons = {one.name: NOT_REPORTED for one in INVARIANTS if known < one.needs}
+    if known < Facts.ALL:
         reasons.setdefault(MonotonicMatch.name, "In another Raft, a lower one is harmless.")
     return reasons
 
 
 def checks_all_step_rules(known: Facts) -> bool:
     """Whether these facts are enough to check each step of a node against every SafetyRule."""
-    return Facts.FIGURE_2 in known
+    return known >= Facts.FIGURE_2
 
 
 def exercised(

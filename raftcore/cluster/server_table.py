@@ -24,7 +24,7 @@ class ServerTable(dict[ServerId, ServerView]):
 
 
 def _cells(server: ServerView) -> tuple[object, ...]:
-    is_known = Facts.LOG in server.known
+    is_known = server.known >= Facts.FIGURE_2
     indexes = (server.log.last_index, server.commit_index) if is_known else ("unknown", "unknown")
     return server.id, server.status, server.current_term, *indexes, len(server.kv_store)
 

@@ -134,7 +134,7 @@ class SimWorld:
         for name in (*rules.by_server, *filter(None, rules.nodes), *filter(None, rules.commands)):
             if name not in self.server_ids:
                 raise self.server_not_found(name)
-        if Facts.DISK not in rules.known and (scenario.logs or scenario.term):
+        if rules.known < Facts.FIGURE_2 and (scenario.logs or scenario.term):
             raise ConfigError(
                 "an opaque node has its own format on disk, so the lab can't write a log or a term "
                 "for it; leave out logs=… and term=…"
@@ -405,7 +405,7 @@ class SimWorld:
             followers = {
                 state.id
                 for state in running
-                if (state.leader_id == leader.id or Facts.ELECTIONS not in self.rules.known)
+                if (state.leader_id == leader.id or self.rules.known < Facts.FIGURE_2)
                 and state.current_term == leader.current_term
             }
             if is_quorum(leader.configuration, followers):

@@ -528,7 +528,7 @@ def crashes_after_votes(script: Script) -> None:
     """Servers restart right after they have voted, while other candidates still ask."""
 
     def has_voted(server: ServerView, view: ClusterView) -> bool:
-        if Facts.LOG in server.known:
+        if server.known >= Facts.FIGURE_2:
             return server.voted_for not in (None, server.id)
         # a candidate sends to all the others, and a voter answers only one
         return (

@@ -622,7 +622,7 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
     leader = view.servers[name]
     followers = view.followers_of(leader)
     for server in group:
-        if server not in followers and Facts.ELECTIONS not in leader.known:
+        if server not in followers and leader.known < Facts.FIGURE_2:
             return f"{server} is not in term {leader.current_term}, which {name} leads"
         if server not in followers:
             return f"{server} does not report {name} as the leader of term {leader.current_term}"
@@ -633,7 +633,7 @@ def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
     if all(view.servers[name].last_applied >= index for name in group):
         return ""
     server = view.servers[furthest_behind(view, group)]
-    log = f"its log ends at {server.log.last_index}, and " if Facts.LOG in server.known else ""
+    log = f"its log ends at {server.log.last_index}, and " if server.known >= Facts.FIGURE_2 else ""
     return (
         f"{server.id} has not caught up: index {index} is committed, but {log}it has "
         f"applied up to {server.last_applied}"

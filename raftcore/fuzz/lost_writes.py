@@ -134,7 +134,7 @@ class LostWrites:
         view = self._trace.view_after(position)
         before = view.servers[event.server]
         return (
-            Facts.DISK in before.known  # otherwise the lab can't tell what it has lost
+            before.known >= Facts.FIGURE_2  # otherwise the lab can't tell what it has lost
             and (event.current_term, event.voted_for) == (before.current_term, before.voted_for)
             and not event.entries
             and may_lose_after(view, event.server, event.kept_index)

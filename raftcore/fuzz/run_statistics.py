@@ -67,7 +67,7 @@ class RunStatistics:
     @property
     def not_checked(self) -> tuple[str, ...]:
         """The properties that are not checked in these nodes."""
-        of_state = (one.name for one in STATE_INVARIANTS if one.needs not in self.known)
+        of_state = (one.name for one in STATE_INVARIANTS if self.known < one.needs)
         names = (*unchecked_invariants(self.known), *of_state)
         return tuple(name for name in names if name not in self.observed_rules)
 

@@ -327,7 +327,7 @@ def _result(
     seen = cluster.situations
     known = known_in(cluster)
     all_invariants: list[type[Invariant | StateInvariant]] = [*INVARIANTS, *STATE_INVARIANTS]
-    applicable = [one for one in all_invariants if one.needs in known]
+    applicable = [one for one in all_invariants if known >= one.needs]
     invariants = (
         name for name in exercised(applicable, seen) if wanted or _is_failure(name, None, cluster)
     )

@@ -79,7 +79,7 @@ class RandomRun(FaultInjector):
         drawn_size = max([drawn_size, min_size, *named_numbers])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
-        has_logs = mix.initial_logs and Facts.DISK in book.known and not requests
+        has_logs = mix.initial_logs and book.known >= Facts.FIGURE_2 and not requests
         logs, term = random_logs(Random(f"random run {seed} logs"), size) if has_logs else ({}, 0)
         super().__init__(
             Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),

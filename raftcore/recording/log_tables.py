@@ -17,6 +17,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Call, Command, KeyCommand, value_argument
+from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -58,8 +59,8 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
     """Build the tables `log` and `removals`."""
     table = _Table()
     servers = rows.words("server")
-    is_opaque = any(event.is_opaque for _, event in rows.events(ev.NodeStarted))
-    logs = [_Log(table, number, server, is_opaque) for number, server in enumerate(servers)]
+    known = min((event.known for _, event in rows.events(ev.NodeStarted)), default=Facts.ALL)
+    logs = [_Log(table, number, server, known) for number, server in enumerate(servers)]
     decoded = dict(rows.events(*_DECODED))
     kinds = {kind.__name__: kind for kind in (*_READ_FROM_COLUMNS, *_DECODED)}
     kind_of = [kinds.get(name) for name in rows.words("kind")]
@@ -98,14 +99,14 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
             log.term = int(rows.numbers("term")[position])
             log.leader = _peer(rows, position)
     return {
-        "log": _with_proposal_times(table.frame(servers), rows, is_opaque),
+        "log": _with_proposal_times(table.frame(servers), rows, known),
         "removals": rows_to_frame(REMOVALS, table.removals),
     }
 
 
-def _with_proposal_times(log: pd.DataFrame, rows: EventRows, is_opaque: bool) -> pd.DataFrame:
+def _with_proposal_times(log: pd.DataFrame, rows: EventRows, known: Facts) -> pd.DataFrame:
     """Use the time of each entry's first copy, since its own timestamp is by the leader's clock."""
-    if is_opaque:  # its copies appear only when they are applied, and its no-ops have no time
+    if known < Facts.FIGURE_2:  # copies appear only when they are applied, and no-ops have no time
         return log.assign(proposed_at_ms=log["proposed_at_ms"].where(log["command"].notna()))
     initial = rows.numbers("entries")[rows.where(ev.Started)].sum()
     appended_ms = log["appended_at_ms"].mask(log.index < initial)
@@ -236,12 +237,12 @@ class _Log:
 
     `rows[i - 1]` is the row of the entry at index i, or NO_ROW if it arrived in a snapshot.
 
-    base: the last index in the server's snapshot. is_opaque: whether the rows are only what the
+    base: the last index in the server's snapshot. known: below FIGURE_2, the rows are only what the
     server has applied, so that a restart says nothing about its log.
     """
 
-    def __init__(self, table: _Table, number: int, server: ServerId, is_opaque: bool) -> None:
-        self.is_opaque = is_opaque
+    def __init__(self, table: _Table, number: int, server: ServerId, known: Facts) -> None:
+        self.known = known
         self.table = table
         self.number = number
         self.server = server
@@ -304,7 +305,7 @@ class _Log:
                 self.rows.append(row)
             else:
                 self.rows += self.table.add(self.number, at_ms, kept + offset + 1, [fields])
-        if not self.is_opaque:
+        if self.known >= Facts.FIGURE_2:
             self._remove(at_ms, "crash", before)
         self.commit_index = self.base = event.snapshot_index
 

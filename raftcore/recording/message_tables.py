@@ -70,8 +70,9 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
 def _opaque_columns(rows: EventRows, sent: Array) -> dict[str, CategoryValues]:
     """The labels and fields of the messages that were sent at these positions."""
     kinds = rows.words("what")
-    is_opaque = rows.codes("what")[sent] == (kinds.index("Opaque") if "Opaque" in kinds else -1)
-    encoded = column_to_list(rows.table.column("rest").take(sent[is_opaque]))
+    opaque_code = kinds.index("Opaque") if "Opaque" in kinds else -1
+    opaque_rows = rows.codes("what")[sent] == opaque_code
+    encoded = column_to_list(rows.table.column("rest").take(sent[opaque_rows]))
     messages = [msgspec.msgpack.decode(rest, type=Opaque) for rest in encoded]
     texts = {
         "label": [message.label for message in messages],
@@ -81,7 +82,7 @@ def _opaque_columns(rows: EventRows, sent: Array) -> dict[str, CategoryValues]:
     for name, values in texts.items():
         codes = np.full(len(sent), -1, dtype=np.int32)
         found = encode_categories(values)
-        codes[is_opaque] = found.codes
+        codes[opaque_rows] = found.codes
         columns[name] = CategoryValues(codes, found.words)
     return columns
 

@@ -45,14 +45,14 @@ def known_in(run: Run) -> Facts:
     """What the lab knows about every server of this run, even before they have started."""
     if not any(custom.rule == NODE for custom in run.scenario.rules):
         return Facts.ALL
-    return run.trace.view().known & Facts.FIGURE_2
+    return min(run.trace.view().known, Facts.FIGURE_2)
 
 
 def observed_rules_in(run: Run) -> tuple[str, ...]:
     """The rules for which the steps of all opaque nodes are checked; () without such nodes."""
     rules_of: dict[ServerId, tuple[str, ...]] = {}
     for event in run.trace[: run.trace.position_at(0)]:
-        if type(event) is NodeStarted and event.is_opaque:
+        if type(event) is NodeStarted and event.known is Facts.OUTCOMES:
             rules_of[event.server] = ()
         elif type(event) is RecognitionStarted:
             rules_of[event.server] = event.rules

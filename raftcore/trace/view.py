@@ -104,9 +104,9 @@ class ServerView(Struct, frozen=True, kw_only=True):
     Attributes:
         node: The name of its Raft, or "" for the built-in one. For another Raft, `progress` and
             `timer_ms` are empty if unknown, and `votes` are the votes delivered to it.
-        known: What its Raft reports. Without `Facts.LOG`, `log` is what it has applied since it
-            started. Without `Facts.ELECTIONS`, its vote and its leader are unknown, and FOLLOWER
-            means only that it does not lead. Without `Facts.DISK`, `synced_index` is unknown.
+        known: What its Raft reports. Below `Facts.FIGURE_2`, `log` is what it has applied since it
+            started, FOLLOWER means only that it does not lead, and its vote, its leader and
+            `synced_index` are unknown.
         saved_log: The log that an opaque node has saved, if the lab can read it.
         halted: Why the server stopped by itself, or "".
         lost_commit_index: The commit index at the time of its crash, or 0 while it runs.
@@ -187,7 +187,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
             return "halted" if self.halted else "crashed"
         if self.paused:
             return "paused"
-        is_role_known = self.role is LEADER or Facts.ELECTIONS in self.known
+        is_role_known = self.role is LEADER or self.known >= Facts.FIGURE_2
         return self.role.value if is_role_known else "not leader"
 
     @property
@@ -198,7 +198,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         """Whether it recognises this leader. If that is unknown, being in its term counts."""
         if self.current_term != leader.current_term:
             return False
-        return self.leader == leader.id or Facts.ELECTIONS not in self.known
+        return self.leader == leader.id or self.known < Facts.FIGURE_2
 
     @property
     def known_committed(self) -> Index:
@@ -327,16 +327,12 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     @property
     def known(self) -> Facts:
         """What the lab knows about every server."""
-        known = Facts.ALL
-        for server in self.servers.values():
-            if server.known is not known:  # usually all are the same, and `&` is slow
-                known &= server.known
-        return known
+        return min((server.known for server in self.servers.values()), default=Facts.ALL)
 
     @property
     def has_saved_logs(self) -> bool:
         """Whether the servers don't report their logs, but the lab can read each saved one."""
-        if Facts.LOG in self.known:
+        if self.known >= Facts.FIGURE_2:
             return False
         return all(server.saved_log is not None for server in self.servers.values())
 

@@ -24,7 +24,7 @@ _PLOT = "use widgets.LivePlot(run), or a function of widgets.figures"
 _THROUGH = 'to choose the server, use cluster.submit("SET city Oslo", through="S1")'
 _CHALLENGE = "use widgets.course.Challenge; describe your own with raftcore.course.ChallengeSpec"
 _ANSWER = "use its answer, which is None until the command ends: answer.ok, answer.value"
-_OPAQUE = "use Facts.LOG not in view.known, with Facts from raftcore.vocabulary.facts"
+_OPAQUE = "use view.known < Facts.FIGURE_2, with Facts from raftcore.vocabulary.facts"
 _PROGRESS = 'a leader has one for each follower: server.progress["S2"]'
 
 NO_LIVE_COMMANDS = (

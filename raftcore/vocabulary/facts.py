@@ -4,44 +4,29 @@ Views carry this as `known`, and checks declare it as `needs`. So they work with
 reports enough, without asking which one it is.
 """
 
-from enum import Flag, auto
+from enum import IntEnum, auto
 
 
-class Facts(Flag):
-    """A set of facts about a server. `needs in known` tells whether all needed ones are known.
+class Facts(IntEnum):
+    """How much is known about a server. Each level includes those before it.
 
     Examples:
-        >>> Facts.LOG | Facts.DISK in Facts.FIGURE_2, Facts.LOG in Facts.OUTCOMES
-        (True, False)
+        >>> Facts.OUTCOMES < Facts.FIGURE_2 < Facts.ALL
+        True
     """
 
     OUTCOMES = auto()
-    """Its term, whether it leads, and what it applies. Every Raft reports these."""
+    """Its term, whether it leads, and what it applies. Every Raft reports these.
 
-    ELECTIONS = auto()
-    """Whether it is a candidate, its vote, and the leader that it follows.
-
-    If they are unknown, the role FOLLOWER means only that the server does not lead.
+    At this level, the role FOLLOWER means only that the server does not lead. In place of its log,
+    events and views have what it has applied since it started, with 0 for unknown terms.
     """
 
-    LOG = auto()
-    """Its log and its commit index.
+    FIGURE_2 = auto()
+    """Its role, vote, leader, log and commit index, and the formats of its messages and disk."""
 
-    If they are unknown, events and views have in their place what the server has applied since it
-    started, with 0 for unknown terms.
-    """
-
-    DISK = auto()
-    """The format of its saved state, so that the lab can read and write it."""
-
-    MESSAGES = auto()
-    """The meaning of the messages that it sends to other servers."""
-
-    INTERNALS = auto()
+    ALL = auto()
     """The private variables of the built-in Raft, and the reasons for its decisions."""
-
-    FIGURE_2 = OUTCOMES | ELECTIONS | LOG | DISK | MESSAGES
-    ALL = FIGURE_2 | INTERNALS
 
 
 def known_of_node(is_opaque: bool) -> Facts:

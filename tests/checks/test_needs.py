@@ -14,10 +14,10 @@ class Check:
     @on(ev.Applied)
     def always(self, position: int, event: ev.Applied) -> None: ...
 
-    @on(ev.Committed, needs=Facts.LOG)
+    @on(ev.Committed, needs=Facts.FIGURE_2)
     def with_log(self, position: int, event: ev.Committed) -> None: ...
 
-    @on(ev.EntriesAppended, unless=Facts.LOG)
+    @on(ev.EntriesAppended, unless=Facts.FIGURE_2)
     def without_log(self, position: int, event: ev.EntriesAppended) -> None: ...
 
 
@@ -30,7 +30,7 @@ def test_handlers_are_chosen_by_the_known_facts(known: Facts, handled: type) -> 
 
 @pytest.mark.parametrize("known", [Facts.ALL, Facts.FIGURE_2, Facts.OUTCOMES])
 def test_the_premise_of_a_checked_invariant_can_be_recognised(known: Facts) -> None:
-    assert all(one.premise.needs in known for one in INVARIANTS if one.needs in known)
+    assert all(known >= one.premise.needs for one in INVARIANTS if known >= one.needs)
 
 
 def test_nothing_is_left_out_for_the_built_in_raft() -> None:

@@ -403,7 +403,7 @@ def test_the_lab_says_nothing_that_an_opaque_node_has_not_reported():
     assert re.findall(invented, all_texts(opaque_run())) == []
     view = opaque_run().view
     assert {server["role"] for server in ring_state(view)["servers"]} == {"leader", "non-leader"}
-    assert log_state(view, None)["is_opaque"]
+    assert log_state(view, None)["source"] == "applied"
 
 
 def test_an_opaque_message_shows_its_label_and_its_fields_but_not_those_for_transport():

@@ -288,12 +288,13 @@ interface CommitBarState {
 /** The lines and the lanes of bars for a part of the run.
 
 Attributes:
-    span_ms: The longest time that the plot shows. */
+    span_ms: The longest time that the plot shows.
+    has_commit_indexes: Whether the servers report them. If not, the lines show lastApplied. */
 interface CommitLinesState {
   span_ms: number;
   lines: CommitLineState[];
   lanes: CommitBarState[][];
-  is_opaque: boolean;
+  has_commit_indexes: boolean;
 }
 
 /** The moment shown, the run's end, and the running servers' commit indexes at that moment.
@@ -455,8 +456,8 @@ Attributes:
     leader: The latest leader, or "".
     fate, fate_text: The fate that matters most, and a sentence about it; both "" if there is
         none.
-    is_opaque: Whether the servers run an opaque node. Then the rows show what they have
-        applied, or with has_saved_logs, the logs that they have saved.
+    source: Whether the rows show the logs that the servers report, the logs that they have
+        saved, or the entries that they have applied.
     copies: The number of replicas of each ranked index that is not known to be committed. */
 interface LogState {
   begin: number;
@@ -466,8 +467,7 @@ interface LogState {
   leader: string;
   fate: string;
   fate_text: string;
-  is_opaque: boolean;
-  has_saved_logs: boolean;
+  source: "reported" | "saved" | "applied";
   copies: CopiesState[];
   servers: LogRowState[];
   entries: [number, string, string, string, string][];
@@ -726,6 +726,7 @@ interface ClientState {
 /** Servers, clients and links, without messages.
 
 Attributes:
+    reports_figure_2: Whether roles, votes and the meaning of messages are known.
     sides: The servers that links connect; one side unless there is a partition.
     chances: The servers that are marked, each with whether it can win the next election. */
 interface ClusterState {
@@ -736,7 +737,7 @@ interface ClusterState {
   pre_vote: boolean;
   leader_guard: boolean;
   has_snapshots: boolean;
-  is_opaque: boolean;
+  reports_figure_2: boolean;
   servers: ServerState[];
   clients: ClientState[];
   sides: string[][];
@@ -758,7 +759,7 @@ interface RingState {
   pre_vote: boolean;
   leader_guard: boolean;
   has_snapshots: boolean;
-  is_opaque: boolean;
+  reports_figure_2: boolean;
   servers: ServerState[];
   clients: ClientState[];
   sides: string[][];

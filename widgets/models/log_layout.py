@@ -119,7 +119,7 @@ def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[LogColumn]:
 def row_cells(server: ServerView, columns: list[LogColumn]) -> Iterator[Cell]:
     """The cells of a server, up to the end of its log."""
     log = server.log
-    spans = term_spans(log, has_terms=Facts.LOG in server.known)
+    spans = term_spans(log, has_terms=server.known >= Facts.FIGURE_2)
     for column in columns:
         first = max(column.first, log.base_index + 1)
         last = min(column.last, log.last_index)

@@ -6,7 +6,7 @@ diff does. Logs are searched by bisection, and never read whole.
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
-from enum import Enum, auto
+from enum import Enum
 from functools import partial
 from itertools import chain, islice
 
@@ -31,17 +31,17 @@ RECENT_ENTRIES = 3
 class LogSource(Enum):
     """What is drawn as the servers' logs: the first of these that the lab knows."""
 
-    REPORTED = auto()
+    REPORTED = "reported"
     """The logs that the servers report."""
-    SAVED = auto()
+    SAVED = "saved"
     """The logs that the lab has read from their disks."""
-    APPLIED = auto()
+    APPLIED = "applied"
     """The entries that they have applied, which may lack terms."""
 
 
 def log_source(view: ClusterView) -> LogSource:
     """Where the logs of `with_saved_logs(view)` come from."""
-    if Facts.LOG in view.known:
+    if view.known >= Facts.FIGURE_2:
         return LogSource.REPORTED
     return LogSource.SAVED if view.has_saved_logs else LogSource.APPLIED
 

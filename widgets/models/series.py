@@ -385,7 +385,7 @@ class TimelineSeries:
         yield from self.pending.values()
 
     def _node_started(self, event: NodeStarted) -> None:
-        self.known &= event.known
+        self.known = min(self.known, event.known)
 
     def _role_changed(self, event: RoleChanged) -> None:
         server = self.servers[event.server]

@@ -292,7 +292,7 @@ def _key_not_explained_by_lag(
     gap = ahead.last_applied - applied
     if not gap:
         return first
-    conflict = first_conflict(behind.log, ahead.log) if Facts.LOG in one.known else None
+    conflict = first_conflict(behind.log, ahead.log) if one.known >= Facts.FIGURE_2 else None
     if conflict and conflict <= applied:
         return first
     is_in_log = holds(ahead.log, applied + 1) and holds(ahead.log, ahead.last_applied)

@@ -108,7 +108,7 @@ class CheckReport(Struct, frozen=True):
     @property
     def has_nodes(self) -> bool:
         """Whether some servers run another Raft."""
-        return Facts.INTERNALS not in self.known
+        return self.known < Facts.ALL
 
     @property
     def not_checked(self) -> Mapping[str, str]:

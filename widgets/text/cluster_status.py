@@ -158,7 +158,7 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
     following = true_followers(view, leader)
-    if Facts.ELECTIONS not in view.known:  # no server reports whom it follows
+    if view.known < Facts.FIGURE_2:  # no server reports whom it follows
         return f"{leads}{_absent_text(view, leader, following)}."
     is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
     if is_new and not is_quorum(leader.configuration, following):
@@ -207,7 +207,7 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
         for name in leader.configuration.all_voters
         if name in view.followers_of(leader) and name not in (leader.id, *reached)
     ]
-    if not unaware or Facts.ELECTIONS not in view.known:
+    if not unaware or view.known < Facts.FIGURE_2:
         return text
     verb = "follows" if len(unaware) == 1 else "follow"
     return f"{text} {join_with_and(unaware)} still {verb} it."

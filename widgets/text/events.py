@@ -345,7 +345,7 @@ OUTCOME_TEXTS: dict[type, EventText] = {
 
 def event_text(event: AnyEvent, known: Facts = Facts.ALL) -> str:
     """An event as one line, which claims no more than is known about the servers."""
-    if type(event) in OUTCOME_TEXTS and Facts.FIGURE_2 not in known:
+    if type(event) in OUTCOME_TEXTS and known < Facts.FIGURE_2:
         return OUTCOME_TEXTS[type(event)](event)
     return EVENT_TEXTS[type(event)][1](event)
 

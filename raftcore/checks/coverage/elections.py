@@ -16,7 +16,7 @@ def timer_set(run: CoverageState, event: ev.TimerSet) -> bool:
 @situation(ev.RoleChanged, needs=Facts.OUTCOMES)
 def election_started(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes a candidate in a new term (§5.2)."""
-    if Facts.ELECTIONS in run.state.known:
+    if run.state.known >= Facts.FIGURE_2:
         return event.role is CANDIDATE
     return event.role is LEADER  # the only sign of an election is that a server has won it
 

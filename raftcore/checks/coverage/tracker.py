@@ -41,7 +41,7 @@ class CoverageTracker:
     def restrict_to(self, known: Facts) -> None:
         """Stop looking for the situations that need more than these facts."""
         for event_type, situations in self.pending.items():
-            self.pending[event_type] = tuple(one for one in situations if one.needs in known)
+            self.pending[event_type] = tuple(one for one in situations if known >= one.needs)
 
     def _add_pending(self, situations: Iterable[Situation]) -> None:
         for situation in situations:

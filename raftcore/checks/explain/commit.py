@@ -53,7 +53,7 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
 
 def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None) -> str:
     holder = _holder(view, index, server)
-    if Facts.LOG not in holder.known:
+    if holder.known < Facts.FIGURE_2:
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     fate = entry_fate(view, holder.id, index)
     skipped = f" {fate_text(view, holder.id, index)} Thesis 6.3" if fate is Fate.SKIPPED else ""
@@ -135,7 +135,7 @@ def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerV
     holders = [other for other in asked if index <= other.log.last_index]
     if not holders:
         longest = max(asked, key=lambda other: other.log.last_index)
-        what = "the log" if Facts.LOG in longest.known else "what is known of the log"
+        what = "the log" if longest.known >= Facts.FIGURE_2 else "what is known of the log"
         raise ConfigError(
             f"there is no entry {short_repr(index)}: {what} of {longest.id} ends at "
             f"{longest.log.last_index}"

@@ -51,7 +51,7 @@ def why_no_leader(view: ClusterView) -> str:
         return f"{has_leader} {_who_can_win(view)}".rstrip()
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
-    if Facts.ELECTIONS not in view.known:
+    if view.known < Facts.FIGURE_2:
         unknown = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
         return _too_few_running(view) or _no_connected_majority(view) or unknown
     if somebody_can_win(view):
@@ -141,7 +141,7 @@ def _possible_candidates(view: ClusterView) -> list[ServerView]:
 
 
 def _describe_leader(view: ClusterView, leader: ServerView) -> str:
-    are_followers_known = Facts.ELECTIONS in view.known
+    are_followers_known = view.known >= Facts.FIGURE_2
     follows = "follows it" if are_followers_known else "is in that term"
     if is_running(leader):
         followed = (

@@ -229,7 +229,7 @@ def _unanswered(view: ClusterView, operation: OperationView) -> str:
 def _why_not_answered(server: ServerView) -> str:
     if why_stopped(server):
         return why_stopped(server)
-    if Facts.LOG not in server.known:
+    if server.known < Facts.FIGURE_2:
         return "has not answered; an opaque node does not show what it has not applied"
     if server.synced_index < server.log.last_index:
         return "is waiting for its disk"

@@ -46,7 +46,7 @@ class ClientIntegrity(Invariant):
         for node in self.state.new_nodes:
             if not is_requested(self.state, node.entry):
                 how = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
-                if Facts.LOG not in self.state.known:
+                if self.state.known < Facts.FIGURE_2:
                     how = "applied"
                 entry = describe_entry(node.entry)
                 instead = ""

@@ -30,7 +30,7 @@ class CommitOnlyOwnTerm(Invariant):
     name = "Commit Only Own Term"
     section = "§5.4.2"
     premise = leader_with_uncommitted_entries
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -62,7 +62,7 @@ class CommittedIsDurable(Invariant):
     name = "Committed Is Durable"
     section = "Figure 2"
     premise = entry_committed
-    needs = Facts.LOG | Facts.DISK
+    needs = Facts.FIGURE_2
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -179,7 +179,7 @@ class LeaderCompleteness(Invariant):
     name = "Leader Completeness"
     section = "§5.4"
     premise = leader_elected_after_a_commit
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -260,7 +260,7 @@ class JointQuorum(Invariant):
     name = "Joint Quorum"
     section = "§6"
     premise = joint_decision
-    needs = Facts.ELECTIONS | Facts.LOG | Facts.DISK
+    needs = Facts.FIGURE_2
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:

@@ -59,7 +59,7 @@ class ElectedByMajority(Invariant):
     name = "Elected by Majority"
     section = "§5.2"
     premise = leader_elected
-    needs = Facts.ELECTIONS
+    needs = Facts.FIGURE_2
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -79,7 +79,7 @@ class VoteOnce(Invariant):
     name = VOTE_ONCE
     section = "§5.2"
     premise = vote_granted
-    needs = Facts.ELECTIONS | Facts.DISK
+    needs = Facts.FIGURE_2
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -227,7 +227,7 @@ class MonotonicTerm(Invariant):
             return self._decreased(position, event, server.term, event.term, server.role_at)
         return None
 
-    @on(ev.Synced, needs=Facts.DISK)
+    @on(ev.Synced, needs=Facts.FIGURE_2)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server = self.servers[event.server]
         term = event.current_term
@@ -267,7 +267,7 @@ class LegalTransitions(Invariant):
     name = "Legal Transitions"
     section = "Figure 4"
     premise = election_started
-    needs = Facts.ELECTIONS
+    needs = Facts.FIGURE_2
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:

@@ -25,7 +25,7 @@ class MonotonicCommit(Invariant):
     name = "Monotonic Commit"
     section = "Figure 2"
     premise = entry_committed
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -109,7 +109,7 @@ class MonotonicMatch(Invariant):
     name = "Monotonic Match"
     section = "Figure 2"
     premise = follower_matched
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)

@@ -33,7 +33,7 @@ class LeaderAppendOnly(Invariant):
     name = "Leader Append-Only"
     section = "Figure 3"
     premise = entry_appended_by_a_leader
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     @on(ev.LogTruncated)
     def truncated(self, position: int, event: ev.LogTruncated) -> Violation | None:
@@ -68,7 +68,7 @@ class LogMatching(Invariant):
     name = "Log Matching"
     section = "§5.3"
     premise = entry_replicated
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
     def appended(
@@ -172,7 +172,7 @@ class TermsOrdered(Invariant):
     name = "Terms Ordered"
     section = "§5.3"
     premise = entry_appended_by_a_leader
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
     def appended(
@@ -242,7 +242,7 @@ class ConfigurationFollowsLog(Invariant):
     name = "Configuration Follows Log"
     section = "§6"
     premise = membership_change
-    needs = Facts.LOG
+    needs = Facts.FIGURE_2
 
     @on(ev.ConfigurationChanged)
     def configuration_changed(

@@ -35,7 +35,7 @@ class StateMachineSafety(Invariant):
     premise = entry_applied_again
     needs = Facts.OUTCOMES
 
-    @on(ev.EntriesAppended, unless=Facts.LOG)
+    @on(ev.EntriesAppended, unless=Facts.FIGURE_2)
     def given_to_store(self, position: int, event: ev.EntriesAppended) -> Violation | None:
         """If logs are unknown, this event means that the server applies the entry."""
         state = self.state
@@ -55,7 +55,7 @@ class StateMachineSafety(Invariant):
         )
         return self.violation(position, event, sentence, (first.server, event.server), first.at)
 
-    @on(ev.Committed, needs=Facts.LOG)
+    @on(ev.Committed, needs=Facts.FIGURE_2)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         state = self.state
         server = self.servers[event.server]
@@ -149,7 +149,7 @@ class StateMachineSafety(Invariant):
             )
         node = state.committed[index]
         commitment = state.commitments[index]
-        if node.term != event.last_included_term and Facts.LOG in state.known:
+        if node.term != event.last_included_term and state.known >= Facts.FIGURE_2:
             problem = (
                 f"of term {event.last_included_term}, but {commitment.server} committed an entry "
                 f"of term {node.term} there"

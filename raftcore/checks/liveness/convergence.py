@@ -160,7 +160,7 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
             )
         is_behind = server.last_applied < applicable or server.log.last_index < last_index
         if is_behind or (has_own_entry and server.log.last_index > last_index):
-            is_log_known = Facts.LOG in leader.known
+            is_log_known = leader.known >= Facts.FIGURE_2
             ends = f"the log of {name} ends at" if is_log_known else f"{name} has applied index"
             applied = f"{server.id} has applied index {server.last_applied}"
             return NotConverged(BEHIND, f"{applied}, but {ends} {last_index}")

@@ -25,7 +25,7 @@ class StateInvariant:
     name: ClassVar[str]
     section: ClassVar[str]
     premise: ClassVar[Situation]
-    needs: ClassVar[Facts] = Facts.INTERNALS
+    needs: ClassVar[Facts] = Facts.ALL
 
 
 class StateViolation(NamedTuple):

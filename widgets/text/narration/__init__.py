@@ -72,7 +72,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
 
 def beginning(view: ClusterView) -> Narration:
     """What to tell while nothing has happened yet."""
-    if Facts.ELECTIONS not in view.known:
+    if view.known < Facts.FIGURE_2:
         return Narration(
             "These servers report only their term, whether they lead, and what they apply."
         )
@@ -127,7 +127,7 @@ def _narrate_moment(moment: Moment) -> Narration | None:
         if kind not in kinds:
             continue
         sentence_of = usual
-        if usual in opaque.REPLACEMENTS and Facts.FIGURE_2 not in moment.after.known:
+        if usual in opaque.REPLACEMENTS and moment.after.known < Facts.FIGURE_2:
             sentence_of = opaque.REPLACEMENTS[usual]
         for place in reversed(range(len(moment.events))):
             event = moment.events[place]

@@ -23,7 +23,7 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
     """The lines and the bars between two moments, in simulated milliseconds."""
     return {
         "span_ms": SPAN_MS,
-        "is_opaque": Facts.LOG not in series.known,
+        "has_commit_indexes": series.known >= Facts.FIGURE_2,
         "lines": [
             server_line(name, server, begin_ms, end_ms) for name, server in series.servers.items()
         ],

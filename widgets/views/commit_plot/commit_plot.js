@@ -106,7 +106,7 @@ class CommitPlot {
   /** @param {CommitPlotState} state */
   update(state) {
     this.state = state;
-    const title = this.drawing.is_opaque ? APPLIED.plot : COMMIT_PLOT.title;
+    const title = this.drawing.has_commit_indexes ? COMMIT_PLOT.title : APPLIED.plot;
     setAttributes(this.title, { text: title });
     setAttributes(this.track, { "aria-label": title.toLowerCase() });
     const { time } = this;

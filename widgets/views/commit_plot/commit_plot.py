@@ -41,7 +41,7 @@ class CommitPlot(View):
             "span_ms": SPAN_MS,
             "lines": [],
             "lanes": [],
-            "is_opaque": False,
+            "has_commit_indexes": True,
         }
         super().__init__(run, layout=layout)
 

@@ -37,12 +37,13 @@ class CommitLinesState(TypedDict):
 
     Attributes:
         span_ms: The longest time that the plot shows.
+        has_commit_indexes: Whether the servers report them. If not, the lines show lastApplied.
     """
 
     span_ms: float
     lines: list[CommitLineState]
     lanes: list[list[CommitBarState]]
-    is_opaque: bool
+    has_commit_indexes: bool
 
 
 class CommitPlotState(TypedDict):

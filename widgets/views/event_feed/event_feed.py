@@ -118,7 +118,7 @@ def shown_kinds(view: ClusterView) -> list[str]:
 
 def hidden_events(view: ClusterView) -> tuple[type, ...]:
     """The events without a line. If commits are unknown, Committed only repeats Applied."""
-    return HIDDEN_EVENTS if Facts.LOG in view.known else (*HIDDEN_EVENTS, Committed)
+    return HIDDEN_EVENTS if view.known >= Facts.FIGURE_2 else (*HIDDEN_EVENTS, Committed)
 
 
 def event_line(number: int, event: AnyEvent, kind: str, known: Facts) -> EventLine:

@@ -15,7 +15,9 @@ import { allTexts, columnKey, entryWidth, fateClass, sharedKey, updateLogRow } f
 const COMPACT_HEAD_PX = 66; // the index beside its copies
 const WIDEST_PX = 190;
 const READABLE_PX = 92;
+const DIGIT_PX = 7;
 const STORY = ".rl-caption.rl-mode-story";
+const WORDING = { reported: LOG, saved: SAVED_LOG, applied: APPLIED };
 
 class LogGrid {
   /** @type {LogState} */
@@ -88,33 +90,56 @@ class LogGrid {
     this.draw();
   }
 
-  /** @returns {Grid} */
+  /** The caption of the story that the lab is telling, if any. */
+  get story() {
+    return this.root.closest(".rl-lab")?.querySelector(STORY);
+  }
+
+  /** Whether a column shows the leader's nextIndex and matchIndex for each follower. */
+  get showsProgress() {
+    if (this.state.source !== "reported") return false;
+    const labAsks = this.root.closest(".rl-lab")?.matches(".rl-show-match-index");
+    const storyAsks = this.story?.matches(".rl-shows-match_index");
+    return labAsks || storyAsks || this.selected.includes(this.state.leader);
+  }
+
+  /** The widths of the columns before the entries, by name. @param {boolean} isCompact */
+  fixedWidths(isCompact) {
+    const indexPx = DIGIT_PX * String(this.state.end + 1).length;
+    const hasSnapshot = this.state.servers.some((server) => server.snapshot);
+    /** @type {Record<string, number>} */
+    const widths = { name: NAME_PX };
+    if (this.showsProgress) {
+      const notesPerLine = isCompact ? 2 : 1;
+      widths.notes = (40 + indexPx) * notesPerLine;
+    }
+    if (hasSnapshot) widths.snapshot = Math.max(56, 24 + indexPx);
+    return widths;
+  }
+
+  /** The indexes that may get a column, most important first. */
+  rankedIndexes() {
+    const { ranked } = this.state;
+    if (this.opened) return rankFrom(ranked, this.opened);
+    const storyIndex = this.story ? this.highlighted?.index : undefined;
+    if (storyIndex === undefined || !ranked.includes(storyIndex)) return ranked;
+    return [storyIndex, ...ranked.filter((index) => index !== storyIndex)];
+  }
+
+  /** Chooses the columns that fit, and their widths. @returns {Grid} */
   arrange() {
     const { state, rows, highlighted } = this;
-    const lab = this.root.closest(".rl-lab");
-    const story = lab?.querySelector(STORY);
-    const isAsked = lab?.matches(".rl-show-match-index") || story?.matches(".rl-shows-match_index");
     const isCompact = state.servers.length >= COMPACT_FROM;
-    const digits = 7 * String(state.end + 1).length;
-    /** @type {Record<string, number>} */
-    const fixed = { name: NAME_PX };
-    if (!state.is_opaque && (isAsked || this.selected.includes(state.leader)))
-      fixed.notes = (40 + digits) * (isCompact ? 2 : 1);
-    if (state.servers.some((server) => server.snapshot)) fixed.snapshot = Math.max(56, 24 + digits);
+    const fixed = this.fixedWidths(isCompact);
+    const grid = { state, rows, isCompact, highlighted, fixed, columns: [] };
+
     const room = rows.room - (fixed.notes ?? 0) - (fixed.snapshot ?? 0);
-    // the newest entry and both sides of a difference must fit
+    // three entries must fit beside two folds: the newest, and both sides of a difference
     const third = Math.floor((room - foldWidth(state.begin, state.end) * 2) / 3);
     const widest = Math.min(WIDEST_PX, Math.max(READABLE_PX, third));
-    const told = state.ranked.filter((index) => story && index === highlighted?.index);
-    const ranked = this.opened
-      ? rankFrom(state.ranked, this.opened)
-      : [...new Set([...told, ...state.ranked])];
-    const grid = { state, rows, isCompact, highlighted, fixed, columns: [] };
     const widthOf = (/** @type {number} */ index) => Math.min(entryWidth(index, grid), widest);
-    return {
-      ...grid,
-      columns: [...Object.keys(fixed), ...fitColumns(ranked, state, widthOf, room), "rest"],
-    };
+    const entries = fitColumns(this.rankedIndexes(), state, widthOf, room);
+    return { ...grid, columns: [...Object.keys(fixed), ...entries, "rest"] };
   }
 
   draw() {
@@ -157,7 +182,7 @@ function updateHead(head, column, grid) {
   const { state, fixed, rows } = grid;
   if (column === "rest") return;
   if (typeof column === "string") {
-    const name = wording(state).title;
+    const name = WORDING[state.source].title;
     const text = { name, notes: LOG.progress(state.leader) }[column] ?? column;
     setAttributes(head, { text, style: widthStyle(fixed[column]) });
     return;
@@ -181,14 +206,8 @@ function updateHead(head, column, grid) {
 function legendOf({ state }) {
   const { fate, fate_text } = state;
   if (fate) return { text: fate_text, title: fate_text, class: `rl-fate ${fateClass(fate)}` };
-  if (state.end === 0) return { text: wording(state).empty, title: null, class: null };
-  return { text: wording(state).legend, title: LOG.boxShapes, class: "rl-key" };
-}
-
-/** @param {LogState} state */
-function wording(state) {
-  if (state.has_saved_logs) return SAVED_LOG;
-  return state.is_opaque ? APPLIED : LOG;
+  if (state.end === 0) return { text: WORDING[state.source].empty, title: null, class: null };
+  return { text: WORDING[state.source].legend, title: LOG.boxShapes, class: "rl-key" };
 }
 
 export default defineView("log", (root, send) => new LogGrid(root, send));

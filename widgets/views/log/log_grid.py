@@ -139,8 +139,7 @@ def log_state(
         "leader": leader.id if leader else "",
         "fate": sentence[0].value if sentence else "",
         "fate_text": sentence[1] if sentence else "",
-        "is_opaque": log_source(view) is not LogSource.REPORTED,
-        "has_saved_logs": view.has_saved_logs,
+        "source": log_source(view).value,
         "copies": copies(view, sorted(index for index in ranked if index > commit)),
         "servers": [
             row(view, server, ranked, fates, overwritten.get(server.id), numbers)

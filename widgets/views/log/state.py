@@ -3,7 +3,7 @@
 What is NotRequired is absent in an exported page.
 """
 
-from typing import NotRequired, TypeAlias, TypedDict
+from typing import Literal, NotRequired, TypeAlias, TypedDict
 
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from widgets.views.ring.state import RoleName, ServerPlace
@@ -76,8 +76,8 @@ class LogState(TypedDict):
         leader: The latest leader, or "".
         fate, fate_text: The fate that matters most, and a sentence about it; both "" if there is
             none.
-        is_opaque: Whether the servers run an opaque node. Then the rows show what they have
-            applied, or with has_saved_logs, the logs that they have saved.
+        source: Whether the rows show the logs that the servers report, the logs that they have
+            saved, or the entries that they have applied.
         copies: The number of replicas of each ranked index that is not known to be committed.
     """
 
@@ -88,8 +88,7 @@ class LogState(TypedDict):
     leader: ServerId
     fate: str
     fate_text: str
-    is_opaque: bool
-    has_saved_logs: bool
+    source: Literal["reported", "saved", "applied"]
     copies: list[CopiesState]
     servers: list[LogRowState]
     entries: list[EntryState]

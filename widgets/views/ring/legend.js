@@ -45,18 +45,18 @@ function flies(state, kind) {
   return state.flights.some((flight) => flight.kind === kind);
 }
 
-const isOpaque = (/** @type {RingState} */ state) => state.is_opaque;
-const hasFigure2 = (/** @type {RingState} */ state) => !state.is_opaque;
+const lacksFigure2 = (/** @type {RingState} */ state) => !state.reports_figure_2;
+const hasFigure2 = (/** @type {RingState} */ state) => state.reports_figure_2;
 
 /** @param {RingState} state */
 function hasPreVotes(state) {
-  if (state.is_opaque) return false;
+  if (!state.reports_figure_2) return false;
   return state.pre_vote || flies(state, "prevote") || state.servers.some((server) => server.asking);
 }
 
 /** @param {RingState} state */
 function hasTransfers(state) {
-  if (state.is_opaque) return false;
+  if (!state.reports_figure_2) return false;
   return (
     isAvailable(state, "TransferLeadership") ||
     flies(state, "timeout") ||
@@ -72,7 +72,7 @@ function hasPlace(state, place) {
 /** @type {Entry[]} */
 const SERVERS = [
   { name: "follower", draw: () => [disc("")], canOccur: hasFigure2 },
-  { name: "nonLeader", draw: () => [disc("")], canOccur: isOpaque },
+  { name: "nonLeader", draw: () => [disc("")], canOccur: lacksFigure2 },
   { name: "asking", draw: () => withBadge("asking", letter("?")), canOccur: hasPreVotes },
   { name: "candidate", draw: () => withBadge("candidate", letter("C")), canOccur: hasFigure2 },
   { name: "leader", draw: () => withBadge("leader", letter("L")) },
@@ -115,11 +115,15 @@ const MESSAGES = [
   {
     name: "snapshot",
     draw: () => message({ kind: "snapshot" }),
-    canOccur: (state) => state.has_snapshots && !state.is_opaque,
+    canOccur: (state) => state.has_snapshots && state.reports_figure_2,
   },
   { name: "timeout", draw: () => message({ kind: "timeout" }), canOccur: hasTransfers },
-  { name: "opaque", draw: () => message({ kind: "opaque" }), canOccur: isOpaque },
-  { name: "opaqueReply", draw: () => message({ kind: "opaque", reply: true }), canOccur: isOpaque },
+  { name: "opaque", draw: () => message({ kind: "opaque" }), canOccur: lacksFigure2 },
+  {
+    name: "opaqueReply",
+    draw: () => message({ kind: "opaque", reply: true }),
+    canOccur: lacksFigure2,
+  },
   { name: "client", draw: () => message({ kind: "client" }) },
   { name: "reply", draw: () => message({ reply: true }), canOccur: hasFigure2 },
   { name: "onHold", draw: () => [path("hold", HOLD_MARK)] },

@@ -170,7 +170,7 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "pre_vote": config.pre_vote,
         "leader_guard": config.leader_guard,
         "has_snapshots": any(one.snapshots for one in view.servers.values()),
-        "is_opaque": Facts.FIGURE_2 not in view.known,
+        "reports_figure_2": view.known >= Facts.FIGURE_2,
         "sides": sides(view),
         "chances": list(chances(view).items()),
         "servers": [

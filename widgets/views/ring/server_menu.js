@@ -94,7 +94,7 @@ export class ServerMenu {
         ? `${conditionText(server)}. ${progressText(server, state.now_ms)}`
         : MENU.several;
     setAttributes(this.condition, { text: condition });
-    const hasVote = selected.length === 1 && server.alive && !state.is_opaque;
+    const hasVote = selected.length === 1 && server.alive && state.reports_figure_2;
     setAttributes(this.vote, { hidden: !hasVote, text: hasVote ? votedForText(server) : "" });
     for (const [control, node] of this.buttons) this.updateButton(control, node);
     for (const section of this.sections)

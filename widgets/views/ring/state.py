@@ -180,6 +180,7 @@ class ClusterState(TypedDict):
     """Servers, clients and links, without messages.
 
     Attributes:
+        reports_figure_2: Whether roles, votes and the meaning of messages are known.
         sides: The servers that links connect; one side unless there is a partition.
         chances: The servers that are marked, each with whether it can win the next election.
     """
@@ -191,7 +192,7 @@ class ClusterState(TypedDict):
     pre_vote: bool
     leader_guard: bool
     has_snapshots: bool
-    is_opaque: bool
+    reports_figure_2: bool
     servers: list[ServerState]
     clients: list[ClientState]
     sides: list[list[ServerId]]

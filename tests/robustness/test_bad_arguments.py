@@ -56,8 +56,6 @@ QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda _: Rulebook(everywhere=4), "everywhere=4 must be one table"),
     (lambda _: Rulebook(reference={"S1": Rules()}), "reference={'S1': Rules.* must be one table"),
     (lambda c: figures.log_grid(c, from_index=1.5), "from_index=1.5 is not an index of a log"),
-    (lambda c: figures.space_time(c, 0, 300, highlight=True), "no message True between"),
-    (lambda c: figures.space_time(c, 0, 300, highlight="x" * 10_000), "no message 'xxx"),
     (lambda _: figures.history_figure(3), "is not a run"),
     (lambda _: figures.timeline(5), "is not a run"),
     (lambda _: Replay(5), "can't be replayed"),
@@ -111,11 +109,6 @@ def test_what_a_browser_leaves_out_gets_a_short_sentence(
     player.close()
 
 
-def test_a_window_without_an_end_ends_with_the_run(run: Cluster) -> None:
-    whole = figures.space_time(run, 0, run.now_ms)
-    assert figures.space_time(run, 0, float("inf")) == whole
-
-
 def test_numbers_of_numpy_are_numbers_in_questions_too(run: Cluster) -> None:
     for number in range(1, 201):
         run.submit(f"C{number}", "SET x 1")
@@ -124,7 +117,6 @@ def test_numbers_of_numpy_are_numbers_in_questions_too(run: Cluster) -> None:
     assert longest > 255  # the largest of the kind of number below
     assert why_not_committed(run.view, np.uint8(255)) == why_not_committed(run.view, 255)
     assert figures.log_grid(run, from_index=np.uint8(255)) == figures.log_grid(run, from_index=255)
-    assert figures.space_time(run, 0, 300, np.int64(1)) == figures.space_time(run, 0, 300, 1)
     assert explore(Bounds(terms=1, commands=0), limit=np.uint8(200)).distinct_states > 0
 
 

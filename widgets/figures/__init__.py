@@ -17,8 +17,6 @@ from widgets.figures.history import history_figure
 from widgets.figures.kv_store import kv_store
 from widgets.figures.latency import latency
 from widgets.figures.log_grid import log_grid
-from widgets.figures.message_matrix import message_matrix
-from widgets.figures.space_time import space_time
 from widgets.figures.throughput import throughput
 from widgets.figures.timeline import timeline
 
@@ -38,8 +36,6 @@ __all__ = [
     "kv_store",
     "latency",
     "log_grid",
-    "message_matrix",
-    "space_time",
     "sweep",
     "throughput",
     "timeline",

@@ -19,8 +19,6 @@ from raftcore.vocabulary.events import (
     Completed,
     Crashed,
     Invoked,
-    MessageDropped,
-    MessageSent,
     Queued,
     RoleChanged,
 )
@@ -30,18 +28,14 @@ from widgets.figures import (
     kv_store,
     latency,
     log_grid,
-    message_matrix,
-    space_time,
     throughput,
     timeline,
 )
-from widgets.figures.causality import cone_of
 from widgets.figures.kv_store import Stores
 from widgets.figures.panels import PanelFigure
 from widgets.models.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
 from widgets.palette import term_colours
 from widgets.play.frame import Frame
-from widgets.views.space_time.scene import BEFORE, MAX_MESSAGES, MessageFlight, scene_of
 
 OF_CAMPAIGNS = {"distributions", "sweep"}
 FUNCTIONS = [
@@ -91,9 +85,7 @@ FIGURES = [
     commit_index,
     kv_store,
     latency,
-    message_matrix,
     throughput,
-    lambda run: space_time(run, 1_000, 1_200),
 ]
 NAMES = [
     "timeline",
@@ -101,9 +93,7 @@ NAMES = [
     "commit_index",
     "kv_store",
     "latency",
-    "message_matrix",
     "throughput",
-    "space_time",
 ]
 
 
@@ -368,153 +358,7 @@ def test_the_throughput_over_all_steps_is_the_number_of_answers():
     assert len(trace(figure, "no leader with a majority").hovertext) == len(outages)
 
 
-# ---- messages
-
-
-def test_the_matrix_counts_every_message_once_and_the_share_that_was_lost():
-    figure = message_matrix(recorded())
-    sent, dropped = trace(figure, "sent"), trace(figure, "% dropped")
-    assert np.nansum(sent.z) == len(of(MessageSent))
-    pair = sum(event.source == "S1" and event.target == "S5" for event in of(MessageSent))
-    assert sent.z[0][4] == pair
-    flying = {event.id for event in eventful().view.messages.values()}
-    lost = sum(event.source == "S1" and event.target == "S5" for event in of(MessageDropped))
-    ended = pair - sum(
-        event.id in flying and (event.source, event.target) == ("S1", "S5")
-        for event in of(MessageSent)
-    )
-    assert lost > 0
-    assert dropped.z[0][4] == pytest.approx(100 * lost / ended)
-    assert np.isnan(sent.z[0][0])
-    assert dropped.text[0][1] == "0"
-
-
-def test_the_diagram_draws_each_message_of_the_window_from_sender_to_receiver():
-    figure = space_time(recorded(), 1_500, 1_800)
-    within = [event for event in of(MessageSent) if 1_500 < event.at_ms <= 1_800]
-    scene = scene_of(recorded().trace, recorded().server_ids, 1_500, 1_800)
-    assert {event.id for event in within} <= {flight.id for flight in scene.flights}
-    lines = trace(figure, "message")
-    drawn = set(zip(lines.x[::4], lines.x[2::4], lines.y[::4], lines.y[2::4], strict=True))
-    row = {name: place for place, name in enumerate(scene.lanes)}
-    arrived = [flight for flight in scene.flights if flight.arrived]
-    assert len(arrived) > 30
-    for flight in arrived:
-        assert (flight.sent_ms, flight.end_ms, row[flight.source], row[flight.target]) in drawn
-    assert any("message" in text and "AppendEntries" in text for text in lines.hovertext)
-
-
-def test_a_lost_message_ends_with_a_cross():
-    lost = of(MessageDropped)[0]
-    figure = space_time(recorded(), lost.at_ms - 50, lost.at_ms + 1)
-    assert lost.at_ms in trace(figure, "lost").x
-
-
-def test_a_message_that_was_held_ends_when_it_is_released():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
-    cluster.run_until(lambda view: view.messages)
-    message, begun_ms = min(cluster.view.messages), cluster.now_ms
-    cluster.hold_message(message)
-    cluster.run_for(300)
-    held = next(
-        flight
-        for flight in scene_of(
-            cluster.trace, cluster.server_ids, begun_ms - 1, cluster.now_ms
-        ).flights
-        if flight.id == message
-    )
-    assert (held.arrived, held.end_ms) == (False, cluster.now_ms)
-    cluster.release_message(message)
-    released = next(
-        flight
-        for flight in scene_of(
-            cluster.trace, cluster.server_ids, begun_ms - 1, cluster.now_ms
-        ).flights
-        if flight.id == message
-    )
-    assert (released.arrived, released.end_ms) == (True, cluster.now_ms)
-
-
-def test_a_highlighted_message_has_its_causal_past_and_future_in_colours():
-    asked = next(event for event in of(MessageSent) if event.at_ms > 2_000 and event.source == "C1")
-    scene = scene_of(recorded().trace, recorded().server_ids, asked.at_ms - 60, asked.at_ms + 100)
-    figure = space_time(recorded(), asked.at_ms - 60, asked.at_ms + 100, highlight=asked.id)
-    chosen = next(flight for flight in scene.flights if flight.id == asked.id)
-    cone = cone_of(scene.flights, chosen)
-    assert len(trace(figure, "selected").x) == 4
-    assert len(trace(figure, "causal past").x) == 4 * len(cone.past)
-    assert len(trace(figure, "causal future").x) == 4 * len(cone.future)
-    assert cone.future
-    assert all(
-        flight.sent_ms >= chosen.end_ms for flight in scene.flights if flight.id in cone.future
-    )
-
-
-def test_a_window_with_too_many_messages_ends_early_and_says_so():
-    figure = space_time(long_run(), 2_000, 60_000)
-    sent = [
-        event.at_ms
-        for event in long_run().trace
-        if type(event) is MessageSent and event.at_ms > 2_000
-    ]
-    assert figure.layout.title.text.startswith(f"{MAX_MESSAGES} messages")
-    assert figure.layout.xaxis.range[1] <= sent[MAX_MESSAGES]
-    assert "not up to 60,000 ms" in figure.layout.title.subtitle.text
-
-
-@pytest.mark.parametrize(
-    "window, highlight, said",
-    [
-        ((5, 5), None, "is empty"),
-        ((-1, 5), None, "is not a time"),
-        ((1_000, 1_100), 10**9, "no message 1000000000"),
-    ],
-)
-def test_an_empty_window_and_an_unknown_message_are_refused(window, highlight, said):
-    with pytest.raises(ConfigError, match=said):
-        space_time(recorded(), *window, highlight)
-
-
-# ---- causality, by hand
-
-
-def flown(
-    number: int, source: str, target: str, sent_at: int, ended_at: int | None, why_lost: str = ""
-) -> MessageFlight:
-    end_ms = float(ended_at if ended_at is not None else 99)
-    return MessageFlight(
-        number, source, target, float(sent_at), end_ms, sent_at, ended_at, why_lost, 1.0, ""
-    )
-
-
-def test_the_causal_past_and_future_follow_happened_before():
-    flights = [
-        flown(1, "A", "B", 0, 2),  # reaches B before it sends
-        flown(2, "C", "A", BEFORE, 1),  # of before the window; does not reach A before 1 leaves
-        flown(3, "B", "C", 3, 5),  # the chosen one
-        flown(4, "D", "B", 0, 4),  # reaches B too late
-        flown(5, "C", "D", 6, 8),  # follows
-        flown(6, "D", "A", 7, 9),  # leaves D before 5 arrives
-        flown(7, "D", "A", 9, None),  # follows, and still flies
-        flown(8, "C", "B", 4, 7),  # left C before the chosen one arrived
-        flown(9, "C", "A", 7, 8, "link is cut"),  # follows, and is lost
-        flown(10, "A", "B", 10, 11),  # A heard of nothing
-    ]
-    cone = cone_of(flights, flights[2])
-    assert cone.past == {1}
-    assert cone.future == {5, 7, 9}
-    assert cone.past_until == {"B": 3, "A": 0}
-    assert cone.future_since == {"C": 5, "D": 8}
-
-
-def test_a_message_that_never_arrived_has_no_future():
-    lost = flown(1, "A", "B", 1, 2, "lost")
-    assert cone_of([lost, flown(2, "B", "A", 3, 4)], lost).future == frozenset()
-
-
-def draw(figure: str, run: object) -> object:
-    window = (0, 100) if "space_time" in figure else ()
-    return getattr(figures, figure)(run, *window)
+# ---- arguments
 
 
 @pytest.mark.parametrize("figure", FUNCTIONS)
@@ -523,12 +367,12 @@ def draw(figure: str, run: object) -> object:
 )
 def test_an_argument_that_is_no_run_is_refused(figure: str, what: object) -> None:
     with pytest.raises(ConfigError, match=r"not a run.*cluster.*recording"):
-        draw(figure, what)
+        getattr(figures, figure)(what)
 
 
 @pytest.mark.parametrize("figure", FUNCTIONS)
 def test_a_path_through_the_model_has_figures(figure: str) -> None:
-    assert draw(figure, ModelPath(Bounds(), [0, 0]))
+    assert getattr(figures, figure)(ModelPath(Bounds(), [0, 0]))
 
 
 def test_commands_that_were_not_sent_have_no_answer_and_have_not_ended():

@@ -1,6 +1,6 @@
 """The contents of a space-time diagram (Lamport 1978): the messages and events in a time window.
 
-Each server and client has a lane. The lab's panel and the plotly figure both draw this scene.
+Each server and client has a lane.
 """
 
 from collections.abc import Iterable
@@ -49,10 +49,6 @@ class MessageFlight(Struct, frozen=True):
     way: float
     text: str
 
-    @property
-    def arrived(self) -> bool:
-        return self.ended_at is not None and not self.why_lost
-
 
 class MessageEnd(NamedTuple):
     """A message's delivery or loss. Its `position` in the trace is None while it is in flight."""
@@ -78,8 +74,6 @@ class EventPoint(Struct, frozen=True):
 class Scene(Struct, frozen=True):
     """The contents of a window: lanes from the top, messages, and other events."""
 
-    from_ms: float
-    to_ms: float
     lanes: tuple[Address, ...]
     flights: tuple[MessageFlight, ...]
     points: tuple[EventPoint, ...]
@@ -100,7 +94,6 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     for position, event in enumerate(trace[start:end], start):
         if type(event) is MessageSent:
             if len(sent) >= MAX_MESSAGES:
-                to_ms = event.at_ms
                 break
             sent[event.id] = (position, event)
         elif type(event) is MessageRescheduled:  # a message that is held has no end yet
@@ -119,9 +112,7 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     )
     addresses = {place for flight in flights for place in (flight.source, flight.target)}
     lanes = (*servers, *sorted(addresses.difference(servers)))
-    return Scene(
-        from_ms, to_ms, lanes, flights, tuple(point for point in points if point.place in lanes)
-    )
+    return Scene(lanes, flights, tuple(point for point in points if point.place in lanes))
 
 
 def flight_of(sent_at: int, sent: MessageSent, end: MessageEnd | None) -> MessageFlight:

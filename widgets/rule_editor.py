@@ -20,7 +20,6 @@ from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import DEFAULT_RUNS, Counterexample, minimize
 from raftcore.fuzz.runner import run_seed
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, RuleError
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike, place
@@ -221,6 +220,3 @@ class RuleEditor(View):
         super().release_trace()
         self._cluster = None
         self._hunt = None
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # useless without a kernel

@@ -5,18 +5,16 @@ from importlib.util import find_spec
 from IPython.display import DisplayHandle, display
 
 from raftcore.trace.run import Run
-from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.live_plot import LivePlot
-from widgets.models.timeline import NOTHING, browser_data, draw
+from widgets.models.timeline import browser_data, draw
 from widgets.models.window import Window
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.views.base import View, json_dict
 from widgets.views.timeline.state import TimelineState
-from widgets.views.timeline.static_timeline import timeline_svg
 
 FRAMES_PER_MOMENT = 2
 FRAMES_PER_DRAWING = 4
@@ -42,9 +40,8 @@ class Timeline(View):
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._window: Window | None = None
-        self._shapes = NOTHING
         self._drawn: object = None
-        """What `_shapes` was drawn from. While it stays equal, nothing is drawn again."""
+        """What `drawing` was computed from. While it stays equal, nothing is drawn again."""
         self._next_number = 0
         """While the run plays, the number of the first frame that may send new shapes."""
         self._figure: DisplayHandle | None = None
@@ -115,10 +112,6 @@ class Timeline(View):
         super()._ipython_display_()
         self.reserve_figure()
 
-    def static_svg(self, view: ClusterView) -> str:
-        begin_ms = self.drawing.get("begin_ms", 0.0)
-        return timeline_svg(self._shapes, max(begin_ms, view.at_ms - SPANS_MS[-1]), view.at_ms)
-
     def _draw(self, frame: Frame) -> None:
         at_ms = frame.view.at_ms
         if self._window is None or not self._window.covers(frame.trace, at_ms, frame.end_ms):
@@ -131,5 +124,5 @@ class Timeline(View):
         if inputs != self._drawn:
             self._drawn = inputs
             self._next_number = frame.number + FRAMES_PER_DRAWING
-            self._shapes = draw(self._window.series, violations)
-            self.drawing = browser_data(self._shapes, self._window.begin_ms)
+            shapes = draw(self._window.series, violations)
+            self.drawing = browser_data(shapes, self._window.begin_ms)

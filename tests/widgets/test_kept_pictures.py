@@ -8,7 +8,7 @@ from nbformat.v4 import new_code_cell, new_notebook
 
 Pictures = dict[str, list[dict[str, str]]]
 
-VIEWS = ("CommitPlot", "EventFeed", "KvTable", "StatusLine", "Timeline")
+VIEWS = ("CommitPlot", "KvTable")
 CELLS = {
     "imports": (
         "from raftcore import Cluster\nfrom widgets import *\n"

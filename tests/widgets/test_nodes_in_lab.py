@@ -332,13 +332,6 @@ def test_printed_lines_are_in_the_event_list_and_in_a_table(tmp_path):
     assert (first["server"], first["text"]) == ("S1", f"<b>I lead</b>\x1b {'x' * 500}")
 
 
-def test_a_printed_line_is_text_in_a_picture():
-    cluster, feed = Cluster(size=1, node=Talkative, config=PRODUCTION), EventFeed()
-    cluster.run_for(400)
-    feed.show(frame_of(cluster))
-    assert "<b>I lead</b>" in "".join(fromstring(feed.static_svg(cluster.view)).itertext())
-
-
 def test_the_lab_shows_which_raft_each_server_runs():
     cluster = eventful(Silent, mixed=True)
     assert [it["node"] for it in ring_state(cluster.view)["servers"]] == ["Silent", "Silent", ""]

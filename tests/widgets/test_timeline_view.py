@@ -59,7 +59,7 @@ def test_a_timeline_alone_follows_its_run_and_goes_to_a_moment():
     timeline = Timeline(cluster)
     timeline._on_message(timeline, {"type": "GoToTime", "at_ms": 300}, [])
     wait_until(lambda: timeline.state["at_ms"] == 300)
-    assert "leader · term 1" in timeline.static_svg(cluster.view)
+    assert "leader · term 1" in str(timeline.drawing)
     timeline.close()
 
 

@@ -1,7 +1,7 @@
 """Turns a timeline's series into shapes, with x in simulated milliseconds and y in pixels.
 
-All timelines are painted from these shapes: in the browser by timeline.js, as a static SVG by
-static_timeline.py, as a plotly figure by figures/timeline.py.
+All timelines are painted from these shapes: in the browser by timeline.js, and as a plotly figure
+by figures/timeline.py.
 """
 
 from collections.abc import Iterable, Iterator
@@ -119,9 +119,6 @@ class Drawing(Struct, frozen=True):
     lanes: list[tuple[str, float]]
     bars: list[Bar]
     points: list[Point]
-
-
-NOTHING = Drawing(0.0, [], [], [])
 
 
 def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawing:

@@ -172,9 +172,9 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     def view_state(self, frame: Frame) -> ViewState:
         """The state for this frame. Its size must not grow with the log or the run."""
 
-    @abstractmethod
     def static_svg(self, view: ClusterView) -> str:
-        """An SVG for notebooks without a kernel; "" for none."""
+        """An SVG for notebooks without a kernel, or "" if they show only a line of text."""
+        return ""
 
     def inputs(self, frame: Frame) -> object:
         """A cache key for `view_state`, which is not called again while the key stays equal.

@@ -1,7 +1,5 @@
 """The shapes of a timeline, and its static picture."""
 
-import re
-
 import pytest
 
 from raftcore import Config
@@ -23,8 +21,6 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.membership import Configuration
 from widgets.models.series import TimelineSeries
 from widgets.models.timeline import GLYPHS, LOOKS, Bar, Drawing, draw
-from widgets.palette import term_colours
-from widgets.views.timeline.static_timeline import timeline_svg
 
 ELECTION = (
     RoleChanged(100.0, "S1", Role.CANDIDATE, 1),
@@ -134,19 +130,6 @@ def test_clients_have_a_lane_once_one_has_sent_a_command():
     assert "clients" not in dict(quiet.lanes)
     assert "clients" in dict(asked.lanes)
     assert quiet.height == asked.height
-
-
-def test_the_static_picture_has_every_shape_and_shows_text_as_text(busy: Drawing):
-    svg = timeline_svg(busy, 0.0, 1_000.0)
-    assert svg.count("<title>") == len(busy.bars) + len(busy.points)
-    assert term_colours(1)[0] in svg
-    assert "leader · term 1" in svg
-    assert "<script>" not in svg
-    assert not re.search(r"var\(|nan|None|[\"(]inf", svg)
-
-
-def test_the_static_picture_of_a_part_has_only_what_happened_in_it(busy: Drawing):
-    assert "S1 follower · term 0" not in timeline_svg(busy, 200.0, 400.0)
 
 
 def test_each_look_and_glyph_exists(busy: Drawing):

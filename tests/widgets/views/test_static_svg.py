@@ -7,7 +7,7 @@ import pytest
 
 from raftcore import Cluster
 from raftcore.modelcheck import Bounds, ModelPath
-from widgets import EventFeed, Lab, ModelExplorer, StatusLine
+from widgets import Lab, ModelExplorer, Ring
 
 
 def test_views_display_a_static_picture(monkeypatch):
@@ -19,8 +19,7 @@ def test_views_display_a_static_picture(monkeypatch):
     cluster.crash("S2")
     cluster.run_for(100)
     for screen, words in (
-        (StatusLine(cluster), "leads term"),
-        (EventFeed(cluster), "S2 crashed"),
+        (Ring(cluster), "crashed"),
         (ModelExplorer(ModelPath(Bounds())), "All 3 servers run"),
     ):
         laid.clear()

@@ -511,8 +511,7 @@ def test_a_static_picture_is_well_formed_and_text_is_escaped(draw):
     assert "<script" not in svg
 
 
-def test_views_of_controls_have_no_static_picture():
-    assert [kind.__name__ for kind in PARTS if not kind().static_svg(split_brain())] == [
-        "PlaybackBar", "CommandBar", "ChecksPanel",
-    ]  # fmt: skip
+def test_only_the_main_views_have_a_static_picture():
+    drawn = {kind.__name__ for kind in PARTS if kind().static_svg(split_brain())}
+    assert drawn == {"Ring", "LogGrid", "KvTable"}
     assert all(issubclass(kind, View) for kind in PARTS)

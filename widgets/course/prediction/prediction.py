@@ -4,7 +4,6 @@ from collections.abc import Mapping
 
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several
-from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.course.prediction.state import AnswerKind, PredictionState, VerdictState
 from widgets.play.frame import Frame
@@ -57,9 +56,6 @@ class PredictionView(View):
 
     def view_state(self, frame: Frame) -> PredictionState:
         return self.prediction_state()
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # the question is text
 
 
 def verdict_state(prediction: Prediction, answer: Answer) -> VerdictState:

@@ -1,6 +1,5 @@
 """The caption of a story's step, with buttons for the other steps."""
 
-from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.story_steps import StoryProgress
@@ -21,9 +20,6 @@ class Caption(View):
         if frame.lab.story is None:
             return {"title": "", "steps": [], "mode": "", "index": 0, "arrived": False}
         return caption_state(frame.lab.story, arrived=has_arrived(frame))
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # a ClusterView has no story
 
 
 def has_arrived(frame: Frame) -> bool:

@@ -9,7 +9,6 @@ from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, NOT_REPORTED, checks_all_step_rules
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from widgets.assets import read_assets
@@ -74,9 +73,6 @@ class ChecksPanel(View):
             "overdue": overdue_state(checked.overdue) if checked.overdue else None,
             "unchecked": unchecked_reads_state(lease_reads, checked.known) if lease_reads else None,
         }
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # a ClusterView has no history
 
 
 def checked_properties(checked: CheckReport) -> tuple[type[Invariant | StateInvariant], ...]:

@@ -2,7 +2,6 @@
 
 from raftcore.modelcheck import ModelPath
 from raftcore.modelcheck.state import DELIVER, DROP, DUPLICATE, describe_packet
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import RaftLabError
 from widgets.assets import read_assets
 from widgets.play.commands import UiCommand
@@ -69,6 +68,3 @@ class Choices(View):
             "violation": f"{violation_text(broken)}." if broken else "",
             "notice": self.notice,
         }
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # useless without a kernel

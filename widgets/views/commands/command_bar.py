@@ -97,9 +97,6 @@ class CommandBar(View):
         if isinstance(parsed, Call) and frame and frame.command_set:
             frame.command_set.check(parsed)
 
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # useless without a kernel
-
 
 def target_state(server: ServerView, leader: ServerView | None) -> TargetState:
     if not server.alive:

@@ -6,7 +6,6 @@ A tab can have a short note, such as the number of links that are cut.
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import Box
 from widgets.play.frame import Frame
@@ -87,9 +86,6 @@ class Drawer(View):
     def _tab(self, title: str, frame: Frame) -> TabState:
         note = TAB_NOTES[title](frame) if title in TAB_NOTES else TabNote()
         return {"title": title, "note": note.text, "alarming": note.alarming}
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # the panels can't be opened without a kernel
 
 
 def make_drawer(player: Player, timeline: View) -> Box:

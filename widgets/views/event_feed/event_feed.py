@@ -26,12 +26,10 @@ from widgets.play.frame import Frame
 from widgets.text.events import PRINTED, STEPS, event_participants, event_text
 from widgets.text.format import clip
 from widgets.views.base import View
-from widgets.views.event_feed.line_kinds import HEARTBEATS, KINDS, LineKinds
+from widgets.views.event_feed.line_kinds import KINDS, LineKinds
 from widgets.views.event_feed.state import EventFeedState, EventLine
-from widgets.views.svg import text_svg
 
 MAX_LINES_PER_KIND = 30
-STATIC_LINES = 15
 FRAMES_PER_UPDATE = 4
 """The feed's state is large, and nobody can read ten updates a second."""
 HIDDEN_EVENTS = (TimerSet, ProgressChanged, Synced, MessageDelivered, QuorumHeard)
@@ -98,16 +96,6 @@ class EventFeed(View):
         return sorted(
             (one for lines in self._lines.values() for one in lines),
             key=lambda one: -one["position"],
-        )
-
-    def static_svg(self, view: ClusterView) -> str:
-        """The latest lines of the last frame, without idle heartbeats."""
-        latest = [one for one in self._newest_first() if one["kind"] != HEARTBEATS][:STATIC_LINES]
-        return text_svg(
-            [
-                f"Events up to {view.at_ms:,.0f} ms",
-                *(f"{one['at_ms']:,.1f} ms  {one['text']}" for one in latest),
-            ]
         )
 
 

@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from typing import cast
 
 from raftcore.trace.diff import Difference
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.facts import Facts
 from widgets.assets import read_assets
@@ -44,9 +43,6 @@ class ForkTree(View):
             "branches": [branch_state(one) for one in tree_order(lab.branches, None)],
             "first_difference": difference,
         }
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # a ClusterView belongs to one run
 
 
 def tree_order(branches: tuple[BranchInfo, ...], parent: int | None) -> Iterator[BranchInfo]:

@@ -29,9 +29,6 @@ class LinksPanel(View):
             "timing": timing_state(frame.view),
         }
 
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # the ring shows the links
-
 
 def timing_state(view: ClusterView) -> TimingState:
     config = view.config

@@ -1,6 +1,5 @@
 """The messages panel: those in flight and those held, each with what a person can do to it."""
 
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import MessageSent
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
@@ -37,9 +36,6 @@ class MessagesPanel(View):
             "delay_ms": max((link.delay_ms[0] for link in view.links.values()), default=0.0),
             "healthy_delay_ms": list(view.config.delay_ms),
         }
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # the ring shows the messages
 
 
 def message_state(sent: MessageSent, folded: str, *, held: bool) -> MessageState:

@@ -49,9 +49,6 @@ class NarrationLine(View):
             "has_next": can_go_on(frame),
         }
 
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # a ClusterView has no history
-
 
 def replaces_status(frame: Frame) -> bool:
     """Whether to narrate: after a step, or after a recent event."""

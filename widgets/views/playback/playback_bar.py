@@ -13,7 +13,6 @@ import traitlets
 from raftcore.recipes import RECIPES, Recipe
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
@@ -199,9 +198,6 @@ class PlaybackBar(View, PlayerTraits):
             ),
             "clipboard": {"text": frame.lab.clipboard.text, "number": frame.lab.clipboard.number},
         }
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # the other static pictures show the time
 
 
 def overview_state(

@@ -1,6 +1,5 @@
 """The title of a run when two are shown side by side: its name and the moment shown."""
 
-from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.views.base import View
@@ -27,6 +26,3 @@ class RunTitle(View):
             "at": at,
             "selected": chosen,
         }
-
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # a ClusterView belongs to one run

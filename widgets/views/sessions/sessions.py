@@ -55,9 +55,6 @@ class Sessions(View):
         self._served += [event for event in frame.events if type(event) is ReadServed]
         self._served = self._served[-MAX_ROWS:]
 
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # too short-lived for a static picture
-
 
 def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) -> list[SessionState]:
     """The leader's latest sessions, each with the servers on which it differs."""

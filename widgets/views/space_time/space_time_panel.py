@@ -45,9 +45,6 @@ class SpaceTimePanel(View):
             "points": point_states(scene.points),
         }
 
-    def static_svg(self, view: ClusterView) -> str:
-        return ""  # figures.space_time draws any window of a run
-
 
 def span_for(trace: Trace, now_ms: float) -> float:
     """The longest of SPANS_MS with at most MAX_EVENTS events up to now, or else the shortest."""

@@ -1,13 +1,11 @@
 """The status line: the cluster's state in words, with temporary notices and questions above it."""
 
-from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
 from widgets.text.cluster_status import cluster_status
 from widgets.views.base import View
 from widgets.views.status.state import StatusState
-from widgets.views.svg import text_svg
 
 
 class StatusLine(View):
@@ -23,9 +21,6 @@ class StatusLine(View):
 
     def view_state(self, frame: Frame) -> StatusState:
         return status_state(frame)
-
-    def static_svg(self, view: ClusterView) -> str:
-        return text_svg([f"{view.at_ms:,.0f} ms", cluster_status(view).text])
 
 
 def status_state(frame: Frame) -> StatusState:

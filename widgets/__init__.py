@@ -26,11 +26,8 @@ from widgets.views.stores.kv_table import KvTable
 
 if TYPE_CHECKING:
     from widgets.model_explorer import ModelExplorer
-    from widgets.rule_editor import RuleEditor
-else:  # a lab opens without the model checker and the fuzzer
-    _import_name = lazy_names(
-        __name__, {"ModelExplorer": "widgets.model_explorer", "RuleEditor": "widgets.rule_editor"}
-    )
+else:  # a lab opens without the model checker
+    _import_name = lazy_names(__name__, {"ModelExplorer": "widgets.model_explorer"})
     __getattr__ = with_directions(__name__, _import_name)
 
 register_pictures()
@@ -47,7 +44,6 @@ __all__ = [
     "PlaybackBar",
     "Replay",
     "Ring",
-    "RuleEditor",
     "StatusLine",
     "Step",
     "Story",

@@ -58,7 +58,6 @@ from raftcore.vocabulary.errors import (
     FileError,
     NotSendableError,
     RuleError,
-    UnknownRulesError,
 )
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.keywords import checks_keywords
@@ -270,28 +269,20 @@ class Cluster(ActionMethods):
         return f"{site.removesuffix('index.html').rstrip('/')}/lab/{fragment}"
 
     @classmethod
-    def from_url(cls, url: str, *, run_code: bool = False) -> "Cluster":
+    def from_url(cls, url: str) -> "Cluster":
         """Replay the run in a link, up to the link's moment. Later actions stay scheduled.
 
         Args:
             url: A link from `to_url` or from the lab.
-            run_code: Whether to execute the edited rule that a link may contain. It runs with your
-                full privileges, so read it first with `Cluster.code_in_url(url)`.
 
         Raises:
             FileError: The link is damaged, or comes from another version of the lab.
-            UnknownRulesError: The link needs code that you did not accept.
+            UnknownRulesError: The link names a rule that is not part of `raftcore`.
         """
         link = RunLink.read(url)
-        if link.edited and run_code is not True:
-            raise UnknownRulesError(
-                f"this link carries Python code for the rule {link.edited.rule}, which has not "
-                "run. Read it with print(Cluster.code_in_url(url)), and if you trust it, accept it "
-                "with Cluster.from_url(url, run_code=True)"
-            )
         past = link.scenario.until(link.at_ms)
         checks: CheckLevel = "full" if link.full_checks else True
-        cluster = cls.from_scenario(replace(past, actions=()), link.rulebook(), checks=checks)
+        cluster = cls.from_scenario(replace(past, actions=()), checks=checks)
         taken = [RequestedAction(action.at_ms, action) for action in past.actions]
         try:
             # a rule's error may have ended the run at this moment
@@ -301,21 +292,10 @@ class Cluster(ActionMethods):
         except ControlError as error:
             raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
         if trace_digest(cluster.trace, link.at_ms) != link.digest:
-            cause = ", or its rule is not deterministic" if link.edited else ""
-            raise FileError(f"{OTHER_VERSION}{cause}: its run would be different here")
+            raise FileError(f"{OTHER_VERSION}: its run would be different here")
         for action in link.scenario.actions[len(past.actions) :]:
             cluster.act(action)
         return cluster
-
-    @staticmethod
-    def code_in_url(url: str) -> str:
-        """Return the Python code in a link without running it, or "" if there is none.
-
-        Raises:
-            FileError: The link is damaged, or comes from another version of the lab.
-        """
-        edited = RunLink.read(url).edited
-        return edited.source if edited else ""
 
     # ---- forks
 
@@ -900,10 +880,7 @@ def link_to(cluster: Cluster, at_ms: float | None = None) -> RunLink:
         if at_ms is None or at_ms >= cluster.now_ms:
             simulation.complete_moment()  # a link can't stop between two events of one moment
             at_ms = cluster.now_ms
-        rules = simulation.initial_rules.everywhere
-        return RunLink.of(
-            cluster, at_ms, simulation.requested_actions, rules, cluster.checks == "full"
-        )
+        return RunLink.of(cluster, at_ms, simulation.requested_actions, cluster.checks == "full")
 
 
 def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:

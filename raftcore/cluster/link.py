@@ -3,8 +3,7 @@
 "-" and "_" are percent-encoded, since mail programs and Markdown take them for punctuation.
 zlib's checksum detects damage. A link has no version number: it is from another version if it is
 intact, and this lab does not understand it or computes another trace from it.
-A link omits the settings that equal those of `PRODUCTION`, the default in 0.2.0, so that links of
-that version keep their meaning.
+A link omits the settings that equal those of `PRODUCTION`. It never contains code.
 """
 
 import re
@@ -12,6 +11,7 @@ import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from collections.abc import Iterable
 from hashlib import sha256
+from typing import Any
 from urllib.parse import unquote
 
 import msgspec
@@ -20,16 +20,13 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, shortened
 from raftcore.cluster.simulation import RequestedAction
-from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.edited_rule import EditedRule
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
-from raftcore.vocabulary.scenario import Scenario, based_on_production, check_scenario
+from raftcore.vocabulary.scenario import Scenario, check_scenario
 from raftcore.vocabulary.validation import check_time
 
 LARGEST_LINK = 1 << 20
@@ -40,22 +37,21 @@ LONGEST_CAPTION = 500
 
 DAMAGED = "this link is damaged or incomplete; copy all of it again"
 OTHER_VERSION = "this link is from another version of the lab"
+HAS_CODE = "this link contains code, which this lab never runs; release 0.3.0 opens it"
 
 
 class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
     """A shareable link to one moment of a run.
 
     Attributes:
-        scenario: The run without the edited rule. Actions after `at_ms` were already scheduled.
+        scenario: The run. Actions after `at_ms` were already scheduled.
         digest: A hash of the trace up to `at_ms`.
-        edited: An edited rule that all servers use.
         challenge: The name of the challenge that the run attempts.
     """
 
     scenario: Scenario
     at_ms: float
     digest: str
-    edited: EditedRule | None = None
     full_checks: bool = False
     caption: str = ""
     challenge: str = ""
@@ -75,36 +71,31 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
         run: Run,
         at_ms: float,
         requests: Iterable[RequestedAction],
-        rules: Rules,
         full_checks: bool,
     ) -> "RunLink":
-        """Create a link, given the initial `rules`. Raises ControlError if it can't be shared."""
+        """Create a link. Raises ControlError if it can't be shared."""
         past = run.scenario.until(at_ms)
         if past.application:
             raise ControlError(
                 "this run uses your own commands or invariants, which a link can't carry; "
                 "copy the run as code instead"
             )
-        edited = _first_edited_rule(rules)
-        named = past.rules
-        if edited:  # the link carries its source instead of its name
-            named = tuple(rule for rule in named if rule.server or rule.rule != edited.rule)
         actions = (*past.actions, *_scheduled_actions(requests, at_ms))
         swapped = (
             name for action in actions if isinstance(action, SwapRules) for name in action.rules
         )
-        for name in (*named, *swapped):
+        for name in (*past.rules, *swapped):
             if name.rule == NODE or not name.is_builtin:
                 raise ControlError(
                     f"this run uses {name.display_name}, which a link can't carry; "
                     "copy the run as code instead"
                 )
-        scenario = replace(past, rules=named, actions=actions)
+        scenario = replace(past, actions=actions)
         try:
             check_scenario(scenario)  # a scheduled action may name a server that will not exist
         except ConfigError as error:
             raise ControlError(f"this run can't be shared as a link, because {error}") from None
-        return cls(scenario, at_ms, trace_digest(run.trace, at_ms), edited, full_checks)
+        return cls(scenario, at_ms, trace_digest(run.trace, at_ms), full_checks)
 
     def fragment(self) -> str:
         """The end of an address, from "#" on. Raises ControlError if the run is too large."""
@@ -136,9 +127,14 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
         fragment = re.sub(r"\s|%20", "", fragment)  # a mail may have broken it into lines
         text = _decompress(unquote(fragment))
         try:
+            fields = msgspec.json.decode(text, type=dict[str, Any])
+            if "edited" in fields:
+                raise FileError(HAS_CODE)
             link = msgspec.json.decode(text, type=cls)
             check_time("open a link at", link.at_ms)
-            scenario = based_on_production(link.scenario, text)
+            named = fields["scenario"].get("config", {})
+            settings = {name: getattr(link.scenario.config, name) for name in named}
+            scenario = replace(link.scenario, config=replace(PRODUCTION, **settings))
             scenario = replace(scenario, actions=check_scenario(scenario))
         except (
             msgspec.DecodeError,
@@ -154,25 +150,10 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
             raise FileError(f"{OTHER_VERSION}: it names custom commands or invariants")
         return replace(link, scenario=scenario)
 
-    def rulebook(self) -> Rulebook:
-        """Build the run's rules. This executes the source of the edited rule."""
-        book = Rulebook.named(self.scenario.rules)
-        if self.edited is None:
-            return book
-        table = replace(book.everywhere, **{self.edited.rule: self.edited.define()})
-        return replace(book, everywhere=table)
-
 
 def trace_digest(trace: Trace, at_ms: float) -> str:
     """A short hash of the events up to this moment."""
     return sha256(trace.to_bytes(trace.position_at(at_ms))).hexdigest()[:12]
-
-
-def _first_edited_rule(rules: Rules) -> EditedRule | None:
-    for name in rules.custom:
-        if edited := EditedRule.of(getattr(rules, name)):
-            return edited
-    return None
 
 
 def _scheduled_actions(requests: Iterable[RequestedAction], at_ms: float) -> list[Action]:

@@ -15,7 +15,6 @@ SPECIAL = {
     "Challenge": 'Challenge("Three split votes")',
     "Lab": "Lab(led(), playing=False)",
     "ModelExplorer": "ModelExplorer(ModelPath(Bounds(terms=1)))",
-    "RuleEditor": "RuleEditor(Lab(led(), playing=False))",
     "Story": 'Story("A leader", led(), [Step(500, "One server leads.")]).lab()',
     "predict": 'predict("Who can win the election?", seed=3)',
 }

@@ -5,15 +5,13 @@ import re
 import sys
 import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
-from pathlib import Path
 from urllib.parse import unquote
 
 import pytest
 
-from raftcore import FIGURE_2, RECIPES, Cluster, Rules
+from raftcore import RECIPES, Cluster, Rules
 from raftcore.cluster.link import LARGEST_LINK, RunLink
-from raftcore.consensus import election
-from raftcore.custom_rules.edited_rule import EditedRule
+from raftcore.consensus import election, replication
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import (
     ConfigError,
@@ -43,11 +41,6 @@ def forged(url: str, **scenario: object) -> str:
     data = json.loads(zlib.decompress(urlsafe_b64decode(unquote(url.partition("#")[2]) + "==")))
     data["scenario"] |= scenario
     return packed(json.dumps(data).encode())
-
-
-def with_text(source: str) -> Cluster:
-    rule = EditedRule("start_election", source).define()
-    return Cluster(size=3, config=FIGURE_2, rules=Rules(start_election=rule))
 
 
 @pytest.mark.parametrize("name", RECIPES)
@@ -113,7 +106,7 @@ def test_a_link_has_nothing_that_mail_or_markdown_takes_for_punctuation():
         cluster.run_for(0.7)
         url = cluster.to_url(SITE)
         assert re.fullmatch(r"[A-Za-z0-9%]+", url.partition("#")[2])
-        # as earlier versions wrote it, and as a mail may leave it
+        # as a browser or a mail may leave it
         for same in (unquote(url), f"{url}).", f"{url[:70]}\r\n {url[70:]}>"):
             assert RunLink.read(same) == RunLink.read(url)
 
@@ -143,10 +136,10 @@ def test_an_address_without_a_run_and_a_site_with_one_are_refused(url: str):
 
 
 @pytest.mark.parametrize("rule", ["start_election", "server", "node"])
-def test_a_link_imports_no_foreign_code_even_if_code_is_accepted(url: str, rule: str):
+def test_a_link_imports_no_foreign_code(url: str, rule: str):
     named = {"server": None, "rule": rule, "function": "this:s", "importable": True}
     with pytest.raises(UnknownRulesError):
-        Cluster.from_url(forged(url, rules=[named]), run_code=True)
+        Cluster.from_url(forged(url, rules=[named]))
     assert "this" not in sys.modules
 
 
@@ -159,43 +152,9 @@ def test_a_run_with_a_function_of_ones_own_has_no_link():
             cluster.to_url(SITE)
 
 
-def test_the_code_of_a_link_runs_only_when_it_is_accepted(tmp_path: Path):
-    mark = tmp_path / "has run"
-    source = f"open({str(mark)!r}, 'w').close()\ndef start_election(me):\n    me.become_candidate()"
-    cluster = with_text(source)
-    cluster.run_for(500)
-    url = cluster.fork().to_url(SITE)
-    mark.unlink()
-    with pytest.raises(UnknownRulesError, match=r"code_in_url\(url\).*run_code=True"):
-        Cluster.from_url(url)
-    assert Cluster.code_in_url(url) == source
-    assert not mark.exists()
-    opened = Cluster.from_url(url, run_code=True)
-    assert opened.trace.to_bytes() == cluster.trace.to_bytes()
-    assert opened.to_url(SITE) == url
-
-
 def test_a_run_that_a_rule_has_ended_opens_at_its_end():
-    cluster = with_text("def start_election(me):\n    1 / 0")
-    with pytest.raises(RuleError, match="line 2 of the edited rule"):
+    cluster = Cluster(size=3, rules=Rules(answer_request_vote=replication.answer_append_entries))
+    with pytest.raises(RuleError):
         cluster.run_for(500)
-    opened = Cluster.from_url(cluster.to_url(SITE), run_code=True)
+    opened = Cluster.from_url(cluster.to_url(SITE))
     assert (opened.now_ms, opened.trace.to_bytes()) == (cluster.now_ms, cluster.trace.to_bytes())
-
-
-@pytest.mark.parametrize("sign", ["\r", "\x1b", "\u202e"])
-def test_characters_that_could_hide_code_are_refused(sign: str):
-    with pytest.raises(ConfigError, match=r"line 2 .* invisible character"):
-        EditedRule("start_election", f"\nprint(){sign}# harmless")
-
-
-@pytest.mark.parametrize(
-    "rule, old, new",
-    [
-        ("answer_request_vote", "deny_vote", "refuse_vote"),
-        ("answer_pre_vote", "deny_pre_vote", "refuse_pre_vote"),
-        ("answer_append_entries", "reject_append", "refuse_append"),
-    ],
-)
-def test_an_edited_rule_of_0_2_0_finds_the_renamed_functions(rule: str, old: str, new: str):
-    assert EditedRule(rule, f"def {rule}(): return {old} is {new}").define()()

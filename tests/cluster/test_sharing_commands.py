@@ -8,7 +8,6 @@ from msgspec.structs import replace
 
 from raftcore import (
     Cluster,
-    Rules,
     Scenario,
     StartWorkload,
 )
@@ -88,6 +87,6 @@ def test_code_from_a_file_uses_no_function_that_the_file_names(function: str) ->
 
 def test_a_link_carries_no_functions(busy: Cluster) -> None:
     with pytest.raises(ControlError, match="commands"):
-        RunLink.of(busy, busy.now_ms, (), Rules(), full_checks=False)
+        RunLink.of(busy, busy.now_ms, (), full_checks=False)
     with pytest.raises(FileError, match="commands"):
         RunLink.read(RunLink(busy.scenario, 0.0, "").fragment())

@@ -8,6 +8,7 @@ from threading import Event, Thread
 from typing import Any
 
 import pytest
+from helpers.importing_link import importing_link
 from playwright.sync_api import Browser, Page, expect
 
 from raftcore import Cluster
@@ -92,9 +93,7 @@ def test_python_starts_without_media_types_or_a_recording_and_after_a_stall(host
     page.locator("body[data-phase=live] .rl-lab").wait_for(timeout=LIMIT_MS)
     expect(page.locator("#problem")).to_be_empty()
 
-    page.get_by_role("button", name="Edit a rule").click()
-    page.get_by_label("the rule in Python").fill("import wave")
-    page.locator("[data-do=run-rule]").click()
+    page.evaluate("(fragment) => { location.hash = fragment; }", importing_link())
     says(page, library, "web page")
 
 

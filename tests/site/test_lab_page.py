@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from browser.lab_page import button, clock_ms, leader, open_tab, server
+from helpers.importing_link import importing_link
 from playwright.sync_api import Page, Route, expect
 
 START_MS, LIMIT_MS = 240_000, 60_000
@@ -66,10 +67,9 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
     shows(page, "#problem", "ConfigError: there is no challenge 'Unknown'")
     assert not any("python_stdlib" in url for url in fetched)
 
-    page.get_by_role("button", name="Edit a rule").click()
-    page.get_by_label("the rule in Python").fill("import statistics\nstatistics.mean([])")
-    button(page, "run-rule").click()
-    shows(page, ".rl-rule-error", "at least one data point (line 2 of the edited rule)")
+    page.evaluate("(fragment) => { location.hash = fragment; }", importing_link())
+    shows(page, "#problem", "no attribute 'missing'")
+    assert any("python_stdlib" in url for url in fetched)
 
 
 def test_the_run_is_in_sight_in_each_size_and_a_failed_download_gets_a_sentence(visit):

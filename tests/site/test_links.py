@@ -1,4 +1,4 @@
-"""Links and the rule editor on the page, with three starts of Python."""
+"""Links on the page, with three starts of Python."""
 
 import re
 from collections.abc import Callable
@@ -14,7 +14,6 @@ from raftcore.course.challenges import CHALLENGES
 pytestmark = pytest.mark.slow
 
 WAIT_MS = 120_000
-ENDLESS = "def answer_request_vote(me, request):\n    while True:\n        pass"
 
 
 def click(page: Page, name: str) -> None:
@@ -42,9 +41,7 @@ def shows(page: Page, selector: str, text: str | re.Pattern[str]) -> None:
     page.locator(selector).filter(has_text=text).wait_for(timeout=WAIT_MS)
 
 
-def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
-    visit: Callable[..., Page], site: str
-):
+def test_a_visitor_passes_a_run_on(visit: Callable[..., Page], site: str):
     page = visit("lab/", permissions=["clipboard-read", "clipboard-write"])
     page.wait_for_selector("body[data-phase=live]")
     shows(page, ".rl-caption p[data-current]", "Your turn")
@@ -53,31 +50,6 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
     assert page.evaluate("navigator.clipboard.readText()") == plain
     assert Cluster.from_url(plain).leader  # which compares the digest of the page's trace
     expect(page.locator("[data-do=figure]")).to_have_attribute("hidden", "")
-
-    page.get_by_role("button", name="Edit a rule").click()
-    text = page.get_by_label("the rule in Python")
-    for source, start, error in [
-        ("def answer_request_vote(me, request)\n", "run-rule", "(line 1 of the edited rule)"),
-        (ENDLESS, "run-rule", re.compile(r"not returned .*line [23] of the edited rule")),
-        ("\nwhile True: pass", "hunt", "(line 2 of the edited rule)"),
-    ]:
-        text.fill(source)
-        click(page, start)
-        shows(page, ".rl-rule-error", error)
-        expect(page.locator(".rl-line-numbers mark")).to_be_visible()
-
-    click(page, "reset-rule")
-    click(page, "hunt")
-    shows(page, ".rl-rule-editor", "Hunting: run")
-    page.get_by_role("button", name="Stop the hunt").click()
-    shows(page, ".rl-rule-editor", "The hunt was stopped.")
-
-    click(page, "suggest")
-    click(page, "hunt")
-    shows(page, ".rl-rule-editor", "The hunt found a run")
-    shows(page, ".rl-lab", "Leader Completeness is violated")
-    with_code, code = copy_link(page), text.input_value()
-    assert Cluster.from_url(with_code, run_code=True).violations
     page.close()
 
     other = visit(plain)
@@ -86,19 +58,6 @@ def test_a_visitor_breaks_a_rule_and_passes_the_counterexample_on(
 
     other.goto(plain[:-9])
     shows(other, "#problem", "damaged or incomplete")
-
-    other.goto(with_code)
-    other.locator("#code").wait_for()
-    assert "".join(other.locator("#code > :not(del)").all_text_contents()) == f"{code}\n"
-    expect(other.locator("#code ins")).to_have_text(["up_to_date = True"])
-    expect(other.locator("#code del")).to_contain_text(["up_to_date ="])
-    other.get_by_role("button", name="Don't run it").click()
-    assert copy_link(other) == plain
-    other.evaluate("dispatchEvent(new Event('hashchange'))")  # as if it were opened again
-    other.get_by_role("button", name="Run the code").click()
-    shows(other, ".rl-lab", "Leader Completeness is violated")
-    assert copy_link(other) == with_code
-    expect(other.get_by_label("the rule in Python")).to_have_value(code)
 
     ahead = Cluster(size=3, seed=4)
     ahead.run_for(700)

@@ -19,11 +19,7 @@ import { answerQuestions } from "./why.js";
  *   "ShowContinuation" } | { type: "AskAgain" | "RestartChallenge" }} CourseCommand
  */
 /**
- * @typedef {{ type: "RunRule" | "StartHunt", rule: string, source: string } | { type:
- *   "ContinueHunt" | "StopHunt" }} EditorCommand
- */
-/**
- * @typedef {KernelCommand | ViewCommand | CourseCommand | EditorCommand | { type: "ChooseNext",
+ * @typedef {KernelCommand | ViewCommand | CourseCommand | { type: "ChooseNext",
  *   index: number }} Command
  */
 /** @typedef {(command: Command) => void} Send Sends a command to the kernel. */

@@ -777,37 +777,6 @@ interface RingState {
   available_commands?: string[] | null;
 }
 
-/** A rule in the editor.
-
-Attributes:
-    source: Raft's own code.
-    text: The editor's initial content. */
-interface RuleText {
-  name: string;
-  source: string;
-  text: string;
-}
-
-/** A change to try first: what it does, and the rule's text with it. */
-interface Suggestion {
-  rule: string;
-  sentence: string;
-  line: number;
-  text: string;
-}
-
-/** The outcome of the latest command.
-
-Attributes:
-    line: The number of the line that has an error, or 0.
-    hunt_step: 0 without a hunt. The browser answers each other value with ContinueHunt. */
-interface RuleEditorState {
-  status: string;
-  error: string;
-  line: number;
-  hunt_step: number;
-}
-
 /** The title of a run that is shown beside another one. */
 interface RunTitleState {
   shown: boolean;

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NoReturn, Protocol, runtime_checkable
 from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
-from raftcore import Cluster, Rules
+from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
@@ -161,7 +161,7 @@ class RunAdapter:
         """The link to this moment. Raises ControlError."""
         if self._source:
             return link_to(self._source, at_ms)
-        return RunLink.of(self.run, at_ms, (), Rules(), full_checks=False)
+        return RunLink.of(self.run, at_ms, (), full_checks=False)
 
     @property
     def recording(self) -> "Recording":

@@ -274,18 +274,6 @@ export const LAB = {
     "If one of your rules never returns, restart the kernel.",
 };
 
-export const EDITOR = {
-  title: "Change a rule of Raft",
-  rule: "rule of Figure 2",
-  text: "the rule in Python",
-  reset: "Reset",
-  tryThis: "Try this. ",
-  apply: "Make this change",
-  run: "Run the lab with it",
-  hunt: "Hunt for a counterexample",
-  stop: "Stop the hunt",
-};
-
 export const PREDICTION = {
   title: "Predict",
   answer: "Answer",

@@ -7,7 +7,6 @@ from raftcore import Cluster, Rules
 from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.staging import MANUAL_ELECTIONS, by_hand, elect, settle
 from raftcore.trace.view import ClusterView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import FollowerState, Role
@@ -17,7 +16,6 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport, RunChecker, ViolationReport
-from widgets.rule_editor import suggestion
 from widgets.views.log.log_grid import LogGrid, evidence
 from widgets.views.log.log_svg import log_svg
 
@@ -134,7 +132,10 @@ def test_entries_that_show_a_violation_are_marked():
 
 
 def test_the_entry_that_a_leader_lacks_is_marked_and_not_the_last_one_committed_with_it():
-    vote = EditedRule("answer_request_vote", suggestion()["text"]).define()
+    def vote(me, request):
+        """Take every candidate's log to be up to date."""
+        return Rules().answer_request_vote(me, replace(request, last_log_term=request.term))
+
     cluster = Cluster(3, 1, MANUAL_ELECTIONS, Rules(answer_request_vote=vote), logs={"S1": "1"})
     cluster.isolate("S3")
     elect(cluster, "S1")

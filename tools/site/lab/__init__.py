@@ -1,7 +1,7 @@
 """Builds the lab as a page: the project's own `Lab` in Pyodide, in a worker of the browser.
 
 page.js, models.js    show widgets, as JupyterLab does elsewhere, and play the recorded introduction
-link.js               opens the run in the address, and asks before its code runs
+link.js               opens the run in the address
 files.js              downloads the other files, and says what went wrong with one
 worker.js             starts Python
 python/page.py        decides which widgets there are

@@ -1,11 +1,9 @@
 // Opens the run in the page's address. Only Python checks and opens the link; until then the page
-// shows what it can read of it. If it carries code, the visitor sees all of that code, and it runs
-// only after a click. Whatever comes from a link is shown as plain text.
+// shows what it can read of it. Whatever comes from a link is shown as plain text.
 
-/** @typedef {["same" | "added" | "removed", string]} Line */
 /**
  * @typedef {{ number: number, fragment: string, problem?: string, caption?: string,
- *   challenge?: string, rule?: string, lines?: Line[] }} LinkAnswer
+ *   challenge?: string }} LinkAnswer
  */
 
 /** LARGEST_LINK and LONGEST_CAPTION of raftcore/cluster/link.py. */
@@ -61,33 +59,17 @@ function showPreview(link) {
   element("preview-ring").replaceChildren(...servers);
   const moment = Math.round(link?.at_ms).toLocaleString("en");
   element("preview-facts").textContent = size
-    ? `The run starts with ${counted(size, "server")}, and opens paused at ${moment} ms.` +
-      (link.edited ? " It has a changed rule, which you can read before it runs." : "")
+    ? `The run starts with ${counted(size, "server")}, and opens paused at ${moment} ms.`
     : "";
   const caption = typeof link?.caption === "string" ? link.caption : "";
   showCaption([...caption].slice(0, LONGEST_CAPTION).join(""));
 }
 
-/** @param {string} rule @param {Line[]} lines */
-function showCode(rule, lines) {
-  const count = (/** @type {Line[0]} */ wanted) => lines.filter(([kind]) => kind === wanted).length;
-  const [added, removed] = [count("added"), count("removed")];
-  element("rule").textContent = rule;
-  element("difference").textContent =
-    added + removed
-      ? `it adds ${counted(added, "line")} (+) and removes ${counted(removed, "line")} (−)`
-      : "it changes nothing";
-  const tags = { same: "span", added: "ins", removed: "del" };
-  element("code").replaceChildren();
-  for (const [kind, text] of lines) element("code").append(make(tags[kind], `${text}\n`));
-}
-
-/** @param {(command: { type: string, fragment: string, run_code: boolean }) => void} send */
+/** @param {(command: { type: string, fragment: string }) => void} send */
 export function followLinks(send) {
   let awaited = ""; // the fragment that Python has yet to answer
-  const open = (/** @type {string} */ fragment, /** @type {boolean} */ run_code) => {
+  const open = (/** @type {string} */ fragment) => {
     awaited = fragment;
-    element("question").close();
     if (document.body.dataset.phase !== "failed") element("problem").textContent = "";
     document.body.classList.add("opening");
     showPreview(null);
@@ -95,9 +77,9 @@ export function followLinks(send) {
       (link) => awaited === fragment && showPreview(link),
       () => {}, // Python says what is wrong with it
     );
-    send({ type: "OpenLink", fragment, run_code });
+    send({ type: "OpenLink", fragment });
   };
-  const openAddress = () => location.hash && open(location.hash, false);
+  const openAddress = () => location.hash && open(location.hash);
   const stopOpening = (caption = "") => {
     awaited = "";
     document.body.classList.remove("opening");
@@ -105,20 +87,14 @@ export function followLinks(send) {
   };
   addEventListener("hashchange", openAddress);
   element("challenge").addEventListener("change", () => stopOpening());
-  element("refuse").addEventListener("click", () => element("question").close());
   element("close-caption").addEventListener("click", () => showCaption(""));
   openAddress();
 
   /** @param {LinkAnswer} answer */
-  return function showAnswer({ fragment, problem, caption, challenge = "", rule, lines }) {
+  return function showAnswer({ fragment, problem, caption, challenge = "" }) {
     if (fragment !== awaited) return;
     stopOpening(caption);
     if (problem) element("problem").textContent = `The link was not opened: ${problem}.`;
-    else if (rule && lines) {
-      showCode(rule, lines);
-      // the link whose code is shown, whatever the address is by then
-      element("accept").onclick = () => open(fragment, true);
-      element("question").showModal();
-    } else element("challenge").value = challenge;
+    else element("challenge").value = challenge;
   };
 }

@@ -12,7 +12,7 @@ import json
 import marshal
 import sys
 from collections.abc import Iterator
-from importlib.util import MAGIC_NUMBER, cache_from_source
+from importlib.util import MAGIC_NUMBER
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
 
@@ -20,19 +20,10 @@ import kernel
 
 # isort: split
 import traitlets.config  # noqa: F401  ipywidgets imports it to log an exception
-from msgspec.structs import astuple
 from page import Page
-
-from raftcore import Rules
 
 WORK = Path("/mount")
 FRAMES = 600
-
-SHOWN_SOURCE = (
-    "raftcore/consensus/",
-    *(f"{rule.__module__.replace('.', '/')}.py" for rule in astuple(Rules())),
-)
-"""The editor, error messages and the question about a link's code show Raft's own rules."""
 
 UNCHECKED = MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
 """The header of bytecode that is not compared with its source (PEP 552)."""
@@ -62,13 +53,7 @@ def compiled(archive: Path, place: str, optimize: int) -> Iterator[tuple[str, by
                 yield name, content
                 continue
             code = compile(content, path, "exec", dont_inherit=True, optimize=optimize)
-            is_shown = name.startswith(SHOWN_SOURCE)
-            if is_shown:
-                yield name, content
-            yield (
-                cache_from_source(name) if is_shown else f"{name}c",
-                UNCHECKED + marshal.dumps(code),
-            )
+            yield f"{name}c", UNCHECKED + marshal.dumps(code)
 
 
 def pack_library() -> None:

@@ -167,10 +167,6 @@ function changeTheme() {
   dataset.theme = (dataset.theme ?? system) === "dark" ? "light" : "dark";
 }
 
-function toggleEditor() {
-  element("edit").ariaPressed = String(document.body.classList.toggle("editing"));
-}
-
 element("unstarted").remove();
 worker.addEventListener("message", receive);
 worker.addEventListener("error", ({ message }) =>
@@ -178,7 +174,6 @@ worker.addEventListener("error", ({ message }) =>
 );
 const showLinkAnswer = followLinks((command) => send("root", command));
 element("theme").addEventListener("click", changeTheme);
-element("edit").addEventListener("click", toggleEditor);
 element("challenge").addEventListener("change", () =>
   send("root", { type: "ChooseChallenge", name: element("challenge").value }),
 );

@@ -72,7 +72,7 @@ function downloadLibrary(python, path) {
     if (content.length !== file.size) throw damageError(file);
     python.FS.writeFile(path, content);
   } catch (/** @type {any} */ error) {
-    post({ type: "Problem", text: `The rule's import could not be loaded. ${error.message}` });
+    post({ type: "Problem", text: `A Python module could not be loaded. ${error.message}` });
     throw error;
   } finally {
     post({ type: "Status", text: "" });

@@ -7,7 +7,7 @@ from py_compile import PycInvalidationMode, compile  # noqa: A004
 STDLIB = "/lib/python314.zip/"
 
 if __name__ == "__main__":
-    for name in ("piplite", "pyodide_kernel", "widgets.course", "widgets.rule_editor"):
+    for name in ("piplite", "pyodide_kernel", "widgets.course", "raftcore.fuzz.hunt"):
         import_module(name)
     sys.stderr = sys.__stderr__  # the kernel has replaced it, and would hide errors
     for module in list(sys.modules.values()):

@@ -1,7 +1,5 @@
 """The widgets of the page. worker.js makes one `Page`."""
 
-from collections.abc import Iterator
-from difflib import SequenceMatcher
 from typing import Any
 
 import ipywidgets
@@ -9,13 +7,11 @@ import traitlets
 
 from raftcore import Cluster
 from raftcore.cluster.link import RunLink
-from raftcore.custom_rules.edited_rule import EditedRule
 from raftcore.vocabulary.errors import RaftLabError
-from widgets import Lab, RuleEditor
+from widgets import Lab
 from widgets.course import Challenge
 from widgets.play.player import Player
 from widgets.play.schedule import FRAME_INTERVAL_S
-from widgets.rule_editor import source_of
 
 
 class Root(ipywidgets.Box):
@@ -25,7 +21,7 @@ class Root(ipywidgets.Box):
 
 
 class Page:
-    """Shows one lab and its editor in the box "root", which also receives the header's commands.
+    """Shows one lab in the box "root", which also receives the header's commands.
 
     It begins with the introduction, of which the browser plays a recording until Python is there.
     So its time passes only by `follow_recording`, until `take_over`.
@@ -35,7 +31,7 @@ class Page:
         self._root = Root(model_id="root")
         self._root.on_msg(self._on_command)
         self.lab = introduction()
-        self._root.children = (self.lab, RuleEditor(self.lab).add_class("editor"))
+        self._root.children = (self.lab,)
         self.player = Player.of(self.lab.run)
         self._hold_time()
 
@@ -55,21 +51,18 @@ class Page:
         self._speed = self.player.speed
         self.player.speed = 0.0
 
-    def show(self, lab: Lab, edited: EditedRule | None = None) -> None:
-        """Show this lab in place of the one before. edited: what its editor begins with."""
-        before, editor = self._root.children
+    def show(self, lab: Lab) -> None:
+        """Show this lab in place of the one before."""
+        before = self.lab
         self.lab = lab
-        self._root.children = (lab, RuleEditor(lab, edited).add_class("editor"))
-        editor.close()
+        self._root.children = (lab,)
         before.remove()
 
-    def _open_link(self, fragment: str, run_code: bool) -> dict[str, object]:
-        """Show the run of a link, unless its code must be accepted first. Returns a LinkAnswer."""
+    def _open_link(self, fragment: str) -> dict[str, object]:
+        """Show the run of a link. Returns a LinkAnswer."""
         try:
             link = RunLink.read(fragment)
-            if link.edited and not run_code:
-                return {"rule": link.edited.rule, "lines": list(difference(link.edited))}
-            cluster = Cluster.from_url(fragment, run_code=run_code)
+            cluster = Cluster.from_url(fragment)
             lab = (
                 Challenge(link.challenge, link.scenario.seed, attempt=cluster)
                 if link.challenge
@@ -77,7 +70,7 @@ class Page:
             )
         except RaftLabError as error:
             return {"problem": str(error)}
-        self.show(lab, link.edited)
+        self.show(lab)
         if cluster.now_ms > link.at_ms:  # a lab lets the first milliseconds of a new cluster pass
             self.lab.show(cluster, link.at_ms, playing=False)
         return {"caption": link.caption, "challenge": link.challenge}
@@ -86,24 +79,13 @@ class Page:
         match command:
             case {"type": "ChooseChallenge", "name": name}:
                 self.show(Challenge(name) if name else introduction())
-            case {"type": "OpenLink", "fragment": fragment, "run_code": run_code}:
+            case {"type": "OpenLink", "fragment": fragment}:
                 answer: dict[str, object] = {"problem": "the lab ran into an error"}
                 try:
-                    answer = self._open_link(fragment, run_code)
+                    answer = self._open_link(fragment)
                 finally:  # the page waits for it
                     number = self._root.link["number"] + 1
                     self._root.link = {"number": number, "fragment": fragment, **answer}
-
-
-def difference(edited: EditedRule) -> Iterator[tuple[str, str]]:
-    """Every line of the text as "same" or "added", and those of Raft's own rule that it lacks."""
-    own = source_of(edited.rule).split("\n")
-    given = edited.source.rstrip("\n").split("\n")
-    matcher = SequenceMatcher(a=own, b=given, autojunk=False)
-    for change, own_start, own_end, start, end in matcher.get_opcodes():
-        if change != "equal":
-            yield from (("removed", line) for line in own[own_start:own_end])
-        yield from (("same" if change == "equal" else "added", line) for line in given[start:end])
 
 
 def introduction() -> Lab:

@@ -20,13 +20,8 @@ from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import Ready
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
-from raftcore.vocabulary.directions import add_directions
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.quorum import has_majority, is_quorum, quorum_index
-
-add_directions(election)
-add_directions(pre_vote)
-add_directions(replication)
 
 __all__ = [
     "CANDIDATE",

@@ -29,16 +29,8 @@ from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"
 VERSION = 7
-OLDEST_VERSION = 3
-"""Version 4 only adds opaque nodes and the extra fields of messages.
-
-Version 5 only adds the workload, the nemesis, and a compare-and-set that expects an absent key.
-
-Version 6 only adds the events LogSaved and RecognitionEnded.
-
-Version 7 only adds custom commands, invariants, the requests of a workload, and the
-event RecognitionStarted.
-"""
+_READ_BY_0_3_0 = range(3, 8)
+"""The versions that release 0.3.0 reads. No release wrote an earlier one."""
 
 PARQUET = b"PAR1"
 _HEADER = b"raftlab"
@@ -249,10 +241,9 @@ def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Heade
     encoded = metadata[_HEADER]
     try:
         kind = msgspec.json.decode(encoded, type=_FormatAndVersion)
-        if intact or kind.version == 1:
-            _check_kind(kind, name)
         if not intact:
             raise FileError(f"{name} is damaged: {_WRONG_CHECKSUM}")
+        _check_kind(kind, name)
         header = msgspec.json.decode(encoded, type=Header)
         check_scenario(header.scenario)
     except (*UNREADABLE, ConfigError, CommandError) as error:
@@ -272,9 +263,11 @@ def _check_kind(kind: _FormatAndVersion, name: str) -> None:
             f"{name} is a recording of version {short_repr(kind.version)}, "
             f"but this lab reads version {VERSION}; load it with a newer lab"
         )
-    if kind.version < OLDEST_VERSION:
+    if kind.version < VERSION:
+        advice = "load it with release 0.3.0"
+        if kind.version not in _READ_BY_0_3_0:
+            advice = "no release reads it"
         raise FileError(
-            f"{name} is a recording of version {kind.version}, but this lab reads versions "
-            f"{OLDEST_VERSION} to {VERSION}. Repeat the run: its scenario is in "
-            f"the metadata of the file, as JSON under {_HEADER.decode()!r}"
+            f"{name} is a recording of version {short_repr(kind.version)}, "
+            f"but this lab reads version {VERSION}; {advice}"
         )

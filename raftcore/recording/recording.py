@@ -425,7 +425,7 @@ class Recording:
         """Read a file that `save` wrote.
 
         Raises:
-            FileError: The file is damaged, has another format, or comes from a newer version.
+            FileError: The file is damaged, has another format, or comes from another version.
             ConfigError: The path is invalid.
             OSError: The file can't be read.
         """

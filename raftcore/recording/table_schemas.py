@@ -563,7 +563,7 @@ def encode_categories(values: Iterable[str | None]) -> CategoryValues:
 
 
 def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
-    """A categorical column that also accepts unknown values from older files."""
+    """A categorical column with the categories `words`, and any other values that it has."""
     categories = list(words)
     if not set(column.words) <= set(words):  # only then does it matter which words the rows use
         used = np.flatnonzero(

@@ -4,7 +4,6 @@ A guess never works, so that each thing has one name. Its error says what to use
 """
 
 from collections.abc import Callable, Mapping
-from types import ModuleType
 from typing import NoReturn, TypeVar
 
 from raftcore.vocabulary.commands import class_names
@@ -24,7 +23,6 @@ _PLOT = "use widgets.LivePlot(run), or a function of widgets.figures"
 _THROUGH = 'to choose the server, use cluster.submit("SET city Oslo", through="S1")'
 _CHALLENGE = "use widgets.course.Challenge; describe your own with raftcore.course.ChallengeSpec"
 _ANSWER = "use its answer, which is None until the command ends: answer.ok, answer.value"
-_OPAQUE = "use view.known < Facts.FIGURE_2, with Facts from raftcore.vocabulary.facts"
 _PROGRESS = 'a leader has one for each follower: server.progress["S2"]'
 
 NO_LIVE_COMMANDS = (
@@ -35,10 +33,6 @@ NO_MODEL_COMMANDS = "a model does not run your own commands and invariants; test
 DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "raftcore": {
         "AppendEntriesArgs": "use AppendEntries",
-        "BASIC": (
-            "use Config(snapshot_every=0); Cluster() runs the same Raft with snapshots, and "
-            "PRODUCTION adds the extensions"
-        ),
         "Challenge": _CHALLENGE,
         "KVCommand": f"each kind of command is a class: {class_names('and')}",
         "Lab": "import it from widgets",
@@ -48,12 +42,8 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
         "RaftNode": "a Cluster creates its own servers; their class is raftcore.consensus.RaftNode",
         "RequestVoteArgs": "use RequestVote",
     },
-    "raftcore.consensus.election": {"deny_vote": "use refuse_vote"},
-    "raftcore.consensus.extensions.pre_vote": {"deny_pre_vote": "use refuse_pre_vote"},
-    "raftcore.consensus.replication": {"reject_append": "use refuse_append"},
     "widgets": {
         "Cluster": "import it from raftcore",
-        "TransportBar": "use PlaybackBar",
     },
     "Cluster": {
         "[]": _SERVERS,
@@ -85,14 +75,12 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
         "transport": _NETWORK,
     },
     "ClusterView": {
-        "is_opaque": _OPAQUE,
         "nodes": 'use view.servers, which has each server by name: view.servers["S1"]',
     },
     "ServerView": {
         "commitIndex": "use commit_index",
         "currentTerm": "use current_term",
         "is_leader": 'use server.role == "leader", or cluster.leader',
-        "is_opaque": _OPAQUE,
         "kvStore": "use kv_store",
         "kvstore": "use kv_store",
         "lastApplied": "use last_applied",
@@ -114,8 +102,6 @@ DIRECTIONS: Mapping[str, Mapping[str, str]] = {
     "LiveCluster": {"commands=": NO_LIVE_COMMANDS, "invariants=": NO_LIVE_COMMANDS},
     "Bounds": {"invariants=": NO_MODEL_COMMANDS},
     "explore": {"commands=": NO_MODEL_COMMANDS, "invariants=": NO_MODEL_COMMANDS},
-    "Challenge": {"name=": "use challenge"},
-    "verify": {"name=": "use challenge"},
     "Recording": {"plot": _PLOT},
     "Lab": {"speed=": "create the lab, and then set lab.speed, where 1 is real time"},
 }
@@ -172,15 +158,6 @@ def with_directions(module: str, find: Callable[[str], object]) -> Callable[[str
         return find(name)
 
     return find_or_direct
-
-
-def add_directions(module: ModuleType) -> None:
-    """Make guessed names give their directions, in a module that has no `__getattr__`."""
-
-    def not_found(name: str) -> NoReturn:
-        raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
-
-    vars(module)["__getattr__"] = with_directions(module.__name__, not_found)
 
 
 def keyword_directions(function: str, keyword: str) -> str | None:

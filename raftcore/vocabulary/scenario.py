@@ -14,7 +14,7 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import short_repr, shortened, summary
 from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
@@ -212,7 +212,7 @@ class Scenario(
         """Read a file that `save` wrote.
 
         Raises:
-            FileError: The file is damaged, has another format, or comes from a newer version.
+            FileError: The file is damaged, has another format, or comes from another version.
             ConfigError: The path is invalid.
             OSError: The file can't be read.
         """
@@ -307,29 +307,24 @@ def _read(text: bytes, name: str) -> Scenario:
     if kind.version > VERSION:
         raise FileError(
             f"{name} is a scenario of version {short_repr(kind.version)}, but this lab reads only "
-            f"up to version {VERSION}; load it with a newer lab"
+            f"version {VERSION}; load it with a newer lab"
         )
     if kind.version < 1:
         raise FileError(
             f"{name} is a damaged scenario: there is no version {short_repr(kind.version)}; "
             "versions start at 1"
         )
+    if kind.version < VERSION:
+        raise FileError(
+            f"{name} is a scenario of version {kind.version}, but this lab reads only version "
+            f"{VERSION}; load it with release 0.3.0, and save it again"
+        )
     try:
         scenario = msgspec.json.decode(text, type=ScenarioFile).scenario
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged scenario: {shortened(error)}") from None
-    return based_on_production(scenario, text) if kind.version == 1 else scenario
-
-
-def based_on_production(scenario: Scenario, text: bytes) -> Scenario:
-    """The scenario, with the values of `PRODUCTION` for the settings that its JSON omits.
-
-    `text` is a link or a file of version 1. Both formats date from when those were the defaults.
-    """
-    given = msgspec.json.decode(text, type=_GivenScenario).scenario.config
-    settings = {name: getattr(scenario.config, name) for name in given}
-    return replace(scenario, config=replace(PRODUCTION, **settings))
+    return scenario
 
 
 FORMAT = "raftlab scenario"
@@ -341,16 +336,6 @@ class _FileKind(Struct):
 
     format: str
     version: int
-
-
-class _GivenSettings(Struct):
-    config: dict[str, msgspec.Raw] = {}
-
-
-class _GivenScenario(Struct):
-    """Decodes a file only far enough to tell which settings it names."""
-
-    scenario: _GivenSettings
 
 
 class ScenarioFile(Struct, kw_only=True):

@@ -1,17 +1,13 @@
-"""`Cluster()` is the paper's Raft, and what 0.2.0 wrote keeps its meaning."""
+"""`Cluster()` is the paper's Raft."""
 
 import json
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, ReadMode, Recording, Role, Scenario
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, ReadMode, Role, Scenario
 from widgets.views.commands.command_bar import examples
-
-OLD = Path(__file__).parent / "written_by_0.2.0"
-"""Runs of three servers whose leader is isolated. The recording and the scenario are of one run."""
 
 
 def leaders_after_partition(cluster: Cluster) -> list[str]:
@@ -48,37 +44,12 @@ def test_links_files_and_code_keep_the_configuration(config: Config):
     assert names["cluster"].config == config
 
 
-# ---- files and links of 0.2.0
-
-
-def test_old_links_repeat_their_runs():
-    links = (OLD / "links.txt").read_text(encoding="utf-8").split()
-    # from_url also compares the trace with the link's digest
-    assert [Cluster.from_url(link).config for link in links] == [
-        PRODUCTION,
-        replace(PRODUCTION, check_quorum=False),
-        Config(snapshot_every=0),
-    ]
-
-
-def test_an_old_scenario_repeats_its_recording():
-    run = Recording.load(OLD / "run.parquet")
-    scenario = Scenario.load(OLD / "scenario.json")
-    assert scenario == run.scenario
-    assert scenario.config == PRODUCTION
-    cluster = Cluster.from_scenario(scenario)
-    cluster.run_to(run.now_ms)
-    assert list(cluster.trace) == list(run.trace)
-
-
-@pytest.mark.parametrize("version, defaults", [(1, PRODUCTION), (2, Config())])
-def test_omitted_settings_have_the_defaults_of_the_files_version(version: int, defaults: Config):
-    file = json.loads((OLD / "scenario.json").read_bytes())
-    file["version"] = version
-    file["scenario"]["config"] = {"check_quorum": False}
-    assert Scenario.from_json(json.dumps(file)).config == replace(defaults, check_quorum=False)
+def test_settings_that_a_scenario_file_omits_have_their_defaults():
+    file = json.loads(Scenario(size=3, seed=1).to_json())
+    file["scenario"]["config"] = {"check_quorum": True}
+    assert Scenario.from_json(json.dumps(file)).config == Config(check_quorum=True)
     del file["scenario"]["config"]
-    assert Scenario.from_json(json.dumps(file)).config == defaults
+    assert Scenario.from_json(json.dumps(file)).config == Config()
 
 
 # ---- leases

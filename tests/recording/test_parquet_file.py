@@ -170,16 +170,12 @@ def test_a_file_of_a_newer_version_is_refused(good, tmp_path):
     assert error == Mentions("version 8 … version 7 … newer lab")
 
 
-def test_a_file_of_version_3_is_read(good):
-    table, header = from_parquet(forged(good, version=3), "run.parquet")
-    assert header.version == 3
-    assert table == from_parquet(good, "run.parquet")[0]
-
-
-def test_a_file_of_version_1_is_refused(good, tmp_path):
-    error = refused(tmp_path / "run.parquet", forged(good, version=1))
-    assert error == Mentions("version 1 … versions 3 to 7")
-    assert error == Mentions("scenario … metadata")
+@pytest.mark.parametrize("version, reader", [(2, "no release"), (3, "0.3.0"), (6, "0.3.0")])
+def test_an_older_file_is_left_untouched_and_its_reader_is_named(good, tmp_path, version, reader):
+    path = tmp_path / "run.parquet"
+    data = forged(good, version=version)
+    assert refused(path, data) == Mentions(f"version {version} … version 7 … {reader}")
+    assert path.read_bytes() == data
 
 
 def test_a_file_of_another_format_is_refused(good, tmp_path):

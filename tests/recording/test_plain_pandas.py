@@ -181,14 +181,6 @@ def test_commit_latency_does_not_depend_on_the_clock_of_the_leader() -> None:
     assert cluster.recording.entries["commit_latency_ms"].between(20, 50).all()
 
 
-def test_a_file_of_the_first_release_has_all_tables(tmp_path: Path) -> None:
-    run = Recording.load(Path(__file__).with_name("rainbow-0.1.0.parquet"))
-    run.save_tables(tmp_path)
-    stores = pd.read_parquet(tmp_path / "stores.parquet")
-    assert sorted(stores.query("value == 'rainbow'")["server"]) == ["S1", "S2", "S3"]
-    assert all(name in repr(run) and name in run._repr_markdown_() for name in TABLES)
-
-
 def test_a_table_can_be_changed_after_the_run_has_gone_on() -> None:
     cluster = Cluster(size=3, seed=1)
     events = cluster.recording.events

@@ -49,15 +49,6 @@ GUESSES: list[tuple[str, type[Exception], str]] = [
     ("from raftcore import RaftNode", ImportError, "raftcore.consensus.RaftNode"),
     ("from raftcore import LogEntry", ImportError, "Entry"),
     ("from raftcore import LoopbackTransport", ImportError, "network … loopback_transport.py"),
-    ("from raftcore import BASIC", ImportError, "snapshot_every=0 … Cluster() … PRODUCTION"),
-    ("cluster.view.is_opaque", AttributeError, "known … Facts.FIGURE_2"),
-    ("cluster.servers['S1'].is_opaque", AttributeError, "known … Facts.FIGURE_2"),
-    ("from raftcore.course import verify; verify(cluster, name='')", ConfigError, "use challenge"),
-    ("from widgets.course import Challenge; Challenge(name='')", ConfigError, "use challenge"),
-    ("from raftcore.consensus.election import deny_vote", ImportError, "refuse_vote"),
-    ("raftcore.consensus.pre_vote.deny_pre_vote", ImportError, "refuse_pre_vote"),
-    ("raftcore.consensus.replication.reject_append", ImportError, "refuse_append"),
-    ("from widgets import TransportBar", ImportError, "PlaybackBar"),
 ]
 
 

@@ -1,0 +1,63 @@
+"""Files and links that release 0.3.0 wrote keep their meaning. Never regenerate them."""
+
+from pathlib import Path
+
+import pandas as pd
+import pytest
+from msgspec.structs import replace
+
+from raftcore import PRODUCTION, Cluster, Config, Recording, Scenario
+from raftcore.recording.table_schemas import TABLES
+from raftcore.vocabulary.errors import FileError
+
+FILES = Path(__file__).parent / "written_by_0.3.0"
+"""The recording and the scenario are of one run, with a crash, an isolation and a `deposit`."""
+
+
+def deposit(store, account: str, amount: int):
+    store[account] += amount
+    return store[account]
+
+
+@pytest.fixture(scope="module")
+def run() -> Recording:
+    return Recording.load(FILES / "run.parquet")
+
+
+def test_a_recording_keeps_its_values_faults_and_commands(run: Recording):
+    store = {"ada": "100", "bo": "130", "code": "007", "city": "Oslo"}
+    assert [dict(server.kv_store) for server in run.view.servers.values()] == [store] * 3
+    assert len(run.faults) == 2
+    assert list(run.operations["function"].dropna()) == ["DEPOSIT"]
+
+
+def test_a_recording_has_all_tables(run: Recording, tmp_path: Path):
+    run.save_tables(tmp_path)
+    stores = pd.read_parquet(tmp_path / "stores.parquet")
+    assert set(stores.query("value == '130'")["server"]) == {"S1", "S2", "S3"}
+    assert all(name in repr(run) and name in run._repr_markdown_() for name in TABLES)
+
+
+def test_a_scenario_repeats_its_recording(run: Recording):
+    scenario = Scenario.load(FILES / "scenario.json")
+    assert scenario == run.scenario
+    cluster = Cluster.from_scenario(scenario, commands=[deposit])
+    cluster.run_to(run.now_ms)
+    assert list(cluster.trace) == list(run.trace)
+
+
+def test_links_repeat_their_runs():
+    links = (FILES / "links.txt").read_text(encoding="utf-8").split()
+    # from_url also compares the trace with the link's digest
+    assert [Cluster.from_url(link).config for link in links] == [
+        Config(),
+        PRODUCTION,
+        replace(PRODUCTION, check_quorum=False),
+    ]
+
+
+def test_a_link_with_code_is_refused_and_its_reader_is_named(capsys: pytest.CaptureFixture[str]):
+    link = (FILES / "link_with_code.txt").read_text(encoding="utf-8")
+    with pytest.raises(FileError, match=r"code.*0\.3\.0"):
+        Cluster.from_url(link)
+    assert capsys.readouterr().out == ""  # its code would print

@@ -21,7 +21,7 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-check bench-publish pictures tidy pins clean
+.PHONY: help setup lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
 
 help:
 	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
@@ -39,8 +39,8 @@ help:
 	@echo 'make wheel-check   check that the lab installs without a compiler, for each supported Python and system'
 	@echo 'make fuzz     test Raft in $(RUNS) random runs'
 	@echo 'make mutants  change the code in small ways, and list changes that no test detects (PACKAGE=raftcore/storage SAMPLE=200)'
-	@echo 'make bench    measure speed'
-	@echo 'make bench-check    do the same, and fail where a ratio is 30 % worse than at the last make bench-publish'
+	@echo 'make bench    measure speed, and write docs/benchmarks.md; or compare: AGAINST=main ONLY="simulate frame" REPEAT=9'
+	@echo 'make bench-search  hunt every planted bug five times, which can take an hour (ONLY="7 27c")'
 	@echo 'make pictures make the pictures of README.md in a real browser'
 	@echo 'make tidy     format the code, write generated files, and clear the outputs of tracked notebooks'
 	@echo 'make setup    only install, in .venv (PYTHON=$(PYTHON)); the commands above do this too'
@@ -210,14 +210,11 @@ fuzz: $(TOOLS)
 mutants: $(EXTRAS)
 	@$(HERE)/python -m tools.mutation --sample $(SAMPLE) $(if $(AGAIN),--again) $(PACKAGE)
 
-bench: $(BENCH) site
-	@$(HERE)/python -m tools.bench
+bench: $(BENCH)
+	@$(HERE)/python -m tools.bench $(if $(AGAINST),--against '$(AGAINST)') $(if $(REPEAT),--repeat $(REPEAT)) $(ONLY)
 
-bench-check: $(BENCH) site
-	@$(HERE)/python -m tools.bench --check
-
-bench-publish: $(BENCH)
-	@$(HERE)/python -m tools.bench.publish
+bench-search: $(READY)
+	@$(HERE)/python -m tools.bench.search $(ONLY)
 
 pictures: $(TOOLS)
 	@$(HERE)/python -m tools.make_pictures

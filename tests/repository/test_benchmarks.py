@@ -1,61 +1,81 @@
-"""Benchmarks are compared with their baseline by the median ratio."""
+"""The benchmarks report medians, measure the tree that they name, and publish only full runs."""
+
+from pathlib import Path
 
 import pytest
-from helpers.mentions import Mentions
-from helpers.needs import needs_posix
 
-from tools.bench.measurement import Measurement, beside
-from tools.bench.publish import PAGE, page
-from tools.bench.results import BASELINE, Results, read, slower_rows, summarize
-
-pytestmark = needs_posix("the load average")
+from tools.bench.__main__ import PAGE, is_full_run, parse_arguments, with_results
+from tools.bench.figures import Figure, table
+from tools.bench.runner import run_once
 
 
-def results(target: str, *ratios: float) -> Results:
-    return {
-        "messages": summarize(
-            [[Measurement("messages/s", "", "", ratio, target, None)] for ratio in ratios], "abc"
-        )
-    }
+def undos(*values: float) -> list[Figure]:
+    return [Figure("Undo", value, "ms") for value in values]
+
+
+def test_a_row_has_the_median_and_the_range_of_its_runs() -> None:
+    figures = [*undos(1_900, 1), Figure("saving", 7, "s"), *undos(2.5)]
+    assert table(figures, {}).splitlines()[2:] == [
+        "| Undo | 2.5 ms (1–1,900) |",
+        "| saving | 7 s (7–7) |",
+    ]
 
 
 @pytest.mark.parametrize(
-    "target, ratios, found",
+    "other, cells", [((4, 8, 3), "4 ms (3–8) | 0.50"), ((0, 0, 1), "0 ms (0–1) | ")]
+)
+def test_another_commit_is_compared_by_its_median(other: tuple[float, ...], cells: str) -> None:
+    rows = table(undos(9, 1, 2), {"main": undos(*other)}).splitlines()
+    assert rows[2:] == [f"| Undo | 2 ms (1–9) | {cells} |"]
+
+
+def test_a_benchmark_and_its_subprocesses_import_the_given_tree(tmp_path: Path) -> None:
+    probe = """
+import subprocess, sys
+import raftcore
+
+def figures():
+    yield "own", raftcore.MARK, ""
+    code = "import raftcore; print(raftcore.MARK)"
+    yield "child", int(subprocess.check_output([sys.executable, "-P", "-c", code])), ""
+"""
+    (tmp_path / "probe.py").write_text(probe, encoding="utf-8")
+    (tmp_path / "raftcore.py").write_text("MARK = 42", encoding="utf-8")
+    assert run_once("probe:figures", tmp_path) == [Figure("own", 42, ""), Figure("child", 42, "")]
+
+
+def test_a_benchmark_that_fails_ends_the_run(tmp_path: Path) -> None:
+    with pytest.raises(SystemExit, match="absent:figures"):
+        run_once("absent:figures", tmp_path)
+
+
+@pytest.mark.parametrize(
+    "arguments, is_published",
     [
-        ("≥ 2", (2, 1, 9), 0),
-        ("≥ 2", (1.4, 9, 1.5), 1),
-        ("≤ 2", (1, 2, 4), 0),
-        ("≤ 2", (3, 4, 1), 1),
+        ("", True),
+        ("--repeat 5", True),
+        ("--repeat 1", False),
+        ("undo", False),
+        ("--against main", False),
     ],
 )
-def test_a_ratio_that_is_clearly_worse_is_found(
-    target: str, ratios: tuple[float, ...], found: int
+def test_only_a_full_run_is_published(arguments: str, is_published: bool) -> None:
+    assert is_full_run(parse_arguments(arguments.split())) == is_published
+
+
+@pytest.mark.parametrize("wrong, right", [("redo", "undo"), ("--repeat=0", "at least 1")])
+def test_a_wrong_argument_is_refused(
+    wrong: str, right: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert len([*slower_rows(results(target, *ratios), results(target, 2))]) == found
+    with pytest.raises(SystemExit):
+        parse_arguments([wrong])
+    assert right in capsys.readouterr().err
 
 
-def test_a_slower_figure_is_described() -> None:
-    (sentence,) = slower_rows(results("≥ 2", 1, 1.2, 1.4), results("≥ 2", 2))
-    assert sentence == Mentions("messages, messages/s … 2.00 (2.00–2.00) … 1.20 (1.00–1.40)")
-
-
-def test_a_cost_without_a_target_is_worse_when_it_grows() -> None:
-    low, high = (
-        {"memory": summarize([[beside("an event", cost, 200, "{}")]], "abc")} for cost in (100, 150)
-    )
-    assert len([*slower_rows(high, low)]) == 1
-    assert [*slower_rows(low, high)] == []
-
-
-def test_the_page_shows_the_baseline() -> None:
-    assert PAGE.read_text(encoding="utf-8") == page(read(BASELINE))
-
-
-def test_rows_of_different_commits_are_not_published() -> None:
-    with pytest.raises(SystemExit, match=r"messages \(abc\)"):
-        page(read(BASELINE) | results("", 1))
-
-
-def test_comparisons_with_simpy_and_pysyncobj_have_no_target() -> None:
-    rows = [row for result in read(BASELINE).values() for row in result.rows]
-    assert {row.target for row in rows if row.theirs.startswith(("simpy", "PySyncObj"))} == {""}
+def test_new_results_replace_the_old_ones_and_keep_the_text() -> None:
+    page = PAGE.read_text(encoding="utf-8")
+    old = with_results(page, "| old |")
+    assert "| old |" in old
+    assert with_results(old, "| new |") == old.replace("| old |", "| new |")
+    assert old.startswith(page[:100])
+    assert old.endswith(page[-100:])

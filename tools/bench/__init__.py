@@ -1,1 +1,1 @@
-"""Benchmarks. Most figures are ratios within one run, since machines differ and are shared."""
+"""The benchmarks of `make bench`. CONTRIBUTING.md says how to run them."""

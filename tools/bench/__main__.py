@@ -1,79 +1,105 @@
-"""python -m tools.bench [--check] [NAME …]: run benchmarks, print a table, and save it as
-build/bench.json.
+"""Run the benchmarks, and print their medians. A full run also writes docs/benchmarks.md."""
 
-A missed target is reported, but is not an error. With --check, the program fails if a ratio is 30 %
-worse than in tools/bench/baseline.json.
-"""
-
+import argparse
+import os
+import platform
 import sys
-import time
-from concurrent.futures import ProcessPoolExecutor
-from multiprocessing import get_context
+from datetime import UTC, datetime
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
-from tools.bench.measurement import measurements_of
-from tools.bench.results import (
-    BASELINE,
-    LATEST,
-    NAMES,
-    Result,
-    Results,
-    Row,
-    current_commit,
-    read,
-    slower_rows,
-    summarize,
-    write,
-)
+from tools.bench.figures import Figure, table
+from tools.bench.runner import ROOT, export_commit, git, run_once
 
-VERDICTS = {True: "met", False: "MISSED", None: ""}
-RUNS = 3
-LONG_S = 60.0
-"""A benchmark that has taken so long is not repeated."""
+BENCHMARKS = {
+    "browser": "tools.bench.jupyterlab:browser",
+    "frame": "tools.bench.lab:frame",
+    "undo": "tools.bench.lab:undo",
+    "simulate": "tools.bench.core:simulate",
+    "recording": "tools.bench.core:recording",
+    "hunt": "tools.bench.core:hunting",
+    "grade": "tools.bench.core:grading",
+    "live": "tools.bench.core:live",
+    "simpy": "tools.bench.comparisons:with_simpy",
+    "pysyncobj": "tools.bench.comparisons:with_pysyncobj",
+    "porcupine": "tools.bench.comparisons:with_porcupine",
+}
+REPEAT = 3
+PAGE = ROOT / "docs/benchmarks.md"
+BEGIN = "<!-- make bench writes from here -->"
+END = "<!-- to here -->"
 
 
-def line(row: Row) -> str:
+def parse_arguments(arguments: list[str]) -> argparse.Namespace:
+    """The options. Exits if one is wrong."""
+    known = ", ".join(BENCHMARKS)
+    parser = argparse.ArgumentParser(prog="python -m tools.bench", description=__doc__)
+    parser.add_argument("names", nargs="*", help=f"run only some of: {known}")
+    parser.add_argument("--against", metavar="COMMIT", help="also measure this commit")
+    parser.add_argument("--repeat", type=int, default=REPEAT, help="runs of each benchmark")
+    options = parser.parse_args(arguments)
+    for name in options.names:
+        if name not in BENCHMARKS:
+            parser.error(f"there is no benchmark {name!r}; choose from {known}")
+    if options.repeat < 1:
+        parser.error(f"--repeat must be at least 1, not {options.repeat}")
+    return options
+
+
+def is_full_run(options: argparse.Namespace) -> bool:
+    """Whether the results belong on the page."""
+    return not options.names and not options.against and options.repeat >= REPEAT
+
+
+def measure(names: list[str], trees: list[Path], repeat: int) -> dict[Path, list[Figure]]:
+    """The figures of each tree. They take turns, so a change in the machine's speed affects all."""
+    figures: dict[Path, list[Figure]] = {tree: [] for tree in trees}
+    for number in range(1, repeat + 1):
+        order = trees if number % 2 else trees[::-1]
+        for name in names:
+            print(f"run {number} of {repeat}: {name}", file=sys.stderr)
+            for tree in order:
+                figures[tree] += run_once(BENCHMARKS[name], tree)
+    return figures
+
+
+def conditions(repeat: int) -> str:
+    """A sentence that says what is measured, and where."""
+    commit = git("describe", "--always", "--dirty")
     return (
-        f"{row.name:48} {row.ours:>22} {row.theirs:>24} {row.spread:>20}  {row.target:>9} "
-        f"{VERDICTS[row.met]}"
+        f"Commit {commit}, on {datetime.now(UTC):%Y-%m-%d}: {platform.system()}, "
+        f"{platform.machine()}, {os.cpu_count()} cores, Python {platform.python_version()}. "
+        f"Runs of each benchmark: {repeat}."
     )
 
 
-def measure(name: str) -> Result:
-    """Run a benchmark up to three times.
-
-    Each run gets its own process, so that none is affected by the memory of another.
-    """
-    runs = []
-    commit = current_commit()
-    began_s = time.monotonic()
-    with ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=1) as fresh:
-        while len(runs) < RUNS and time.monotonic() - began_s < LONG_S:
-            runs.append(fresh.submit(measurements_of, name).result())
-    return summarize(runs, commit)
+def with_results(page: str, results: str) -> str:
+    """The text of the page, with these results in place of its own."""
+    before, rest = page.split(BEGIN)
+    _, after = rest.split(END)
+    return f"{before}{BEGIN}\n\n{results}\n\n{END}{after}"
 
 
-def main(wanted: list[str], check: bool) -> None:
-    unknown = [name for name in wanted if name not in NAMES]
-    if unknown:
-        sys.exit(
-            f"no benchmark {unknown[0]!r} in {Path(__file__).parent.name}; there are: "
-            f"{', '.join(NAMES)}"
-        )
-    if check and not BASELINE.exists():
-        sys.exit("there is no baseline yet; make bench and make bench-publish create it")
-    print(
-        f"{'figure':48} {'ours':>22} {'compared with':>24} {'ratio (from–to)':>20}  {'target':>9}",
-        flush=True,
-    )
-    results: Results = {}
-    for name in wanted or NAMES:
-        results[name] = measure(name)
-        print(*map(line, results[name].rows), sep="\n", flush=True)
-        write(LATEST, read(LATEST) | {name: results[name]})
-    if check and (slower := list(slower_rows(results, read(BASELINE)))):
-        sys.exit("\n".join(["", *slower]))
+def main() -> None:
+    """Measure what the command line asks for."""
+    options = parse_arguments(sys.argv[1:])
+    names = options.names or list(BENCHMARKS)
+    caption = conditions(options.repeat)
+    if options.against:
+        with TemporaryDirectory() as folder:
+            other = export_commit(options.against, Path(folder))
+            figures = measure(names, [ROOT, other], options.repeat)
+        others = {options.against: figures[other]}
+    else:
+        figures = measure(names, [ROOT], options.repeat)
+        others = {}
+    results = f"{table(figures[ROOT], others)}\n\n{caption}"
+    print(results)
+    if is_full_run(options):
+        page = with_results(PAGE.read_text(encoding="utf-8"), results)
+        PAGE.write_text(page, encoding="utf-8", newline="\n")
+        print(f"Wrote {PAGE.relative_to(ROOT)}. Check that its text still agrees with the table.")
 
 
 if __name__ == "__main__":
-    main([name for name in sys.argv[1:] if name != "--check"], "--check" in sys.argv)
+    main()

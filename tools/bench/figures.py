@@ -1,0 +1,56 @@
+"""What a benchmark measures, and the table of medians that is made from it."""
+
+import time
+from collections.abc import Callable, Mapping, Sequence
+from statistics import median
+from typing import NamedTuple
+
+
+class Figure(NamedTuple):
+    """One measurement from one run. Those with the same name make a row of the table."""
+
+    name: str
+    value: float
+    unit: str
+
+
+def processor_s(work: Callable[[], object]) -> float:
+    """The processor time of one call."""
+    start_s = time.process_time()
+    work()
+    return time.process_time() - start_s
+
+
+def table(here: Sequence[Figure], others: Mapping[str, Sequence[Figure]]) -> str:
+    """A Markdown table of medians and ranges, beside those of other commits if there are any."""
+    header = ["what", "median (lowest–highest)"]
+    for commit in others:
+        header += [f"at {commit}", f"here / {commit}"]
+    rows = [header, ["---"] * len(header)]
+    units = {figure.name: figure.unit for figure in here}
+    for name, unit in units.items():
+        values = _values(here, name)
+        row = [name, _summary(values, unit)]
+        for figures in others.values():
+            other_values = _values(figures, name)
+            row += [_summary(other_values, unit), _ratio(values, other_values)]
+        rows.append(row)
+    return "\n".join(f"| {' | '.join(row)} |" for row in rows)
+
+
+def _values(figures: Sequence[Figure], name: str) -> list[float]:
+    return [figure.value for figure in figures if figure.name == name]
+
+
+def _summary(values: list[float], unit: str) -> str:
+    return f"{_rounded(median(values))} {unit} ({_rounded(min(values))}–{_rounded(max(values))})"
+
+
+def _ratio(values: list[float], other_values: list[float]) -> str:
+    if median(other_values) == 0:
+        return ""
+    return f"{median(values) / median(other_values):.2f}"
+
+
+def _rounded(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"

@@ -1,7 +1,8 @@
 """Executes a run: simulated time passes, scheduled actions are taken, and checks see what happened.
 
 A step is one call from the clock's queue: a message arrives, a timer expires or a sync ends. Every
-way to let time pass ends in `_advance_time`, and every requested action in `_apply`.
+way to let time pass ends in `_advance_time`, and every requested action in `_apply`. Time passes
+up to a given moment in `_run_batch`, and until something holds in `_step_until`.
 
 Steps run in batches of at most STEPS_PER_BATCH, inside three context managers:
 
@@ -18,7 +19,7 @@ from collections.abc import Set as AbstractSet
 from contextlib import closing, suppress
 from functools import partial
 from heapq import heappop, heappush
-from typing import NamedTuple, Self, TypeAlias
+from typing import NamedTuple, Self, TypeAlias, TypeVar
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -61,7 +62,7 @@ from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_action, check_time
 
-FindServer = Callable[[], ServerId | None]
+T = TypeVar("T")
 
 STEPS_PER_BATCH = 256
 """How many steps run before another thread may act."""
@@ -235,22 +236,6 @@ class Simulation:
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._step_to_event(LONGEST_MS)
 
-    def _step_to_event_of(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
-        """Run to the next event of these kinds, or of any kind if `kinds` is empty.
-
-        This may stop earlier, to let other threads act. Returns False if nothing is left to happen
-        by `until_ms`.
-        """
-        trace = self._trace
-        assert trace is not None  # the view has been read
-        for _ in range(STEPS_PER_BATCH if kinds else 1):
-            before = len(trace)
-            if not self._step_to_event(min(until_ms, LONGEST_MS)):
-                return False
-            if not kinds.isdisjoint(map(type, trace[before:])):
-                break
-        return True
-
     def run_until(
         self,
         condition: Callable[[ClusterView], object],
@@ -260,17 +245,16 @@ class Simulation:
     ) -> None:
         """Run until the condition holds for the view.
 
-        It is checked after events of these kinds, or after every event.
+        It is checked after events of these kinds (of any kind if empty), and after each batch.
         """
         self.before_change()
         until_ms = self.world.now_ms + limit_ms
         while not condition(view()):
-            with self.lock:
-                with Uninterrupted(self.world.clock.stop), self.step_guard:
-                    has_advanced = self._step_to_event_of(kinds, until_ms)
-                if not has_advanced:
-                    name = getattr(condition, "__name__", "it")
-                    raise self._not_reached(f"the condition ({name}) did not hold", limit_ms)
+            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
+                has_advanced = self._step_to_event_of(kinds, until_ms)
+            if not has_advanced:
+                name = getattr(condition, "__name__", "it")
+                raise self._not_reached(f"the condition ({name}) did not hold", limit_ms)
 
     def run_until_elected(self, limit_ms: float) -> ServerId:
         """Run until a majority follows a new leader, and return its name."""
@@ -294,7 +278,10 @@ class Simulation:
             )
         else:
             failure = "no election gave a leader that a majority follows"
-        return self._run_until_found(new_leader, failure, limit_ms)
+        elected = self._wait_for(new_leader, limit_ms)
+        if elected is None:
+            raise self._not_reached(failure, limit_ms)
+        return elected
 
     def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
         """Run until a server wins the next election, and return it before any other knows of that.
@@ -307,8 +294,10 @@ class Simulation:
         former_term = max(
             (state.current_term for state in states if state.role is LEADER), default=0
         )
-        winner = partial(self._winner_after, former_term)
-        return self._run_until_found(winner, "nobody won an election", limit_ms)
+        winner = self._wait_for(partial(self._winner_after, former_term), limit_ms)
+        if winner is None:
+            raise self._not_reached("nobody won an election", limit_ms)
+        return winner
 
     def _winner_after(self, term: Term) -> ServerId | None:
         """A server that has become the leader of a later term, even if nobody follows it yet."""
@@ -317,30 +306,10 @@ class Simulation:
                 return name
         return None
 
-    def _run_until_found(self, find: FindServer, failure: str, limit_ms: float) -> ServerId:
-        """Run until `find` returns a server. Raises ConditionNotReached with the text `failure`."""
-        until_ms = self.world.now_ms + limit_ms
-        found = None
-        while found is None:
-            with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                found = self._step_until_found(find, until_ms)
-                if found is None and self._next_ms > until_ms:
-                    raise self._not_reached(failure, limit_ms)
-        return found
-
-    def _step_until_found(self, find: FindServer, until_ms: float) -> ServerId | None:
-        """Run at most one batch, until `find` returns a server."""
-        for _ in range(STEPS_PER_BATCH):
-            next_ms = self._next_ms
-            if next_ms > until_ms:
-                break
-            self._advance_time(next_ms, 1)
-            if found := find():
-                return found
-        return None
-
     def _not_reached(self, what: str, limit_ms: float) -> ConditionNotReached:
-        state = f"the run is at {self.world.now_ms:,.0f} ms and the leader is {self.world.leader}"
+        world = self.world
+        with self.lock:
+            state = f"the run is at {world.now_ms:,.0f} ms and the leader is {world.leader}"
         return ConditionNotReached(
             f"{what} within {limit_ms:,g} ms; {state}. Heal links, restart servers, "
             "or pass a longer limit_ms"
@@ -351,37 +320,57 @@ class Simulation:
 
         Raises ControlError if the run ends first.
         """
-        while submitted.answer is None:
+        answer = self._wait_for(lambda: submitted.answer, LONGEST_MS)
+        if answer is None:
+            raise ControlError(
+                f"the run has reached its time limit, {LONGEST_MS:g} ms, and "
+                f"{submitted.command} has no answer yet"
+            )
+        return answer
+
+    def _wait_for(self, find: Callable[[], T | None], limit_ms: float) -> T | None:
+        """Run until `find` has a result, and return it; None if there is none within `limit_ms`."""
+        until_ms = self.world.now_ms + limit_ms
+        while True:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                self._await_answer(submitted)
-        return submitted.answer
+                if found := find():  # another thread may have let time pass
+                    return found
+                if not self._step_until(find, until_ms):
+                    return None
+                if found := find():
+                    return found
 
-    def _await_answer(self, submitted: SubmittedCommand) -> None:
-        """Run at most one batch, until the command has an answer.
-
-        Another thread may have let time pass already, and nothing may be left to happen.
-        """
-        for _ in range(STEPS_PER_BATCH):
-            if submitted.answer is not None:
-                return
-            next_ms = self._next_ms
-            if next_ms == math.inf:
-                raise ControlError(
-                    f"the run has reached its time limit, {LONGEST_MS:g} ms, and "
-                    f"{submitted.command} has no answer yet"
-                )
-            self._advance_time(next_ms, 1)
+    def _step_to_event_of(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
+        """Repeat `_step_to_event`, for at most one batch, until an event is of these kinds."""
+        trace = self._trace
+        assert trace is not None  # the view has been read
+        for _ in range(STEPS_PER_BATCH if kinds else 1):
+            before = len(trace)
+            if not self._step_to_event(until_ms):
+                return False
+            if not kinds.isdisjoint(map(type, trace[before:])):
+                break
+        return True
 
     def _step_to_event(self, until_ms: float) -> bool:
         """Step until the trace grows. Return False if nothing is left to happen by `until_ms`."""
-        before = len(self._trace) if self._trace is not None else 0
-        # This is bounded, since the timers of a node may expire forever without any event.
+        trace = self._trace
+        if trace is None:  # events can't be seen, so take one step
+            return self._step_until(lambda: True, until_ms)
+        before = len(trace)
+        return self._step_until(lambda: len(trace) > before, until_ms)
+
+    def _step_until(self, is_done: Callable[[], object], until_ms: float) -> bool:
+        """Run single steps until `is_done()` holds after one, but for at most one batch.
+
+        Returns False if it stopped because nothing is left to happen by `until_ms`.
+        """
         for _ in range(STEPS_PER_BATCH):
             next_ms = self._next_ms
             if next_ms > until_ms:
                 return False
             self._advance_time(next_ms, 1)
-            if self._trace is None or len(self._trace) > before:
+            if is_done():
                 break
         return True
 

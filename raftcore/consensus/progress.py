@@ -14,6 +14,15 @@ from raftcore.vocabulary.basic_types import PROBE, REPLICATE, FollowerState, Ind
 class Progress(SnapshotProgress):
     """A leader's view of one follower.
 
+    Between two steps of the leader, these always hold:
+
+    - `0 <= match_index < next_index <= last_index + 1`, where the leader's log ends at last_index.
+    - `match_index` never decreases, unless the follower has lost entries (`forget_match`).
+    - The indexes in `in_flight` ascend. They are above `match_index`, and at most last_index.
+    - In PROBE, `in_flight` has at most one index, and sending does not advance `next_index`.
+    - In REPLICATE, it has at most `max_messages_in_flight`, and all are below `next_index`.
+    - In SNAPSHOT, it is empty. `snapshot` is set in this state and in no other.
+
     Attributes:
         next_index: The next entry to send.
         match_index: The highest entry known to be replicated.

@@ -66,29 +66,14 @@ def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> 
     """Emit an event for each change since `before` that the rule did not emit itself.
 
     `emitted`: number of events before the rule ran.
-
-    A change of role resets the other values in the trace, except for a vote in the same term. So
-    the role event is inserted before the events that belong to the new role, and the values that
-    still apply are emitted again after it.
     """
     now = reported_state(me)
     if now == before:
         return
-    old_role, *previous = _events_for(me, before)
-    role, *current = _events_for(me, now)
-    position = _after_latest_role(me.events, emitted)
-    known = [*previous, *me.events[emitted:]]
-    role_in_trace = me.events[position - 1] if position > emitted else old_role
-    if role != role_in_trace:
-        me.events.insert(position, role)
-        position += 1
-    if position > emitted:  # a role event resets everything but the vote
-        known = [
-            *(event for event in known if isinstance(event, VoteGranted)),
-            *me.events[position:],
-        ]
-    for event in current:
-        if event not in known:
+    _insert_role_event(me, before, now, emitted)
+    in_effect = _events_in_effect(me, before, emitted)
+    for event in _events_within_role(me, now):
+        if event not in in_effect:
             me.emit(event)
     _emit_snapshot(me, before.snapshot, emitted)
     if me.leader_state:  # the end of a leadership emits these itself
@@ -108,6 +93,29 @@ def emit_lost_votes(
         me.events[emitted:emitted] = [
             event for event in counted if event not in me.events[emitted:]
         ]
+
+
+def _insert_role_event(
+    me: NodeState, before: ReportedState, now: ReportedState, emitted: int
+) -> None:
+    """Add the missing event if the rule assigned the role or the term directly.
+
+    It goes before the events that belong to the new role, since it would reset their values.
+    """
+    position = _after_latest_role(me.events, emitted)
+    has_role_event = position > emitted
+    reported = me.events[position - 1] if has_role_event else _role_event(me, before)
+    actual = _role_event(me, now)
+    if actual != reported:
+        me.events.insert(position, actual)
+
+
+def _events_in_effect(me: NodeState, before: ReportedState, emitted: int) -> list[Event]:
+    """The events whose values the trace still has. A role event resets all but the vote."""
+    events = [*_events_within_role(me, before), *me.events[emitted:]]
+    position = _after_latest_role(events, 0)
+    votes = [event for event in events[:position] if isinstance(event, VoteGranted)]
+    return [*votes, *events[position:]]
 
 
 def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None:
@@ -147,19 +155,22 @@ def _after_latest_role(events: list[Event], emitted: int) -> int:
     return emitted
 
 
-def _events_for(me: NodeState, facts: ReportedState) -> Iterator[Event]:
-    """The events needed to reconstruct this state from scratch. The first is its role."""
+def _role_event(me: NodeState, state: ReportedState) -> RoleChanged:
+    return RoleChanged(me.now_ms, me.id, state.role, state.term)
+
+
+def _events_within_role(me: NodeState, state: ReportedState) -> Iterator[Event]:
+    """The events needed to reconstruct this state after its role event."""
     now_ms = me.now_ms
     name = me.id
-    term = facts.term
-    yield RoleChanged(now_ms, name, facts.role, term)
-    if facts.voted_for is not None:
-        yield VoteGranted(now_ms, name, facts.voted_for, term)
-    for voter in sorted(facts.votes):
+    term = state.term
+    if state.voted_for is not None:
+        yield VoteGranted(now_ms, name, state.voted_for, term)
+    for voter in sorted(state.votes):
         yield VoteCounted(now_ms, name, voter, term)
-    for voter in sorted(facts.pre_votes):
+    for voter in sorted(state.pre_votes):
         yield VoteCounted(now_ms, name, voter, term + 1, pre_vote=True)
-    if facts.leader_id is not None:
-        yield LeaderRecognized(now_ms, name, facts.leader_id, term)
-    for progress in facts.progress:
+    if state.leader_id is not None:
+        yield LeaderRecognized(now_ms, name, state.leader_id, term)
+    for progress in state.progress:
         yield ProgressChanged(now_ms, name, *progress)

@@ -97,27 +97,31 @@ class RunStatistics:
 
     def _coverage(self) -> list[str]:
         """Lines that say what the runs have exercised, and what they have missed."""
-        skipped = self.not_checked
-        uncounted = [name for name, count in self.properties.items() if not count]
-        idle = [name for name in uncounted if name not in (*skipped, *self.observed_rules)]
-        unseen = [name for name, count in self.situations.items() if not count]
-        may_hide = possibly_hidden(self.known)
-        hidden = [name for name in unseen if name in may_hide]
-        exercised = (
-            f"exercised: {len(self.properties) - len({*uncounted, *skipped})} of "
-            f"{len(self.properties)} properties, in {len(self.situations) - len(unseen)} of "
-            f"{len(self.situations)} situations and {len(self.states):,} abstract states"
+        not_checked = self.not_checked
+        checked = [name for name in self.properties if name not in not_checked]
+        exercised = [name for name in checked if self.properties[name] > 0]
+        # runs don't count the rules that are observed in messages, so 0 says nothing about those
+        countable = [name for name in checked if name not in self.observed_rules]
+
+        seen = [name for name, runs in self.situations.items() if runs > 0]
+        unseen = [name for name, runs in self.situations.items() if runs == 0]
+        hidden = possibly_hidden(self.known)
+
+        totals = (
+            f"exercised: {len(exercised)} of {len(self.properties)} properties, "
+            f"in {len(seen)} of {len(self.situations)} situations "
+            f"and {len(self.states):,} abstract states"
         )
         missing = {
-            "not exercised": idle,
-            "not checked": skipped,
+            "not exercised": [name for name in countable if name not in exercised],
+            "not checked": not_checked,
             "never occurred": [name for name in unseen if name not in hidden],
-            "unknown, since a node may not show them": hidden,
+            "unknown, since a node may not show them": [name for name in unseen if name in hidden],
         }
         lines = [f"{what}: {', '.join(names)}" for what, names in missing.items() if names]
         if self.observed_rules:
             lines.append(observed_rules_text(self.observed_rules))
-        return [exercised, *lines]
+        return [totals, *lines]
 
     def _violated(self) -> list[str]:
         seeds: dict[str, list[int]] = {}

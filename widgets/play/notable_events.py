@@ -69,23 +69,66 @@ class NotableEvent(Struct, frozen=True, gc=False):
     kind: NotableKind
 
 
+class _InheritedEntries(Struct):
+    """Follows the uncommitted entries that the latest leader has from earlier terms (§5.4.2)."""
+
+    committed: Index = 0
+    """The highest index that any leader has committed. The inherited entries come after it."""
+    no_op: Index = 0
+    """The index of the leader's no-op, or 0 if it has none. The inherited entries precede it."""
+    copied: dict[ServerId, Index] = field(default_factory=dict)
+    """For each follower, the last inherited entry that it has confirmed."""
+
+    def __contains__(self, index: Index) -> bool:
+        return self.committed < index < self.no_op
+
+    def record_copy(self, follower: ServerId, match_index: Index) -> bool:
+        """Record a matchIndex, and return whether it newly confirms an inherited entry."""
+        if match_index not in self or self.copied.get(follower) == match_index:
+            return False
+        self.copied[follower] = match_index
+        return True
+
+    def record_commit(self, index: Index) -> bool:
+        """Record a leader's commit, and return whether inherited entries were waiting for it."""
+        were_waiting = self.committed + 1 in self
+        self.committed = max(self.committed, index)
+        return were_waiting
+
+
+class _LatestWrite(Struct):
+    """Follows a write through three stages: committed, answered, and applied by a follower.
+
+    Its commit turns out to be notable only in the second stage, when the leader answers a client.
+    """
+
+    commit: NotableEvent | None = None
+    leader: ServerId = ""
+    answered_index: Index = 0
+    """The commit index at the latest answer; 0 once a follower has reached it."""
+
+    def commit_behind(self, answer: events.MessageSent) -> NotableEvent | None:
+        """The commit that caused this answer: one by the same server at the same time."""
+        if self.commit and self.leader == answer.source and self.commit.at_ms == answer.at_ms:
+            return self.commit
+        return None
+
+    def record_follower_commit(self, index: Index) -> bool:
+        """Record a follower's commit, and return whether it is the first to apply the write."""
+        is_first = 0 < self.answered_index <= index
+        if is_first:
+            self.answered_index = 0
+        return is_first
+
+
 class _Context(Struct):
     """What earlier events decide about whether the next one is notable."""
 
     leaders: set[ServerId] = field(default_factory=set)
-    no_op: Index = 0
-    """The index of the latest leader's no-op. The entries before it are of earlier terms."""
-    copied: dict[ServerId, Index] = field(default_factory=dict)
-    """For each follower, the last of those earlier entries that it has confirmed."""
-    committed: Index = 0
-    """The highest index that any leader has committed."""
-    unapplied: Index = 0
-    """The commit index at the latest answer to a client; 0 once a follower has reached it."""
     refused: dict[ServerId, Index] = field(default_factory=dict)
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
-    commit: NotableEvent = NotableEvent(-1, -1.0, "commit")
-    """The latest commit of a leader, `committer`. It is notable if an answer follows."""
-    committer: ServerId = ""
+    inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
+    write: _LatestWrite = field(default_factory=_LatestWrite)
 
 
 class _Savepoint(Struct, frozen=True):
@@ -154,8 +197,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         match event:
             case events.RoleChanged(role=Role.LEADER, server=server):
                 context.leaders.add(server)
-                context.no_op = 0
-                context.copied = {}
+                context.inherited = _InheritedEntries(context.inherited.committed)
                 return "election"
             case events.RoleChanged(role=Role.CANDIDATE):
                 return "election"
@@ -188,23 +230,20 @@ class NotableEvents(TraceReader[_Savepoint]):
                 server in context.leaders
             ):
                 if entries[0].command is None:
-                    context.no_op = index
-                return "copy" if entries[-1].sequence_num > 0 else None
-            case events.ProgressChanged(follower=follower, match_index=index) if (
-                context.committed < index < context.no_op
-            ):
-                is_new = context.copied.get(follower) != index
-                context.copied[follower] = index
-                return "copy" if is_new else None
+                    context.inherited.no_op = index
+                is_client_command = entries[-1].sequence_num > 0
+                return "copy" if is_client_command else None
+            case events.ProgressChanged(follower=follower, match_index=index):
+                copies_inherited = context.inherited.record_copy(follower, index)
+                return "copy" if copies_inherited else None
             case events.Committed(server=server, index=index) if server in context.leaders:
-                has_earlier_terms = context.committed + 1 < context.no_op
-                context.commit = NotableEvent(position, event.at_ms, "commit")
-                context.committer = server
-                context.committed = max(context.committed, index)
-                return "commit" if has_earlier_terms else None
-            case events.Committed(index=index) if 0 < context.unapplied <= index:
-                context.unapplied = 0
-                return "apply"
+                context.write.commit = NotableEvent(position, event.at_ms, "commit")
+                context.write.leader = server
+                commits_inherited = context.inherited.record_commit(index)
+                return "commit" if commits_inherited else None
+            case events.Committed(index=index):
+                is_first_to_apply = context.write.record_follower_commit(index)
+                return "apply" if is_first_to_apply else None
         return None
 
     def _add_reply(self, sent: events.MessageSent, reply: ClientReply, position: int) -> None:
@@ -217,10 +256,11 @@ class NotableEvents(TraceReader[_Savepoint]):
         if reply.reason is Reason.NOT_LEADER and reply.leader_id:
             self._found["refusal"].append(NotableEvent(position, sent.at_ms, "refusal"))
         context = self._context
-        follows = (context.committer, context.commit.at_ms) == (sent.source, sent.at_ms)
-        if follows and reply.is_answer and self._found["commit"][-1:] != [context.commit]:
-            self._found["commit"].append(context.commit)
-            context.unapplied = context.committed
+        commit = context.write.commit_behind(sent)
+        is_listed = commit in self._found["commit"][-1:]
+        if commit and reply.is_answer and not is_listed:
+            self._found["commit"].append(commit)
+            context.write.answered_index = context.inherited.committed
 
     def before(self, position: int) -> NotableEvent | None:
         """The latest notable event before this position of the trace; None if there is none."""

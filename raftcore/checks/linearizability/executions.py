@@ -38,7 +38,8 @@ class Executions:
         self._entries: dict[ServerId, dict[Index, Entry]] = {}
         self._called: dict[ServerId, Called] = {}
         """The result of each server's function, until its Applied event."""
-        self._first: dict[Index, tuple[CommandId, Execution]] = {}
+        self._first_applied: dict[Index, tuple[CommandId, Execution]] = {}
+        """What the first server to apply each index did. All others must do the same."""
         self._executed: dict[CommandId, Execution] = {}
         self._is_consistent = True
 
@@ -66,17 +67,20 @@ class Executions:
             return None
         command_id = entry.client_id, entry.sequence_num
         execution = _execution(event, self._called.pop(event.server, None))
-        if event.index in self._first:
-            self._is_consistent = self._first[event.index] == (command_id, execution)
+        if event.index in self._first_applied:
+            self._is_consistent = self._first_applied[event.index] == (command_id, execution)
             return None
-        self._first[event.index] = command_id, execution
+        self._first_applied[event.index] = command_id, execution
 
-        earlier = self._executed.get(command_id) if entry.client_id else None
-        if earlier and not execution.changes:
-            return None
-        if earlier and earlier.changes:
-            self._is_consistent = False
-            return None
+        is_retry = bool(entry.client_id) and command_id in self._executed
+        if is_retry:
+            if not execution.changes:  # the earlier entry remains the command's execution
+                return None
+            took_effect_twice = bool(self._executed[command_id].changes)
+            if took_effect_twice:
+                self._is_consistent = False
+                return None
+            # Only the retry changed the store, so it replaces the earlier execution.
         self._executed[command_id] = execution
         return entry, execution
 

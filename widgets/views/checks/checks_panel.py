@@ -108,16 +108,19 @@ def invariant_row(
 def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
     """The rules for the steps of nodes, as one row."""
     about = f"Each step of a node obeys these rules: {', '.join(SafetyRule)}."
-    rules = {*SafetyRule, *checked.observed_rules}
-    state: VerdictName = "holds" if broken.isdisjoint(rules) else "broken"
-    later = [at_ms for name, at_ms in checked.later_violations.items() if name in rules]
+    broken_rules = broken & {*SafetyRule, *checked.observed_rules}
+    state: VerdictName = "broken" if broken_rules else "holds"
     row: InvariantState = {"name": STEPS_ROW, "about": about, "state": state}
     if checked.observed_rules:
         row["about"] = f"{observed_rules_text(checked.observed_rules)} {MAY_STOP}"
     elif not checks_all_step_rules(checked.known) and state != "broken":
         return {**row, "about": f"{about} {NOT_REPORTED}", "state": "skipped"}
-    is_ahead = len(later) == len(broken.intersection(rules))
-    return with_later_violation(row, min(later, default=None) if is_ahead else None)
+    later = checked.later_violations
+    is_already_broken = any(rule not in later for rule in broken_rules)
+    if is_already_broken:
+        return row
+    first_ms = min((later[rule] for rule in broken_rules), default=None)
+    return with_later_violation(row, first_ms)
 
 
 def with_premise(row: InvariantState, premise: Situation, checked: CheckReport) -> InvariantState:

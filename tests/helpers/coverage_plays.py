@@ -188,13 +188,7 @@ def applied(entry: Entry, *servers: str, repeated: bool = False) -> Play:
     return play
 
 
-def restarted(
-    term: int,
-    kept_index: int,
-    saved: bool = True,
-    entries: tuple[Entry, ...] = (),
-    snapshot_index: int = 0,
-) -> Play:
+def restarted(term: int, kept_index: int, saved: bool = True) -> Play:
     """S2 has an entry, which its disk has kept or not, and comes back like this."""
 
     def play(trace: TraceBuilder) -> None:
@@ -204,7 +198,7 @@ def restarted(
         if saved:
             trace.save("S2")
         trace.emit(ev.Crashed, "S2")
-        trace.emit(ev.Restarted, "S2", term, None, kept_index, entries, snapshot_index)
+        trace.emit(ev.Restarted, "S2", term, None, kept_index, (), 0)
 
     return play
 
@@ -230,38 +224,6 @@ def halted(**fault: object) -> Play:
 
 
 QUORUM = (ev.QuorumHeard, "S1", 1.0, 10_000.0)
-
-
-def plays(*parts: Play) -> Play:
-    """Several parts, one after the other."""
-    return lambda trace: [part(trace) for part in parts]
-
-
-def alone(*events: tuple[object, ...]) -> Play:
-    """S1 is the only voter."""
-    return emits((ev.ConfigurationChanged, "S1", 0, Configuration(("S1",))), *events)
-
-
-def snapshot_sent(offset: int) -> Play:
-    return lambda trace: trace.send(
-        "S1", "S3", InstallSnapshot(1, "S1", 1, 1, Configuration(), offset, b"x", done=False)
-    )
-
-
-def commit_by_s3(trace: TraceBuilder) -> None:
-    """S3 leads in term 4 and commits two entries of that term at once."""
-    trace.elect("S3", 4, by="S2")
-    trace.append_and_save("S3 S2", no_op(4), no_op(4))
-    trace.emit(ev.Committed, "S3", 2)
-
-
-def matched(leader: str, match_index: int) -> Play:
-    return lambda trace: trace.emit(
-        ev.ProgressChanged, leader, "S3", match_index + 1, match_index, REPLICATE
-    )
-
-
-CLIENT_CUT, CLIENT_WHOLE = (ev.LinkChanged, "C1", "S1", CUT), (ev.LinkChanged, "C1", "S1", WHOLE)
 
 
 def came_to(play: Play) -> dict[str, int]:

@@ -6,25 +6,53 @@
  *   StoresState, status: StatusState }} ViewStates
  */
 /** @import { Drawing } from "../views/timeline/shapes.js" */
-/** @typedef {{ n: number[], at: number[], kind: number[] }} Track Positions, times and kinds. */
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow" | "term">} Mark */
+
 /**
- * @typedef {{
- *   max_flights: number, max_lines_per_kind: number, first: ViewStates, at: number[], patches:
- *   any[], entries: EntryState[],
- *   start: number, end: number, story: CaptionState | null, hidden_kinds: string[],
- *   narrations: {
- *     at_ms: number, until_ms: number, text: string, servers: string[], entry: number,
- *   }[],
- *   names: string[], texts: string[], marks: Mark[], kinds: string[], timeline: Drawing, overview:
- *   OverviewState,
- *   commit_lines: CommitLinesState,
- *   messages: Track & { durations: number[], source: number[], target: number[], mark: number[],
- *   text: number[] },
- *   drops: Track & { message: number[], reason: number[] },
- *   lines: Track & { who: number[][], text: number[] },
- * }} PackedRun
+ * A table of events, stored as columns because they compress well. Only the `unpack…` functions
+ * read columns; all other code works with their rows.
+ * @typedef {object} Columns
+ * @property {number[]} n Positions in the trace, as differences.
+ * @property {number[]} at Times, as differences.
+ * @property {number[]} kind Indexes into `kinds`.
  */
+
+/**
+ * @typedef {object} PackedRun
+ * @property {number} start
+ * @property {number} end
+ * @property {ViewStates} first The states at time 0.
+ * @property {any[]} patches The changes from each state to the next.
+ * @property {number[]} at The times of the patches, as differences.
+ * @property {Columns & Record<"durations" | "source" | "target" | "mark" | "text", number[]>} messages
+ * @property {Columns & { message: number[], reason: number[] }} drops
+ * @property {Columns & { who: number[][], text: number[] }} lines The other events of the feed.
+ * @property {string[]} names The values of the columns `source`, `target` and `who`.
+ * @property {string[]} texts The values of the columns `text` and `reason`.
+ * @property {Mark[]} marks The values of the column `mark`.
+ * @property {string[]} kinds
+ * @property {string[]} hidden_kinds
+ * @property {EntryState[]} entries The log entries, which the states refer to by index.
+ * @property {Narration[]} narrations
+ * @property {CaptionState | null} story
+ * @property {Drawing} timeline
+ * @property {OverviewState} overview
+ * @property {CommitLinesState} commit_lines
+ * @property {number} max_flights
+ * @property {number} max_lines_per_kind
+ */
+
+/**
+ * @typedef {{ at_ms: number, until_ms: number, text: string, servers: string[], entry: number }}
+ *   Narration
+ */
+/** @typedef {{ position: number, at: number, kind: string }} Row An event of the trace. */
+/** @typedef {Row & { who: string[], text: string }} Line */
+/**
+ * @typedef {Row & { id: number, duration: number, source: string, target: string, mark: Mark,
+ *   text: string }} Message
+ */
+/** @typedef {Row & { message: Message, reason: string }} Drop */
 
 /** The running sums of differences. @param {number[]} steps */
 export function sums(steps) {
@@ -60,15 +88,91 @@ export function patched(old, patch) {
   return copy;
 }
 
+/** Rows in the order of time. @template {Row} T */
+class Track {
+  /** @param {T[]} rows */
+  constructor(rows) {
+    this.rows = rows;
+    this.times = rows.map((row) => row.at);
+  }
+
+  /** The rows after `before`, up to `now`. @param {number} before @param {number} now */
+  between(before, now) {
+    return this.rows.slice(countUpTo(this.times, before), countUpTo(this.times, now));
+  }
+
+  /** The last `count` rows up to `now`. @param {number} count @param {number} now */
+  latest(count, now) {
+    const end = countUpTo(this.times, now);
+    return this.rows.slice(Math.max(0, end - count), end);
+  }
+
+  /** The rows up to `now`, newest first. @param {number} now */
+  *backFrom(now) {
+    for (let place = countUpTo(this.times, now) - 1; place >= 0; place -= 1) yield this.rows[place];
+  }
+}
+
+/** @param {Columns} columns @param {string[]} kinds @returns {Row[]} */
+function unpackRows(columns, kinds) {
+  const times = sums(columns.at);
+  return sums(columns.n).map((position, place) => ({
+    position,
+    at: times[place],
+    kind: kinds[columns.kind[place]],
+  }));
+}
+
+/** @param {PackedRun} run @returns {Message[]} */
+function unpackMessages({ messages, kinds, names, marks, texts }) {
+  return unpackRows(messages, kinds).map((row, id) => ({
+    id,
+    duration: messages.durations[id],
+    source: names[messages.source[id]],
+    target: names[messages.target[id]],
+    mark: marks[messages.mark[id]],
+    text: texts[messages.text[id]],
+    ...row,
+  }));
+}
+
+/** @param {PackedRun} run @param {Message[]} messages @returns {Drop[]} */
+function unpackDrops({ drops, kinds, texts }, messages) {
+  return unpackRows(drops, kinds).map((row, place) => ({
+    message: messages[drops.message[place]],
+    reason: texts[drops.reason[place]],
+    ...row,
+  }));
+}
+
+/** @param {PackedRun} run @returns {Line[]} */
+function unpackLines({ lines, kinds, names, texts }) {
+  return unpackRows(lines, kinds).map((row, place) => ({
+    who: lines.who[place].map((name) => names[name]),
+    text: texts[lines.text[place]],
+    ...row,
+  }));
+}
+
 /**
- * For each kind, its places in a track and their times.
- * @param {Track} track @param {string[]} kinds
+ * The feed's line for an event of a message.
+ * @param {Row} event @param {Message} message @param {string} prefix @returns {Line}
  */
-function splitByKind(track, kinds) {
-  return kinds.map((_, kind) => {
-    const places = track.kind.flatMap((one, place) => (one === kind ? [place] : []));
-    return { places, times: places.map((place) => track.at[place]) };
-  });
+function messageLine({ position, at, kind }, { source, target, text }, prefix) {
+  const who = [source, target];
+  return { position, at, kind, who, text: `${source} → ${target} ${prefix}${text}` };
+}
+
+/** @param {Message} message @returns {FlightState} */
+function flightOf({ id, at, duration, source, target, mark, text }) {
+  const label = `${source} → ${target}: ${text}`;
+  const times = { sent_ms: at / 1000, deliver_ms: (at + duration) / 1000 };
+  return { ...mark, id, source, target, label, ...times };
+}
+
+/** @param {Line[]} lines @param {string[]} kinds */
+function splitByKind(lines, kinds) {
+  return kinds.map((kind) => new Track(lines.filter((line) => line.kind === kind)));
 }
 
 /** @param {string} base64 */
@@ -86,22 +190,24 @@ export class ReplayData {
     this.times = sums(run.at);
     // computed up to the latest moment that was shown, and kept: they share their parts
     this.states = [run.first];
-    for (const track of [run.messages, run.drops, run.lines])
-      Object.assign(track, { n: sums(track.n), at: sums(track.at) });
     this.narrationTimes = run.narrations.map(({ at_ms }) => Math.round(at_ms * 1000));
-    this.longest = run.messages.durations.reduce(
-      (longest, duration) => Math.max(longest, duration),
-      0,
-    );
-    this.dropOf = new Map(run.drops.message.map((message, place) => [message, place]));
-    this.byKind = {
-      lines: splitByKind(run.lines, run.kinds),
-      messages: splitByKind(run.messages, run.kinds),
-      drops: splitByKind(run.drops, run.kinds),
-    };
-    this.moments = [
-      ...new Set([...run.messages.at, ...run.drops.at, ...run.lines.at, run.end]),
-    ].sort((one, other) => one - other);
+
+    const messages = unpackMessages(run);
+    const drops = unpackDrops(run, messages);
+    this.sent = new Track(messages);
+    this.dropped = new Track(drops);
+    this.droppedAt = new Map(drops.map((drop) => [drop.message, drop.at]));
+    this.longest = messages.reduce((longest, { duration }) => Math.max(longest, duration), 0);
+
+    const tables = [
+      unpackLines(run),
+      messages.map((message) => messageLine(message, message, "")),
+      drops.map((drop) => messageLine(drop, drop.message, `dropped (${drop.reason}): `)),
+    ];
+    this.linesByKind = tables.flatMap((lines) => splitByKind(lines, run.kinds));
+    this.lines = tables.flat().sort((one, other) => one.position - other.position);
+    this.positions = this.lines.map((line) => line.position);
+    this.moments = [...this.lines.map((line) => line.at), run.end];
   }
 
   /** @param {number} now */
@@ -154,30 +260,9 @@ export class ReplayData {
     return this.narrationTimes[place] ?? now;
   }
 
-  /** The time of the event at this position of the trace. @param {number} n */
-  timeOf(n) {
-    const tracks = [this.run.messages, this.run.drops, this.run.lines];
-    const places = tracks.map((track) => countUpTo(track.n, n) - 1);
-    const track = tracks.findIndex((one, place) => one.n[places[place]] === n);
-    return tracks[track].at[places[track]];
-  }
-
-  // ---- messages
-
-  /** @param {number} number @returns {FlightState} */
-  flight(number) {
-    const { names, texts, marks, messages } = this.run;
-    const [source, target] = [names[messages.source[number]], names[messages.target[number]]];
-    const sent = messages.at[number];
-    const times = { sent_ms: sent / 1000, deliver_ms: (sent + messages.durations[number]) / 1000 };
-    return {
-      ...marks[messages.mark[number]],
-      id: number,
-      source,
-      target,
-      label: `${source} → ${target}: ${texts[messages.text[number]]}`,
-      ...times,
-    };
+  /** The time of the event at this position of the trace. @param {number} position */
+  timeOf(position) {
+    return this.lines[countUpTo(this.positions, position) - 1].at;
   }
 
   /**
@@ -185,18 +270,11 @@ export class ReplayData {
    * @param {number} before @param {number} now
    */
   flights(before, now) {
-    const { messages, drops } = this.run;
     const found = [];
-    for (
-      let number = countUpTo(messages.at, now) - 1;
-      number >= 0 && found.length < this.run.max_flights;
-      number -= 1
-    ) {
-      const sent = messages.at[number];
-      if (sent + this.longest <= before) break;
-      const drop = this.dropOf.get(number);
-      const end = drop === undefined ? sent + messages.durations[number] : drops.at[drop];
-      if (end > before) found.push(this.flight(number));
+    for (const message of this.sent.backFrom(now)) {
+      if (found.length === this.run.max_flights || message.at + this.longest <= before) break;
+      const end = this.droppedAt.get(message) ?? message.at + message.duration;
+      if (end > before) found.push(flightOf(message));
     }
     return found.reverse();
   }
@@ -206,62 +284,16 @@ export class ReplayData {
    * @param {number} before @param {number} now @returns {DropState[]}
    */
   drops(before, now) {
-    const { at, message, reason } = this.run.drops;
-    const found = [];
-    for (let place = countUpTo(at, now) - 1; place >= 0 && at[place] > before; place -= 1) {
-      found.push({
-        ...this.flight(message[place]),
-        at_ms: at[place] / 1000,
-        reason: this.run.texts[reason[place]],
-      });
-    }
-    return found.reverse();
+    return this.dropped
+      .between(before, now)
+      .map(({ message, at, reason }) => ({ ...flightOf(message), at_ms: at / 1000, reason }));
   }
 
-  // ---- the event feed
-
-  /** @param {number} place @returns {EventLine} */
-  line(place) {
-    const { names, texts, kinds, lines } = this.run;
-    const who = lines.who[place].map((name) => names[name]);
-    const [kind, text] = [kinds[lines.kind[place]], texts[lines.text[place]]];
-    return { position: lines.n[place], at_ms: lines.at[place] / 1000, kind, who, text };
-  }
-
-  /**
-   * @param {Track} track
-   * @param {number} place
-   * @param {number} number
-   * @param {string} prefix
-   * @returns {EventLine}
-   */
-  messageLine(track, place, number, prefix) {
-    const { names, texts, kinds, messages } = this.run;
-    const [source, target] = [names[messages.source[number]], names[messages.target[number]]];
-    const text = `${source} → ${target} ${prefix}${texts[messages.text[number]]}`;
-    return {
-      position: track.n[place],
-      at_ms: track.at[place] / 1000,
-      kind: kinds[track.kind[place]],
-      who: [source, target],
-      text,
-    };
-  }
-
-  /** The latest lines of each kind, newest first. @param {number} now */
+  /** The latest lines of each kind, newest first. @param {number} now @returns {EventLine[]} */
   linesAt(now) {
-    const latest = (/** @type {"lines" | "messages" | "drops"} */ track) =>
-      this.byKind[track].flatMap(({ places, times }) => {
-        const end = countUpTo(times, now);
-        return places.slice(Math.max(0, end - this.run.max_lines_per_kind), end);
-      });
-    const { messages, drops, texts } = this.run;
-    return [
-      ...latest("lines").map((one) => this.line(one)),
-      ...latest("messages").map((one) => this.messageLine(messages, one, one, "")),
-      ...latest("drops").map((one) =>
-        this.messageLine(drops, one, drops.message[one], `dropped (${texts[drops.reason[one]]}): `),
-      ),
-    ].sort((one, other) => other.position - one.position);
+    return this.linesByKind
+      .flatMap((track) => track.latest(this.run.max_lines_per_kind, now))
+      .map(({ position, at, kind, who, text }) => ({ position, at_ms: at / 1000, kind, who, text }))
+      .sort((one, other) => other.position - one.position);
   }
 }

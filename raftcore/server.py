@@ -111,6 +111,34 @@ class Server:
     format must stay the same.
     """
 
+    __slots__ = (
+        "_applied_bytes",
+        "_clock",
+        "_compared_bytes",
+        "_config",
+        "_deadline_ms",
+        "_emit",
+        "_held",
+        "_inbox",
+        "_is_started",
+        "_machine",
+        "_offered_index",
+        "_on_halt",
+        "_send",
+        "_snapshot_due",
+        "_sync_phase",
+        "_unsaved",
+        "_wake_ms",
+        "_wal",
+        "alive",
+        "applied_index",
+        "id",
+        "node",
+        "paused",
+        "reports_applied",
+        "unreported_indexes",
+    )
+
     node_type: Callable[..., Raft] = RaftNode
     wal_type = WriteAheadLog
     machine_type = StateMachine

@@ -4,12 +4,12 @@
 built-in methods such as `Random().random`, through which a copy would change its original.
 """
 
-from collections import deque
+from collections import OrderedDict, defaultdict, deque
 from collections.abc import Iterable
 from copy import copy as shallow_copy
 from enum import Enum
 from functools import cache, partial
-from inspect import isfunction, ismemberdescriptor
+from inspect import getmembers, ismemberdescriptor
 from random import Random
 from types import BuiltinMethodType, FunctionType, MethodType, ModuleType, NoneType
 from typing import Any, TypeVar
@@ -20,23 +20,23 @@ from raftcore._support.persistent_map import Map
 
 T = TypeVar("T")
 
-_MISSING = object()
-
 _IMMUTABLE = (NoneType, int, float, str, bytes, range, frozenset, Enum, type, ModuleType, Map)
+_STANDARD_MUTABLE = (list, deque, dict, defaultdict, OrderedDict, set, bytearray, Random)
 
 
 def copy_state(value: T, substitutes: Iterable[tuple[object, object]] = ()) -> T:
     """Return a copy that can change without affecting `value`.
 
-    Frozen structs and maps are shared with all that they hold. An object must get its attributes
-    from its own methods, or have slots.
+    Frozen structs and maps are shared with all that they hold. Other classes must declare their
+    fields, in `__slots__` or as a Struct. Reading an object's `__dict__` instead would slow it
+    down for good, and a run by a quarter.
 
     Args:
         value: What to copy.
         substitutes: Pairs of a mutable object and what the copy refers to instead.
 
     Raises:
-        TypeError: Some part can't be copied, such as a closure, a generator or a lock.
+        TypeError: Some part can't be copied, such as a closure, a lock or an undeclared field.
     """
     copied: T = _Copier(substitutes).copy(value)
     return copied
@@ -55,19 +55,9 @@ def _are_immutable(values: Iterable[object]) -> bool:
 
 
 @cache
-def _attribute_names(kind: type) -> list[str]:
-    """The attributes that an instance may have: its slots, and those that its methods name.
-
-    Reading an object's `__dict__` instead would slow it down for good, and a run by a quarter.
-    """
-    members = {name: one for base in reversed(kind.__mro__) for name, one in vars(base).items()}
-    slots = [name for name, member in members.items() if ismemberdescriptor(member)]
-    if "__dict__" not in members:
-        return slots
-    methods = [one for base in kind.__mro__ for one in vars(base).values() if isfunction(one)]
-    named = {name for method in methods for name in method.__code__.co_names}
-    methods_and_properties = {name for name, one in members.items() if hasattr(one, "__get__")}
-    return slots + sorted(named - methods_and_properties)
+def declared_fields(kind: type) -> list[str]:
+    """The fields that a class and its bases declare, in `__slots__` or as a Struct."""
+    return [name for name, _ in getmembers(kind, ismemberdescriptor)]
 
 
 class _Copier:
@@ -110,8 +100,12 @@ class _Copier:
     def _copy_mutable(self, value: Any) -> Any:
         kind: type = type(value)
         copied: Any
-        if isinstance(value, list | deque | dict | set | bytearray | Random | Struct):
+        if kind in _STANDARD_MUTABLE or isinstance(value, Struct):
             copied = shallow_copy(value)
+        elif hasattr(value, "__dict__"):
+            raise TypeError(
+                f"can't copy a {kind.__qualname__}; declare __slots__ in it and its base classes"
+            )
         else:
             copied = object.__new__(kind)  # raises TypeError for other built-in types
         self._copies[id(value)] = copied
@@ -126,9 +120,7 @@ class _Copier:
                 copied.clear()
                 for key, item in value.items():
                     copied[self.copy(key)] = self.copy(item)
-        for name in _attribute_names(kind):
-            attribute = getattr(value, name, _MISSING)
-            is_own = attribute is not _MISSING and attribute is not getattr(kind, name, _MISSING)
-            if is_own:
-                setattr(copied, name, self.copy(attribute))
+        for name in declared_fields(kind):
+            if hasattr(value, name):
+                setattr(copied, name, self.copy(getattr(value, name)))
         return copied

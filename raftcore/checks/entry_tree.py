@@ -60,6 +60,8 @@ class EntryTree:
         variants: A node's entry by server, once one has appended it with another session or time.
     """
 
+    __slots__ = ("_latest", "_older", "root", "variants")
+
     def __init__(self) -> None:
         self.root = EntryNode(0, Entry(0), None)
         self.variants: dict[EntryNode, dict[ServerId, Entry]] = {}

@@ -31,6 +31,17 @@ class LeasePolicy:
         timer_set_ms: When each server last set its timer.
     """
 
+    __slots__ = (
+        "_drift",
+        "_min_timeout_ms",
+        "_rates",
+        "_reads",
+        "_slowest_rate",
+        "_violated_until_ms",
+        "timer_set_ms",
+        "violated_because",
+    )
+
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
         self.violated_because = ""
         self._reads = config.reads

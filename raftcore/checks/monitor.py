@@ -33,6 +33,17 @@ class Monitor:
         coverage: The situations that have occurred.
     """
 
+    __slots__ = (
+        "_counts",
+        "_dispatch",
+        "_handlers",
+        "_invariants",
+        "_state",
+        "coverage",
+        "position",
+        "violations",
+    )
+
     def __init__(self, server_ids: Iterable[ServerId], config: Config = DEFAULTS) -> None:
         state = RunState(server_ids, config)
         self._state = state

@@ -110,6 +110,8 @@ class ReferenceKv:
         calls: The Called event before each of them that has one, by index. It has no model.
     """
 
+    __slots__ = ("_histories", "applied", "applied_at", "calls")
+
     def __init__(self) -> None:
         self.applied = [Applied(0.0, "", 0, None, None)]
         self.applied_at = [NO_POSITION]

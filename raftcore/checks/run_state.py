@@ -80,6 +80,30 @@ class RunState:
             on, `reference_kv` does not say what a server should hold or answer.
     """
 
+    __slots__ = (
+        "answered_at",
+        "answered_index",
+        "call",
+        "commands_diverged",
+        "commitments",
+        "committed",
+        "committed_index",
+        "config",
+        "duplicates",
+        "entry_tree",
+        "event_nodes",
+        "event_parent",
+        "initial_configuration",
+        "known",
+        "latest_leader_term",
+        "leases",
+        "new_nodes",
+        "raft_diverged",
+        "reference_kv",
+        "requests",
+        "servers",
+    )
+
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
         self.config = config
         self.known = Facts.ALL

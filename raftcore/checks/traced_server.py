@@ -25,6 +25,29 @@ class TracedServer:
             each kind, or NO_POSITION. Violations cite these as evidence.
     """
 
+    __slots__ = (
+        "base",
+        "commit_at",
+        "commit_index",
+        "configuration",
+        "configured_at",
+        "entries",
+        "id",
+        "initial_configuration",
+        "is_built_in",
+        "last",
+        "last_applied",
+        "role",
+        "role_at",
+        "synced_at",
+        "synced_index",
+        "synced_term",
+        "synced_vote",
+        "term",
+        "votes",
+        "won_alone",
+    )
+
     def __init__(
         self, server_id: ServerId, root: EntryNode, initial_configuration: Configuration
     ) -> None:

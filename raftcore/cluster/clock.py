@@ -22,6 +22,8 @@ class VirtualClock:
     `now_ms` is in simulated milliseconds since the start of the run.
     """
 
+    __slots__ = ("_is_stopped", "now_ms", "planned", "queue")
+
     def __init__(self) -> None:
         self.now_ms = 0.0
         self.queue: list[Planned] = [NEVER]

@@ -182,6 +182,21 @@ class LoopbackTransport:
     quantiles, late_replies_ms, reply_delays_ms: see Config, where the first is delay_quantiles.
     """
 
+    __slots__ = (
+        "_directions",
+        "_quantiles",
+        "_reply_delays_ms",
+        "clock",
+        "emit",
+        "has_ids",
+        "healthy",
+        "held",
+        "last_id",
+        "late_replies_ms",
+        "receivers",
+        "seed",
+    )
+
     def __init__(
         self,
         clock: VirtualClock,

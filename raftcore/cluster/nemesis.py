@@ -25,6 +25,8 @@ Direction: TypeAlias = tuple[Address, Address]
 class Nemesis:
     """Injects a fault toward the end of each period, by calling `apply`."""
 
+    __slots__ = ("_apply", "_is_stopped", "_random", "_repair", "_settings", "_world")
+
     def __init__(
         self, world: SimWorld, settings: act.StartNemesis, apply: Callable[[act.Action], object]
     ) -> None:

@@ -82,6 +82,36 @@ class SimClient:
     backs_off: whether it waits longer with a large command. In a simulation, size costs no time.
     """
 
+    __slots__ = (
+        "_asked",
+        "_asks_again",
+        "_attempts",
+        "_backs_off",
+        "_clock",
+        "_current",
+        "_deadline_ms",
+        "_earlier_in_doubt",
+        "_emit",
+        "_invoked_at_ms",
+        "_latest_in_doubt",
+        "_redirects",
+        "_request",
+        "_request_began_ms",
+        "_send",
+        "_servers",
+        "_session_active_ms",
+        "_session_id",
+        "_sessions_asked_for",
+        "_submitted",
+        "_timeouts",
+        "_tried",
+        "_turn",
+        "_waiting",
+        "_wake_ms",
+        "config",
+        "id",
+    )
+
     def __init__(
         self,
         client_id: ClientId,

@@ -91,6 +91,8 @@ def _mean(quantiles: Sequence[float], default: float) -> float:
 class Workload:
     """Submits commands at random times (a Poisson process), by calling `apply`."""
 
+    __slots__ = ("_apply", "_is_stopped", "_random", "_settings", "_world")
+
     def __init__(
         self, world: SimWorld, settings: StartWorkload, apply: Callable[[Action], object]
     ) -> None:

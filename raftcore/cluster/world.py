@@ -78,6 +78,35 @@ class Totals(Struct, frozen=True):
 class SimWorld:
     """The simulated servers, disks, clients and network. Events go to `emit`, if there is one."""
 
+    __slots__ = (
+        "__weakref__",
+        "_commit_index_before_restarts",
+        "_comparison",
+        "_draws",
+        "_healthy_disk",
+        "_initial_configuration",
+        "_invariants",
+        "_seed",
+        "_streams",
+        "clients",
+        "clock",
+        "commands",
+        "config",
+        "custom_rules",
+        "disks",
+        "emit",
+        "network",
+        "rules",
+        "scenario",
+        "server_ids",
+        "servers",
+        "sole_voters",
+        "stop_nemesis",
+        "stop_workload",
+        "trace",
+        "workload_commands",
+    )
+
     def __init__(
         self,
         scenario: Scenario,

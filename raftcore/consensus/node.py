@@ -43,6 +43,8 @@ class RaftNode:
     It follows `rules`. The other arguments are the same as for `NodeState`.
     """
 
+    __slots__ = ("_output", "rules", "state")
+
     emits_timers = False  # the server emits each new deadline
 
     def __init__(

@@ -13,6 +13,15 @@ from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffi
 class ReadyBuilder:
     """Remembers what earlier Readys have saved, and the commit index that they have emitted."""
 
+    __slots__ = (
+        "_emitted_commit",
+        "_saved_snapshot",
+        "_saved_term",
+        "_saved_version",
+        "_saved_vote",
+        "state",
+    )
+
     def __init__(self, state: NodeState) -> None:
         self.state = state
         self._saved_term = state.current_term

@@ -151,6 +151,8 @@ class CommandFunction:
 class CommandSet:
     """The custom commands of all servers."""
 
+    __slots__ = ("by_server",)
+
     def __init__(self, commands: CommandsByServer, timeout_s: float) -> None:
         self.by_server = {
             server: {verb: CommandFunction(verb, one, timeout_s) for verb, one in verbs.items()}

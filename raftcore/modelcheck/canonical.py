@@ -14,6 +14,7 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 from msgspec.structs import astuple
 
+from raftcore._support.copying import declared_fields
 from raftcore.consensus.log import Log
 from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import Ready
@@ -75,7 +76,7 @@ _LEFT_OUT = _ENVIRONMENT_FIELDS | _INVISIBLE_FIELDS
 
 def canonicalize(value: Any) -> CanonicalValue:
     """Convert a value to its canonical form. TypeError for a type that cannot be compared."""
-    kind = type(value)
+    kind: type = type(value)
     if kind in _PLAIN:
         return value  # type: ignore[no-any-return]
     if kind in _CANONICAL_FORMS:
@@ -87,9 +88,8 @@ def canonicalize(value: Any) -> CanonicalValue:
     if isinstance(value, tuple):  # a NamedTuple
         return _in_order(value)
     if isinstance(value, Server | WriteAheadLog):  # or a subclass, with its own fields
-        return canonicalize(
-            {name: item for name, item in vars(value).items() if name not in _LEFT_OUT}
-        )
+        names = (*declared_fields(kind), *getattr(value, "__dict__", ()))
+        return canonicalize({name: getattr(value, name) for name in names if name not in _LEFT_OUT})
     raise TypeError(
         f"a server's state holds a {kind.__name__}, which cannot be compared with another: "
         f"{value!r}"

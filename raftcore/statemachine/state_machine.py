@@ -51,6 +51,19 @@ class StateMachine:
     outcomes, verdicts: what these two returned during the latest `apply_all`, by index.
     """
 
+    __slots__ = (
+        "_latest_ms",
+        "_none_expires_before_ms",
+        "_session_timeout_ms",
+        "answer_repeated",
+        "check_store",
+        "commands",
+        "kv_store",
+        "outcomes",
+        "sessions",
+        "verdicts",
+    )
+
     def __init__(self, session_timeout_ms: float) -> None:
         self.kv_store: dict[str, str] = {}
         self.sessions: OrderedDict[Index, Session] = OrderedDict()

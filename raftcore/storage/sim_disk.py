@@ -162,11 +162,22 @@ class SimDisk:
     names and loses contents.
     """
 
-    owner = ""
+    __slots__ = (
+        "_sync_count",
+        "_syncs",
+        "call_after",
+        "changes",
+        "failures",
+        "files",
+        "owner",
+        "state",
+        "unsynced_names",
+    )
 
     def __init__(
         self, call_after: Callable[[float, Callable[[], None]], None], state: DiskState
     ) -> None:
+        self.owner = ""
         self.call_after = call_after
         self.state = state
         self.files: dict[str, _File] = {}

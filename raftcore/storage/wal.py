@@ -37,6 +37,8 @@ class WriteAheadLog:
     used again.
     """
 
+    __slots__ = ("_end", "_generation", "_name", "_oldest", "_synced_bytes", "disk")
+
     def __init__(self, disk: Disk) -> None:
         self.disk = disk
         self._generation = 1

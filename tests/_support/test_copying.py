@@ -9,16 +9,32 @@ from threading import Lock
 import pytest
 
 from raftcore._support.copying import copy_state
+from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.messages import Entry
 
 
 class Holder:
+    __slots__ = ("reset", "value")
+
     def __init__(self, value: object) -> None:
         self.value = value
         self.reset = partial(self.put, None)
 
     def put(self, value: object) -> None:
         self.value = value
+
+
+class Decorated(Holder):
+    __slots__ = ("items", "unset")
+
+    @checks_keywords
+    def __init__(self) -> None:
+        super().__init__(1)
+        self.items = [2]
+
+
+class WithoutSlots(Holder):
+    pass
 
 
 def closure(value: object) -> Callable[[], object]:
@@ -30,6 +46,14 @@ def test_methods_act_on_the_copy():
     copy = copy_state(original)
     copy.reset()
     assert (original.value, copy.value) == (1, None)
+
+
+def test_declared_fields_are_copied_however_they_were_set():
+    original = Decorated()
+    copy = copy_state(original)
+    original.items.clear()
+    assert (copy.value, copy.items) == (1, [2])
+    assert not hasattr(copy, "unset")
 
 
 def test_a_copied_random_stream_is_independent():
@@ -50,7 +74,9 @@ def test_a_substitute_replaces_its_original():
     assert copy_state(Holder(old), [(old, new)]).value is new
 
 
-@pytest.mark.parametrize("value", [closure([]), lambda seen=[]: seen, Lock(), iter([])])
+@pytest.mark.parametrize(
+    "value", [closure([]), lambda seen=[]: seen, Lock(), iter([]), WithoutSlots(1)]
+)
 def test_what_cannot_be_copied_is_refused(value: object):
     with pytest.raises(TypeError):
         copy_state(Holder(value))

@@ -134,9 +134,14 @@ def is_mutable(value: object) -> bool:
     return value is not UNSET and not isinstance(value, plain)
 
 
+def fields(value: object) -> list[str]:
+    slots = [name for base in type(value).__mro__ for name in getattr(base, "__slots__", ())]
+    return [name for name in slots if hasattr(value, name)]
+
+
 def attributes(objects: dict[int, object]) -> Counter[tuple[type, str]]:
     owners = filter(is_mutable, objects.values())
-    return Counter((type(one), name) for one in owners for name in getattr(one, "__dict__", ()))
+    return Counter((type(one), name) for one in owners for name in fields(one))
 
 
 @pytest.mark.parametrize("seed", SEEDS)

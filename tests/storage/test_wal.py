@@ -170,7 +170,7 @@ def test_old_files_are_removed_newest_first(
 ) -> None:
     writer, removed = wal_harness_without_delay(), []
     writer.step("vote", "compact", "vote", "compact")
-    monkeypatch.setattr(writer.disk, "remove", removed.append)
+    monkeypatch.setattr(type(writer.disk), "remove", lambda _, name: removed.append(name))
     writer.sync()
 
     assert removed == ["wal.2", "wal.1"]

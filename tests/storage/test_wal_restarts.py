@@ -33,7 +33,7 @@ def test_recovery_writes_only_what_is_not_proven_to_be_synced(
     writer.step("big", "sync")
     proven = len(writer.disk.read("wal.1"))
     writer.step("vote", "write", "sync")
-    monkeypatch.setattr(writer.disk, "rewrite", lambda *given: written.append(given))
+    monkeypatch.setattr(type(writer.disk), "rewrite", lambda _, *given: written.append(given))
     writer.recover()
 
     assert written == [("wal.1", proven, writer.disk.read("wal.1")[proven:])]

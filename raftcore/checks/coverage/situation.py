@@ -30,6 +30,18 @@ class CoverageState:
         disks: The settings of each disk that was changed.
     """
 
+    __slots__ = (
+        "awaiting_quorum",
+        "cut_links",
+        "disks",
+        "latest_delivered",
+        "on_majority",
+        "servers",
+        "snapshot_started",
+        "state",
+        "writers",
+    )
+
     def __init__(self, state: RunState) -> None:
         self.state = state
         self.servers = state.servers

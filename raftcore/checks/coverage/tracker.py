@@ -22,6 +22,8 @@ class CoverageTracker:
         state: The state that they are evaluated on.
     """
 
+    __slots__ = ("first_seen", "pending", "state")
+
     def __init__(self, state: RunState) -> None:
         self.first_seen: dict[str, int] = {}
         self.pending: dict[type, tuple[Situation, ...]] = {}

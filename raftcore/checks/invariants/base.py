@@ -15,7 +15,7 @@ class Invariant:
 
     A subclass marks its handlers with `@on` (checks/dispatch.py). A handler sees the run state as
     it was before the event, and returns a Violation or None. Users see the subclass's docstring in
-    the lab's list of checks.
+    the lab's list of checks. It declares `__slots__`, so that savepoints can copy it.
 
     Attributes:
         name: The property's name.
@@ -24,6 +24,8 @@ class Invariant:
             occurred, the property is not exercised (checks/vacuity.py).
         needs: The facts without which it is not checked. A single handler may need more.
     """
+
+    __slots__ = ("servers", "state")
 
     name: ClassVar[str]
     section: ClassVar[str]

@@ -32,6 +32,8 @@ class ClientIntegrity(Invariant):
     ReadMode.STALE may be stale, and so may lease reads that LeasePolicy exempts.
     """
 
+    __slots__ = ("has_sessions",)
+
     name = "Client Integrity"
     section = "§8"
     premise = client_command_applied

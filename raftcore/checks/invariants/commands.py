@@ -18,6 +18,8 @@ class DeterministicCommands(Invariant):
     Only the first difference is reported. Stores and answers are not checked after it.
     """
 
+    __slots__ = ()
+
     name = "Deterministic Commands"
     section = "§2"
     premise = entry_applied_again

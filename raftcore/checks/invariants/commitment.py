@@ -27,6 +27,8 @@ class CommitOnlyOwnTerm(Invariant):
     No follower commits an entry before a leader does.
     """
 
+    __slots__ = ()
+
     name = "Commit Only Own Term"
     section = "§5.4.2"
     premise = leader_with_uncommitted_entries
@@ -58,6 +60,8 @@ class CommittedIsDurable(Invariant):
 
     A server acknowledges and applies only what it has on disk, and keeps it.
     """
+
+    __slots__ = ()
 
     name = "Committed Is Durable"
     section = "Figure 2"
@@ -176,6 +180,8 @@ class LeaderCompleteness(Invariant):
     election on.
     """
 
+    __slots__ = ("leaders",)
+
     name = "Leader Completeness"
     section = "§5.4"
     premise = leader_elected_after_a_commit
@@ -256,6 +262,8 @@ class JointQuorum(Invariant):
     """While a configuration is joint, elections and commits need a majority of each of its two
     groups of voters.
     """
+
+    __slots__ = ()
 
     name = "Joint Quorum"
     section = "§6"

@@ -24,6 +24,8 @@ class ElectionSafety(Invariant):
     the same time.
     """
 
+    __slots__ = ("leader_of",)
+
     name = "Election Safety"
     section = "§5.2"
     premise = leader_elected
@@ -56,6 +58,8 @@ class ElectionSafety(Invariant):
 class ElectedByMajority(Invariant):
     """A leader has the votes of a majority. Joint Quorum covers joint configurations."""
 
+    __slots__ = ()
+
     name = "Elected by Majority"
     section = "§5.2"
     premise = leader_elected
@@ -75,6 +79,8 @@ class VoteOnce(Invariant):
     It may grant its vote to the same candidate again. A candidate counts only votes that were
     granted to it.
     """
+
+    __slots__ = ("vote_of",)
 
     name = VOTE_ONCE
     section = "§5.2"
@@ -177,6 +183,8 @@ class VoteOnce(Invariant):
 class OpaqueVoteOnce(Invariant):
     """The part of Vote Once that the replies of an opaque node show, if they are recognised."""
 
+    __slots__ = ("restarted_at", "vote_of")
+
     name = VoteOnce.name
     section = VoteOnce.section
     premise = vote_granted
@@ -214,6 +222,8 @@ class OpaqueVoteOnce(Invariant):
 
 class MonotonicTerm(Invariant):
     """A server's term never decreases. A crash may only lose a term that was not synced."""
+
+    __slots__ = ()
 
     name = "Monotonic Term"
     section = "§5.1"
@@ -263,6 +273,8 @@ class LegalTransitions(Invariant):
     """A follower or candidate becomes a candidate in a later term, a candidate becomes leader in
     its term, and any role becomes follower.
     """
+
+    __slots__ = ()
 
     name = "Legal Transitions"
     section = "Figure 4"

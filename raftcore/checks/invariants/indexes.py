@@ -22,6 +22,8 @@ class MonotonicCommit(Invariant):
     Only committed entries are applied, in order, and none is deleted.
     """
 
+    __slots__ = ()
+
     name = "Monotonic Commit"
     section = "Figure 2"
     premise = entry_committed
@@ -105,6 +107,8 @@ class MonotonicMatch(Invariant):
 
     Exception: a follower whose disk lost entries that it had acknowledged, after it has restarted.
     """
+
+    __slots__ = ("lost_entries", "match_index")
 
     name = "Monotonic Match"
     section = "Figure 2"

@@ -30,6 +30,8 @@ from raftcore.vocabulary.messages import (
 class LeaderAppendOnly(Invariant):
     """A leader never deletes or overwrites entries of its own log."""
 
+    __slots__ = ()
+
     name = "Leader Append-Only"
     section = "Figure 3"
     premise = entry_appended_by_a_leader
@@ -64,6 +66,8 @@ class LogMatching(Invariant):
     """If two logs, present or past, have an entry with the same index and term, they have the same
     terms and commands up to that index. No log has gaps.
     """
+
+    __slots__ = ()
 
     name = "Log Matching"
     section = "§5.3"
@@ -169,6 +173,8 @@ class TermsOrdered(Invariant):
     has a later term than its sender.
     """
 
+    __slots__ = ()
+
     name = "Terms Ordered"
     section = "§5.3"
     premise = entry_appended_by_a_leader
@@ -238,6 +244,8 @@ class ConfigurationFollowsLog(Invariant):
 
     Checked whenever a server changes its configuration or syncs its log.
     """
+
+    __slots__ = ()
 
     name = "Configuration Follows Log"
     section = "§6"

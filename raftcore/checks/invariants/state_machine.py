@@ -30,6 +30,8 @@ class StateMachineSafety(Invariant):
     A snapshot contains the effects of its entries.
     """
 
+    __slots__ = ()
+
     name = "State Machine Safety"
     section = "§5.4.3"
     premise = entry_applied_again

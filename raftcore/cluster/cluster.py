@@ -31,8 +31,8 @@ from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint, has_same_past
-from raftcore.cluster.link import OTHER_VERSION, RunLink, trace_digest
 from raftcore.cluster.server_table import ServerTable
+from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import RequestedAction, Simulation
 from raftcore.cluster.world import SimWorld, Totals, client_not_found
@@ -246,7 +246,7 @@ class Cluster(ActionMethods):
     def __exit__(self, *_error: object) -> None:
         self.close()
 
-    # ---- links
+    # ---- URLs
 
     def to_url(self, site: str, *, caption: str = "") -> str:
         """Return a link that opens this run, at this moment, on the lab's website.
@@ -265,7 +265,7 @@ class Cluster(ActionMethods):
                 f"site={short_repr(site)} must be the address of the site's front page, "
                 'such as "https://example.org/raft/"'
             )
-        fragment = replace(link_to(self), caption=caption).fragment()
+        fragment = replace(shared_run_of(self), caption=caption).fragment()
         return f"{site.removesuffix('index.html').rstrip('/')}/lab/{fragment}"
 
     @classmethod
@@ -279,21 +279,21 @@ class Cluster(ActionMethods):
             FileError: The link is damaged, or comes from another version of the lab.
             UnknownRulesError: The link names a rule that is not part of `raftcore`.
         """
-        link = RunLink.read(url)
-        past = link.scenario.until(link.at_ms)
-        checks: CheckLevel = "full" if link.full_checks else True
+        shared = SharedRun.read(url)
+        past = shared.scenario.until(shared.at_ms)
+        checks: CheckLevel = "full" if shared.full_checks else True
         cluster = cls.from_scenario(replace(past, actions=()), checks=checks)
         taken = [RequestedAction(action.at_ms, action) for action in past.actions]
         try:
             # a rule's error may have ended the run at this moment
             with suppress(RuleError):
                 cluster.simulation.repeat(taken)
-                cluster.run_to(link.at_ms)
+                cluster.run_to(shared.at_ms)
         except ControlError as error:
             raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
-        if trace_digest(cluster.trace, link.at_ms) != link.digest:
+        if trace_digest(cluster.trace, shared.at_ms) != shared.digest:
             raise FileError(f"{OTHER_VERSION}: its run would be different here")
-        for action in link.scenario.actions[len(past.actions) :]:
+        for action in shared.scenario.actions[len(past.actions) :]:
             cluster.act(action)
         return cluster
 
@@ -873,14 +873,14 @@ def begin_fork(
     return fork
 
 
-def link_to(cluster: Cluster, at_ms: float | None = None) -> RunLink:
-    """Create a link to a moment of the run, by default the present. Raises ControlError."""
+def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:
+    """The run up to a moment, for a URL; by default the present. Raises ControlError."""
     simulation = cluster.simulation
     with simulation.lock:
         if at_ms is None or at_ms >= cluster.now_ms:
             simulation.complete_moment()  # a link can't stop between two events of one moment
             at_ms = cluster.now_ms
-        return RunLink.of(cluster, at_ms, simulation.requested_actions, cluster.checks == "full")
+        return SharedRun.of(cluster, at_ms, simulation.requested_actions, cluster.checks == "full")
 
 
 def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:

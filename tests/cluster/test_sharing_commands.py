@@ -12,7 +12,7 @@ from raftcore import (
     StartWorkload,
 )
 from raftcore.cluster.codegen import as_code
-from raftcore.cluster.link import RunLink
+from raftcore.cluster.shared_run import SharedRun
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.custom_rule import Application, CustomRule
 from raftcore.vocabulary.errors import (
@@ -87,6 +87,6 @@ def test_code_from_a_file_uses_no_function_that_the_file_names(function: str) ->
 
 def test_a_link_carries_no_functions(busy: Cluster) -> None:
     with pytest.raises(ControlError, match="commands"):
-        RunLink.of(busy, busy.now_ms, (), full_checks=False)
+        SharedRun.of(busy, busy.now_ms, (), full_checks=False)
     with pytest.raises(FileError, match="commands"):
-        RunLink.read(RunLink(busy.scenario, 0.0, "").fragment())
+        SharedRun.read(SharedRun(busy.scenario, 0.0, "").fragment())

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from playwright.sync_api import Page, expect
 
 from raftcore import Cluster
-from raftcore.cluster.link import RunLink
+from raftcore.cluster.shared_run import SharedRun
 from raftcore.course.challenges import CHALLENGES
 
 pytestmark = pytest.mark.slow
@@ -87,7 +87,7 @@ def test_a_link_shows_its_caption_and_challenge_before_python_and_keeps_them(
     caption = "Make <b>S3</b> the leader & say why."
     cluster = CHALLENGES["Chosen leader"].start(7)
     cluster.crash("S1")
-    link = replace(RunLink.read(cluster.to_url(site, caption=caption)), challenge="Chosen leader")
+    link = replace(SharedRun.read(cluster.to_url(site, caption=caption)), challenge="Chosen leader")
     page, held = visit("about:blank"), []
     page.context.route("**/library-*.bin", lambda route: held.append(route))  # noqa: PLW0108
     page.goto(f"lab/{link.fragment()}).")
@@ -105,7 +105,7 @@ def test_a_link_shows_its_caption_and_challenge_before_python_and_keeps_them(
     page.evaluate(f"() => {{ {STRICT_CLIPBOARD} }}")
     copied = copy_link(page, "Is this right?")
     assert page.evaluate("window.copied") == copied
-    assert RunLink.read(copied) == replace(link, caption="Is this right?")
+    assert SharedRun.read(copied) == replace(link, caption="Is this right?")
 
     page.evaluate("delete Navigator.prototype.clipboard")
     copy_link(page)

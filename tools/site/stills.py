@@ -38,7 +38,7 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
 def _way_in(lab: Lab) -> dict[str, str]:
     run = lab.run
     try:
-        return {"fragment": adapt_run(run).link(lab.shown_ms).fragment()}
+        return {"fragment": adapt_run(run).shared_run(lab.shown_ms).fragment()}
     except ControlError:  # it has the notebook's own code, or real servers
         if not isinstance(run, Cluster) or adapt_run(run).ending_error:
             return {"replay": page_html(run)}

@@ -16,9 +16,9 @@ from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import begin_fork, link_to
+from raftcore.cluster.cluster import begin_fork, shared_run_of
 from raftcore.cluster.codegen import as_code, as_test
-from raftcore.cluster.link import RunLink
+from raftcore.cluster.shared_run import SharedRun
 from raftcore.cluster.simulation import RequestedAction
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.run import Run
@@ -157,11 +157,11 @@ class RunAdapter:
             trusted=self._source is not None,
         )
 
-    def link(self, at_ms: float) -> RunLink:
-        """The link to this moment. Raises ControlError."""
+    def shared_run(self, at_ms: float) -> SharedRun:
+        """The run up to this moment, for a URL. Raises ControlError."""
         if self._source:
-            return link_to(self._source, at_ms)
-        return RunLink.of(self.run, at_ms, (), full_checks=False)
+            return shared_run_of(self._source, at_ms)
+        return SharedRun.of(self.run, at_ms, (), full_checks=False)
 
     @property
     def recording(self) -> "Recording":
@@ -275,7 +275,7 @@ class ModelPathAdapter(RunAdapter):
     def as_test(self, at_ms: float) -> str:
         return self._path.as_code()
 
-    def link(self, at_ms: float) -> NoReturn:
+    def shared_run(self, at_ms: float) -> NoReturn:
         raise ControlError(
             "a ModelPath has no scenario, so it can't be shared as a link; copy it as code"
         )
@@ -299,7 +299,7 @@ class LiveRecordingAdapter(RunAdapter):
     def as_test(self, at_ms: float) -> NoReturn:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
 
-    def link(self, at_ms: float) -> NoReturn:
+    def shared_run(self, at_ms: float) -> NoReturn:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
 
     @property

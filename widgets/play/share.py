@@ -29,8 +29,9 @@ def run_as_text(
     adapter = adapt_run(run)
     match what:
         case "link":
-            link = adapter.link(at_ms)
-            return replace(link, caption=caption, challenge=challenge_of(link.scenario)).fragment()
+            shared = adapter.shared_run(at_ms)
+            challenge = challenge_of(shared.scenario)
+            return replace(shared, caption=caption, challenge=challenge).fragment()
         case "code":
             return adapter.as_code(at_ms)
         case "test":

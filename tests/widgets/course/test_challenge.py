@@ -6,7 +6,7 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster, Crash
-from raftcore.cluster.link import RunLink
+from raftcore.cluster.shared_run import SharedRun
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.recipes import RECIPES
 from raftcore.staging import cluster_with_leader
@@ -133,9 +133,9 @@ def test_an_unknown_challenge_opens_no_lab() -> None:
 def test_a_link_names_the_challenge_only_for_a_run_that_began_as_it_does():
     lab = Challenge("Chosen leader", seed=7)
 
-    def copied() -> RunLink:
+    def copied() -> SharedRun:
         handle_command(lab._player, {"type": "CopyRun", "what": "link", "caption": "Try it."})
-        return RunLink.read(lab._player.clipboard.text)
+        return SharedRun.read(lab._player.clipboard.text)
 
     assert (copied().challenge, copied().caption) == ("Chosen leader", "Try it.")
     lab.show(Cluster(size=3), 0, playing=False)

@@ -51,6 +51,6 @@ def lab_links(story: Story) -> list[str]:
     """For each step, the address of its moment in the lab."""
     run = adapt_run(story.run)
     return [
-        f"lab/{replace(run.link(step.at_ms), caption=step.task or step.caption).fragment()}"
+        f"lab/{replace(run.shared_run(step.at_ms), caption=step.task or step.caption).fragment()}"
         for step in story.steps
     ]

@@ -6,8 +6,8 @@
  *   challenge?: string }} LinkAnswer
  */
 
-/** LARGEST_LINK and LONGEST_CAPTION of raftcore/cluster/link.py. */
-const LARGEST_LINK = 1 << 20;
+/** MAX_JSON_BYTES and LONGEST_CAPTION of raftcore/cluster/shared_run.py. */
+const MAX_JSON_BYTES = 1 << 20;
 const LONGEST_CAPTION = 500;
 const MOST_SERVERS_DRAWN = 15;
 
@@ -25,7 +25,7 @@ function showCaption(text) {
   element("caption-text").textContent = text;
 }
 
-/** The JSON in a fragment, as in link.py. Throws if there is none. @param {string} fragment */
+/** The JSON in a fragment, as in shared_run.py. Throws if there is none. @param {string} fragment */
 async function read(fragment) {
   const base64 = decodeURIComponent(fragment.replaceAll("%20", "")).replace(/[^\w-]/g, "");
   const packed = atob(base64.replaceAll("-", "+").replaceAll("_", "/"));
@@ -34,7 +34,7 @@ async function read(fragment) {
   const bounded = new TransformStream({
     transform(chunk, output) {
       size += chunk.length;
-      if (size > LARGEST_LINK) throw new RangeError("the link is too large");
+      if (size > MAX_JSON_BYTES) throw new RangeError("the link is too large");
       output.enqueue(chunk);
     },
   });

@@ -32,7 +32,7 @@ export class ShareMenu {
     });
     this.result = html("span", { class: "rl-soft", role: "status" });
     const caption = html("input", {
-      maxlength: "500", // LONGEST_CAPTION of link.py
+      maxlength: "500", // LONGEST_CAPTION of shared_run.py
       placeholder: SHARE.caption,
       "aria-label": SHARE.caption,
     });

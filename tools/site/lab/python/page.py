@@ -6,7 +6,7 @@ import ipywidgets
 import traitlets
 
 from raftcore import Cluster
-from raftcore.cluster.link import RunLink
+from raftcore.cluster.shared_run import SharedRun
 from raftcore.vocabulary.errors import RaftLabError
 from widgets import Lab
 from widgets.course import Challenge
@@ -61,19 +61,19 @@ class Page:
     def _open_link(self, fragment: str) -> dict[str, object]:
         """Show the run of a link. Returns a LinkAnswer."""
         try:
-            link = RunLink.read(fragment)
+            shared = SharedRun.read(fragment)
             cluster = Cluster.from_url(fragment)
             lab = (
-                Challenge(link.challenge, link.scenario.seed, attempt=cluster)
-                if link.challenge
+                Challenge(shared.challenge, shared.scenario.seed, attempt=cluster)
+                if shared.challenge
                 else Lab(cluster, playing=False)
             )
         except RaftLabError as error:
             return {"problem": str(error)}
         self.show(lab)
-        if cluster.now_ms > link.at_ms:  # a lab lets the first milliseconds of a new cluster pass
-            self.lab.show(cluster, link.at_ms, playing=False)
-        return {"caption": link.caption, "challenge": link.challenge}
+        if cluster.now_ms > shared.at_ms:  # a lab lets the first milliseconds of a new cluster pass
+            self.lab.show(cluster, shared.at_ms, playing=False)
+        return {"caption": shared.caption, "challenge": shared.challenge}
 
     def _on_command(self, _root: object, command: dict[str, Any], _buffers: object) -> None:
         match command:

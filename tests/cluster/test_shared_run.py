@@ -10,7 +10,7 @@ from urllib.parse import unquote
 import pytest
 
 from raftcore import RECIPES, Cluster, Rules
-from raftcore.cluster.link import LARGEST_LINK, RunLink
+from raftcore.cluster.shared_run import MAX_JSON_BYTES, SharedRun
 from raftcore.consensus import election, replication
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import (
@@ -108,12 +108,12 @@ def test_a_link_has_nothing_that_mail_or_markdown_takes_for_punctuation():
         assert re.fullmatch(r"[A-Za-z0-9%]+", url.partition("#")[2])
         # as a browser or a mail may leave it
         for same in (unquote(url), f"{url}).", f"{url[:70]}\r\n {url[70:]}>"):
-            assert RunLink.read(same) == RunLink.read(url)
+            assert SharedRun.read(same) == SharedRun.read(url)
 
 
 def test_a_link_carries_a_caption():
     caption = "Crash <b>S1</b>.\nWer führt dann? 🙂"
-    assert RunLink.read(Cluster().to_url(SITE, caption=caption)).caption == caption
+    assert SharedRun.read(Cluster().to_url(SITE, caption=caption)).caption == caption
 
 
 @pytest.mark.parametrize("caption", [None, 3, "x" * 501, "\ud800"])
@@ -124,7 +124,7 @@ def test_a_caption_is_a_short_text(caption: str):
 
 def test_decompression_is_bounded():
     with pytest.raises(FileError, match="holds more than"):
-        Cluster.from_url(packed(bytes(10 * LARGEST_LINK)))
+        Cluster.from_url(packed(bytes(10 * MAX_JSON_BYTES)))
 
 
 def test_an_address_without_a_run_and_a_site_with_one_are_refused(url: str):

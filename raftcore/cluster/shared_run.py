@@ -29,7 +29,7 @@ from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, 
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 from raftcore.vocabulary.validation import check_time
 
-LARGEST_LINK = 1 << 20
+MAX_JSON_BYTES = 1 << 20
 """The maximum size of a link's JSON in bytes, which is about 10,000 actions."""
 
 LONGEST_CAPTION = 500
@@ -40,8 +40,8 @@ OTHER_VERSION = "this link is from another version of the lab"
 HAS_CODE = "this link contains code, which this lab never runs; release 0.3.0 opens it"
 
 
-class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
-    """A shareable link to one moment of a run.
+class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
+    """What a URL carries: a run up to one moment.
 
     Attributes:
         scenario: The run. Actions after `at_ms` were already scheduled.
@@ -72,8 +72,8 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
         at_ms: float,
         requests: Iterable[RequestedAction],
         full_checks: bool,
-    ) -> "RunLink":
-        """Create a link. Raises ControlError if it can't be shared."""
+    ) -> "SharedRun":
+        """Describe the run up to `at_ms`. Raises ControlError if it can't be shared."""
         past = run.scenario.until(at_ms)
         if past.application:
             raise ControlError(
@@ -106,17 +106,17 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
             key: value for key, value in config.items() if value != usual[key]
         }
         text = msgspec.json.encode(data)
-        if len(text) > LARGEST_LINK:
+        if len(text) > MAX_JSON_BYTES:
             raise ControlError(
                 f"this run's actions take {len(text):,} bytes, but a link holds at most "
-                f"{LARGEST_LINK:,}; save its scenario as a file instead"
+                f"{MAX_JSON_BYTES:,}; save its scenario as a file instead"
             )
         packed = urlsafe_b64encode(zlib.compress(text, 9)).decode().rstrip("=")
         return "#" + packed.replace("-", "%2D").replace("_", "%5F")
 
     @classmethod
-    def read(cls, url: str) -> "RunLink":
-        """The link in an address or its fragment. No code runs. Raises FileError, ConfigError."""
+    def read(cls, url: str) -> "SharedRun":
+        """The run in a URL or its fragment. No code runs. Raises FileError, ConfigError."""
         given: object = url
         if not isinstance(given, str) or "#" not in given:
             raise ConfigError(
@@ -130,11 +130,11 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
             fields = msgspec.json.decode(text, type=dict[str, Any])
             if "edited" in fields:
                 raise FileError(HAS_CODE)
-            link = msgspec.json.decode(text, type=cls)
-            check_time("open a link at", link.at_ms)
+            shared = msgspec.json.decode(text, type=cls)
+            check_time("open a link at", shared.at_ms)
             named = fields["scenario"].get("config", {})
-            settings = {name: getattr(link.scenario.config, name) for name in named}
-            scenario = replace(link.scenario, config=replace(PRODUCTION, **settings))
+            settings = {name: getattr(shared.scenario.config, name) for name in named}
+            scenario = replace(shared.scenario, config=replace(PRODUCTION, **settings))
             scenario = replace(scenario, actions=check_scenario(scenario))
         except (
             msgspec.DecodeError,
@@ -148,7 +148,7 @@ class RunLink(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=Tru
             ) from None
         if scenario.application:
             raise FileError(f"{OTHER_VERSION}: it names custom commands or invariants")
-        return replace(link, scenario=scenario)
+        return replace(shared, scenario=scenario)
 
 
 def trace_digest(trace: Trace, at_ms: float) -> str:
@@ -169,13 +169,13 @@ def _scheduled_actions(requests: Iterable[RequestedAction], at_ms: float) -> lis
 def _decompress(fragment: str) -> bytes:
     stream = zlib.decompressobj()
     try:
-        text = stream.decompress(urlsafe_b64decode(fragment + "=="), LARGEST_LINK + 1)
+        text = stream.decompress(urlsafe_b64decode(fragment + "=="), MAX_JSON_BYTES + 1)
     except (ValueError, zlib.error):
         raise FileError(DAMAGED) from None
-    if len(text) > LARGEST_LINK:
+    if len(text) > MAX_JSON_BYTES:
         raise FileError(
-            f"this link holds more than {LARGEST_LINK:,} bytes, which is too much for a link to a "
-            "run"
+            f"this link holds more than {MAX_JSON_BYTES:,} bytes, which is too much for a link to "
+            "a run"
         )
     if not stream.eof:
         raise FileError(DAMAGED)

@@ -10,13 +10,10 @@ each paper: `raft_paper`, `thesis`, `refloated`, `lease_guard` and `partial_conn
 
 from raftcore.study.campaign import campaign
 from raftcore.study.measures import (
-    age_of_reads,
     availability,
     client_latency,
     commit_latency,
     elections,
-    failovers,
-    overwritten_entries,
     throughput,
     traffic,
 )
@@ -26,9 +23,7 @@ from raftcore.study.networks import (
     late_replies,
     lognormal,
     normal,
-    pareto,
     replies,
-    spread_over_regions,
 )
 from raftcore.study.parameters import draws, grid
 from raftcore.study.published import compare
@@ -38,7 +33,6 @@ from raftcore.workers import LocalProcesses
 __all__ = [
     "MIT_NETWORK",
     "LocalProcesses",
-    "age_of_reads",
     "availability",
     "campaign",
     "client_latency",
@@ -47,15 +41,11 @@ __all__ = [
     "draws",
     "elections",
     "empirical",
-    "failovers",
     "grid",
     "late_replies",
     "lognormal",
     "normal",
-    "overwritten_entries",
-    "pareto",
     "replies",
-    "spread_over_regions",
     "throughput",
     "traffic",
     "under_load",

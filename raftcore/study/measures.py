@@ -3,7 +3,7 @@
 All but `throughput` need a trace, and accept recordings too.
 
 Times are simulated milliseconds. A value is None where a run has nothing to measure, such as the
-age of reads in a run without reads.
+commit latency in a run without commands.
 Several measures make one: `lambda cluster: {**availability(cluster), **commit_latency(cluster)}`.
 The time without a leader after a crash is in
 `raftcore.study.raft_paper`, and needs no trace.
@@ -27,7 +27,7 @@ Measures = dict[str, Value]
 PERCENTILES = (50, 95, 99)
 
 
-def require_cluster(value: object) -> None:
+def _require_cluster(value: object) -> None:
     if not isinstance(value, Cluster):
         raise ConfigError(f"{short_repr(value)} is not a cluster; give one that has run")
 
@@ -71,7 +71,7 @@ def elections(run: Run) -> Measures:
     Returns:
         `elections`, the number of terms with a candidate; `split_votes`, the number with several
         candidates and no leader (§5.2); and `election_p50_ms` (also p95 and p99), the time from a
-        term's first candidate to its leader. For the time since the crash, see `failovers`.
+        term's first candidate to its leader.
     """
     table = recording_of(run).elections
     return {
@@ -79,24 +79,6 @@ def elections(run: Run) -> Measures:
         "split_votes": int(table["split"].sum()),
         **_percentiles("election", table["duration_ms"][table["winner"].notna()]),
     }
-
-
-def failovers(run: Run) -> Measures:
-    """Measure the time from a leader's crash until its successor sends heartbeats (§9.3).
-
-    A leader is left out if it had been replaced before it crashed, or has no successor when the run
-    ends. `availability` counts that last outage too.
-
-    Args:
-        run: A cluster with a trace, or a recording.
-
-    Returns:
-        The number of `failovers`, and `failover_p50_ms` (also p95 and p99).
-    """
-    leaders = recording_of(run).leaderships
-    gaps_ms = leaders["from_ms"].shift(-1) - leaders["to_ms"]
-    times_ms = gaps_ms[(leaders["ended_by"] == "crashed") & (gaps_ms > 0)]
-    return {"failovers": len(times_ms), **_percentiles("failover", times_ms)}
 
 
 def commit_latency(run: Run) -> Measures:
@@ -148,7 +130,7 @@ def throughput(cluster: Cluster) -> Measures:
         `committed_per_s`, including entries that open sessions; `messages_per_s`, between servers;
         and `terms`, the latest term.
     """
-    require_cluster(cluster)
+    _require_cluster(cluster)
     totals = cluster.totals
     seconds = cluster.now_ms / 1_000
     return {
@@ -176,37 +158,6 @@ def traffic(run: Run) -> Measures:
         "messages": len(sent),
         "bytes": int(sent["size_bytes"].sum()),
         "messages_per_commit": len(sent) / int(committed) if committed else None,
-    }
-
-
-def overwritten_entries(run: Run) -> Measures:
-    """Count, as `overwritten`, the entries removed in a conflict with a leader's log (§5.3)."""
-    removals = recording_of(run).removals
-    return {"overwritten": int(removals.loc[removals["removed_by"] == "conflict", "entries"].sum())}
-
-
-def age_of_reads(run: Run) -> Measures:
-    """Measure how out of date the results of reads are.
-
-    A read's age is the time from the first commit that it missed until it was sent. Linearizable
-    reads have age 0 (thesis 6.4); reads with `ReadMode.STALE` may be older.
-
-    Args:
-        run: A cluster with a trace, or a recording.
-
-    Returns:
-        `read_age_p50_ms` (also p95 and p99), and `stale_reads`, the share with an age above 0.
-    """
-    recording = recording_of(run)
-    operations = recording.operations
-    reads = operations[(operations["operation"] == "get") & (operations["outcome"] == "ok")]
-    committed_ms = recording.log.groupby("index")["committed_at_ms"].min()
-    # a server that has applied nothing has missed the first entry
-    missed_ms = (reads["read_index"] + 1).map(committed_ms)
-    age_ms = (reads["called_at_ms"] - missed_ms).clip(lower=0).fillna(0.0)
-    return {
-        "stale_reads": float((age_ms > 0).mean()) if len(reads) else None,
-        **_percentiles("read_age", age_ms),
     }
 
 

@@ -1,39 +1,21 @@
-"""Distributions of message delays, and networks that are often used in studies.
+"""Distributions of message delays, and the unreliable network of MIT's Raft tests.
 
 A distribution is returned as fields of Config: `Config(**normal(5, 3))`. It has STEPS quantiles, so
 its rarest delays are left out.
 """
 
 from collections.abc import Callable, Iterable, Mapping
-from itertools import permutations
 from math import exp, floor, inf, log10
 from statistics import NormalDist
 from typing import Any
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import Cluster
-from raftcore.study.measures import require_cluster
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import LONGEST_MS, as_float, check_positive
 
 STEPS = 200
 
-FIVE_REGIONS: Mapping[tuple[str, str], float] = {
-    ("Washington", "Frankfurt"): 91.0,
-    ("Washington", "Tokyo"): 164.0,
-    ("Washington", "Sydney"): 214.0,
-    ("Washington", "São Paulo"): 118.0,
-    ("Frankfurt", "Tokyo"): 233.0,
-    ("Frankfurt", "Sydney"): 250.0,
-    ("Frankfurt", "São Paulo"): 198.0,
-    ("Tokyo", "Sydney"): 115.0,
-    ("Tokyo", "São Paulo"): 284.0,
-    ("Sydney", "São Paulo"): 328.0,
-}
-"""Mean round trips between regions, in milliseconds (IBM Cloud, "Network latency dashboards", 27
-July to 25 August 2024).
-"""
 
 Delays = dict[str, Any]
 """The fields `delay_ms` and `delay_quantiles` of a Config."""
@@ -67,17 +49,6 @@ def lognormal(median_ms: float, sigma: float) -> Delays:
     return _from_quantiles(
         lambda share: float(median_ms) * exp(float(sigma) * NormalDist().inv_cdf(share))
     )
-
-
-def pareto(shortest_ms: float, alpha: float) -> Delays:
-    """Delays with a heavy tail: `Config(**pareto(5, 2))`.
-
-    Args:
-        shortest_ms: The minimum delay.
-        alpha: The shape. The smaller it is, the heavier the tail.
-    """
-    check_positive(shortest_ms=shortest_ms, alpha=alpha)
-    return _from_quantiles(lambda share: float(shortest_ms) * (1 - share) ** (-1 / float(alpha)))
 
 
 def empirical(delays_ms: Iterable[float]) -> Delays:
@@ -186,67 +157,3 @@ A message takes up to 26 ms, a tenth is lost in each direction, and two thirds o
 200 to 2,200 ms late, most of them less than a second. At MIT, the other replies take no time at
 all.
 """
-
-
-def spread_over_regions(
-    cluster: Cluster,
-    round_trips_ms: Mapping[tuple[str, str], float] = FIVE_REGIONS,
-    jitter: float = 0.1,
-) -> list[str]:
-    """Set the delays of a cluster's links as if each server were in a different region.
-
-    Election timeouts should be longer than the longest round trip; the default ones are not.
-
-    Args:
-        cluster: The cluster to change.
-        round_trips_ms: The round-trip time for each pair of regions, in either order or in both.
-        jitter: A message takes half a round trip, plus up to this fraction of that.
-
-    Returns:
-        The regions, in the order of the servers.
-
-    Raises:
-        ConfigError: There are fewer regions than servers, or a pair is missing.
-    """
-    require_cluster(cluster)
-    known = _both_ways(round_trips_ms)
-    longer = as_float(jitter)
-    if longer is None or not 0 <= longer < inf:
-        raise ConfigError(
-            f"jitter={short_repr(jitter)} must be a number, 0 or more; 0.1 is a tenth"
-        )
-    regions = list(dict.fromkeys(region for pair in known for region in pair))
-    if len(regions) < len(cluster.server_ids):
-        raise ConfigError(
-            f"{len(cluster.server_ids)} servers need one region each, but there are only "
-            f"{len(regions)}: {', '.join(regions)}"
-        )
-    at = dict(zip(regions, cluster.server_ids, strict=False))
-    pairs = list(permutations(at, 2))
-    for one, other in pairs:
-        if (one, other) not in known:
-            raise ConfigError(
-                "round_trips_ms must have a time for each pair of regions, but has none for "
-                f"{one} and {other}"
-            )
-    for one, other in pairs:
-        half_ms = known[one, other] / 2
-        cluster.set_link(at[one], at[other], delay_ms=(half_ms, half_ms * (1 + longer)))
-    return list(at)
-
-
-def _both_ways(round_trips_ms: object) -> dict[tuple[str, str], float]:
-    """The round trips by pairs of regions in both orders. Raises ConfigError."""
-    given = dict(round_trips_ms) if isinstance(round_trips_ms, Mapping) else {}
-    if not given or not all(isinstance(pair, tuple) and len(pair) == 2 for pair in given):
-        raise ConfigError(
-            f"round_trips_ms={short_repr(round_trips_ms)} must map pairs of regions to times: "
-            "{('Oslo', 'Rome'): 40}"
-        )
-    for pair, trip_ms in given.items():
-        check_positive(**{f"round_trips_ms[{pair}]": trip_ms})
-    return given | {
-        (other, one): trip_ms
-        for (one, other), trip_ms in given.items()
-        if (other, one) not in given
-    }

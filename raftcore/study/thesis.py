@@ -67,31 +67,25 @@ def split_vote_rate(size: int, alive: int, latency: float) -> float:
     )
 
 
-def expected_downtime(size: int, alive: int, latency: float, write: float = 0.0) -> float:
+def expected_downtime(size: int, alive: int, latency: float) -> float:
     """The mean time from a leader's crash to the next leader (thesis 9.5).
 
     Timeouts are uniform between 1 and 2, so all times are in units of the shortest timeout. Unlike
     `raft_paper.downtime`, this leaves out the latencies of the old leader's last heartbeat and the
-    new leader's first one.
+    new leader's first one. Writes to the disk take no time.
 
     Args:
         size: The number of servers.
         alive: How many of them are running.
         latency: The one-way latency, from 0 to 1. With 1, every vote is split.
-        write: The duration of a write to the disk.
 
     Raises:
-        ConfigError: A time is out of range, or `alive` is not a majority.
+        ConfigError: The latency is out of range, or `alive` is not a majority.
 
     Examples:
         >>> round(expected_downtime(5, 4, 0.02), 3)
         0.993
     """
     split_votes = split_vote_rate(size, alive, latency)
-    write_time = as_float(write)
-    if write_time is None or not 0 <= write_time < inf:
-        raise ConfigError(f"write={short_repr(write)} must be a finite number, 0 or more")
     one_election = 1 + earliest_timeout(alive) + latency
-    return (
-        one_election / (1 - split_votes) + latency + write_time - 1 / 4 if split_votes < 1 else inf
-    )
+    return one_election / (1 - split_votes) + latency - 1 / 4 if split_votes < 1 else inf

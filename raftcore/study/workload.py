@@ -1,9 +1,7 @@
-"""A run in which clients send commands, for sweeps over any option of the cluster, its links, its
+"""A run in which clients send commands, for sweeps over any option of the cluster, its
 clients and its rules.
 """
 
-from itertools import permutations
-from math import inf
 from typing import Any
 
 from msgspec.structs import asdict
@@ -11,7 +9,7 @@ from msgspec.structs import asdict
 from raftcore.cluster.cluster import AnyRules, Cluster
 from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.vocabulary.config import PRODUCTION, Config
-from raftcore.vocabulary.scalars import check_positive, check_probability
+from raftcore.vocabulary.scalars import check_positive
 
 
 def under_load(
@@ -24,9 +22,6 @@ def under_load(
     clients: int | None = None,
     commands_per_s: float = 50.0,
     read_share: float = 0.0,
-    crash_every_ms: float = inf,
-    duplication: float = 0.0,
-    reordering: float = 0.0,
     trace: bool = True,
     **config: Any,
 ) -> Cluster:
@@ -42,9 +37,6 @@ def under_load(
             default is as many as the rate needs.
         commands_per_s: The mean rate for all clients together (a Poisson process).
         read_share: The fraction of commands that are reads, from 0 to 1.
-        crash_every_ms: How often the leader crashes. It restarts after half of this time.
-        duplication: The probability that a message between servers is duplicated.
-        reordering: The probability that a message between servers is reordered.
         trace: False is faster, and enough for the measure `throughput`.
         **config: Any options of Config. The others are those of `PRODUCTION`.
 
@@ -59,14 +51,7 @@ def under_load(
     settings = Config(**asdict(PRODUCTION) | config)
     cluster = Cluster(size, seed, settings, rules, trace=trace, node=node)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
-    if crash_every_ms != inf:
-        check_positive(crash_every_ms=crash_every_ms)
-    if check_probability("duplication", duplication) or check_probability("reordering", reordering):
-        for source, target in permutations(cluster.server_ids, 2):
-            cluster.set_link(source, target, duplication=duplication, reordering=reordering)
     cluster.simulation.run_until_won()
     cluster.start_workload(clients=clients, rate=commands_per_s, read_share=read_share)
-    if crash_every_ms != inf:
-        cluster.start_nemesis("crash", every_ms=crash_every_ms, leader_share=1)
     cluster.run_for(run_ms)
     return cluster

@@ -7,7 +7,7 @@ from math import inf
 import pytest
 from msgspec.structs import asdict, replace
 
-from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules, Submit
+from raftcore import PRODUCTION, Cluster, ReadMode, Rules, Submit
 from raftcore.study import campaign, grid, measures
 from raftcore.study.raft_paper import downtime
 from raftcore.study.thesis import earliest_timeout, expected_downtime
@@ -20,8 +20,15 @@ constant = partial(
 """A second of commands. Without faults, a round trip takes 20 ms."""
 
 
+def with_a_crash(seed: int, **options: object) -> Cluster:
+    run = constant(seed, run_ms=1, **options)
+    run.start_nemesis("crash", every_ms=600, leader_share=1)
+    run.run_for(890)
+    return run
+
+
 def test_measures_of_a_run_in_which_the_leader_crashed():
-    run = constant(1, run_ms=890, crash_every_ms=600, read_share=0.5, reads=ReadMode.STALE)
+    run = with_a_crash(1, read_share=0.5, reads=ReadMode.STALE)
     start, crash = run.recording.outages.itertuples()
     available = measures.availability(run)
     assert available["availability"] == pytest.approx(
@@ -35,35 +42,12 @@ def test_measures_of_a_run_in_which_the_leader_crashed():
         == 20
     )
     assert measures.client_latency(run)["latency_p99_ms"] > 200
-    assert 0 < measures.age_of_reads(run)["stale_reads"] < 0.2
     assert measures.traffic(run)["messages_per_commit"] > 2
-
-
-def test_a_failover_lasts_from_the_crash_of_the_only_leader_to_the_next_heartbeats():
-    run = Cluster(5, config=Config(sync_ms=0, pre_vote=True, leader_guard=True))
-    replaced = run.run_until_elected()
-    run.isolate(replaced)
-    second = run.run_until_elected()
-    run.crash(replaced)
-    run.run_for(100)
-    run.crash(second)
-    crashed_ms = run.now_ms
-    assert measures.failovers(run)["failovers"] == 0
-    run.run_for(1_000)
-    heartbeats = run.recording.messages.query(
-        f"kind == 'AppendEntries' and sent_at_ms > {crashed_ms}"
-    )
-    measured = measures.failovers(run)
-    assert (measured["failovers"], measured["failover_p50_ms"]) == (
-        1,
-        heartbeats["sent_at_ms"].min() - crashed_ms,
-    )
 
 
 def test_throughput_is_the_same_without_a_trace():
     run, untraced = (
-        constant(3, clients=None, crash_every_ms=600, loss=0.1, trace=trace)
-        for trace in (True, False)
+        with_a_crash(3, clients=None, loss=0.1, trace=trace) for trace in (True, False)
     )
     assert measures.throughput(run) == measures.throughput(untraced)
     assert run.totals.messages == measures.traffic(run)["messages"]
@@ -87,39 +71,15 @@ def test_measures_of_a_run_without_anything_to_measure():
         assert set(measure(run).values()) == {None}
 
 
-def test_a_session_is_no_command_and_a_server_without_entries_reads_the_oldest_state():
-    run = Cluster(3, seed=2, config=replace(PRODUCTION, reads=ReadMode.STALE))
-    leader = run.run_until_elected()
-    alone = next(server for server in run.server_ids if server != leader)
-    for other in {*run.server_ids} - {alone}:
-        run.cut(other, alone)
+def test_a_session_is_no_command():
+    run = Cluster(3, seed=2)
     run.client("C1").set("x", "1")
     latency = measures.commit_latency(run)
     assert latency["commit_p50_ms"] == latency["commit_p99_ms"], "only one command was committed"
-    run.run_for(1_000)
-    run.submit("C2", "GET x", alone)
-    run.run_for(50)
-    age = measures.age_of_reads(run)
-    assert age["stale_reads"] == 1
-    assert age["read_age_p50_ms"] > 1_000
 
 
-def test_overwritten_entries_are_counted():
-    run = Cluster(3, config=PRODUCTION)
-    deposed = run.run_until_elected()
-    run.run_for(500)
-    run.isolate(deposed)
-    run.submit("C1", "SET x 1", deposed)
-    run.run_for(2_000)
-    run.heal()
-    run.run_for(1_000)
-    assert measures.overwritten_entries(run) == {"overwritten": 1}
-
-
-def test_sweep_varies_configuration_links_workload_and_rules():
-    points = grid(
-        loss=[0.0, 0.2], duplication=[0.0, 0.5], commands_per_s=[20, 200], rules={"Raft": Rules()}
-    )
+def test_sweep_varies_configuration_workload_and_rules():
+    points = grid(loss=[0.0, 0.2], commands_per_s=[20, 200], rules={"Raft": Rules()})
     with ThreadPoolExecutor(1) as thread:
         table = campaign(
             partial(constant, clients=None),
@@ -131,7 +91,7 @@ def test_sweep_varies_configuration_links_workload_and_rules():
         )
     assert table["failure"].isna().all()
     assert (table["rules"] == "Raft").all()
-    assert table["messages"].nunique() == len(points) == 8
+    assert table["messages"].nunique() == len(points) == 4
 
 
 def test_each_field_of_config_can_be_a_parameter():
@@ -165,7 +125,6 @@ def test_a_recording_is_measured_like_its_cluster():
         (lambda: measures.throughput(None), "None is not a cluster"),
         (lambda: earliest_timeout("4"), "servers='4' must be a whole number"),
         (lambda: expected_downtime(5, 4, "0.1"), "latency='0.1' must be a fraction"),
-        (lambda: expected_downtime(5, 4, 0.1, None), "write=None must be a finite number"),
     ],
 )
 def test_wrong_arguments_are_named(call, sentence):
@@ -181,7 +140,6 @@ def test_wrong_arguments_are_named(call, sentence):
         {"run_ms": inf},
         {"commands_per_s": inf},
         {"read_share": 2},
-        {"duplication": "often"},
         {"losses": 0.1},
     ],
 )

@@ -1,8 +1,8 @@
 """Delays have the distribution that a study asks for."""
 
 from itertools import pairwise
-from math import inf, nan
-from statistics import fmean, quantiles, stdev
+from math import exp, inf, nan
+from statistics import NormalDist, fmean, quantiles, stdev
 
 import numpy as np
 import pytest
@@ -10,15 +10,12 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Scenario
 from raftcore.study.networks import (
-    FIVE_REGIONS,
     MIT_NETWORK,
     empirical,
     late_replies,
     lognormal,
     normal,
-    pareto,
     replies,
-    spread_over_regions,
 )
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import MessageSent
@@ -38,9 +35,6 @@ def test_delays_follow_the_distribution():
     assert quantiles(delays(replace(PRODUCTION, **lognormal(10, 0.5))), n=20)[::9] == pytest.approx(
         [4.4, 10, 22.8], rel=0.1
     )
-    assert quantiles(delays(replace(PRODUCTION, **pareto(5, 3))), n=10)[4::4] == pytest.approx(
-        [6.3, 10.8], rel=0.1
-    )
     assert set(map(round, delays(replace(PRODUCTION, **empirical([2, 2, 2, 9]))))) >= {2, 9}
     assert fmean(delays(replace(PRODUCTION, **normal(0.05, 0.01)))) == pytest.approx(
         0.05, rel=0.05
@@ -56,10 +50,10 @@ def test_quantiles_rise_from_0_to_1_and_survive_a_file():
 
 
 def test_short_delays_of_a_heavy_tail_are_exact():
-    heavy = pareto(5, 0.5)
+    heavy = lognormal(5, 4)
     shortest, longest = heavy["delay_ms"]
     assert shortest + heavy["delay_quantiles"][50] * (longest - shortest) == pytest.approx(
-        5 / (1 - 50.5 / 200) ** 2, rel=0.01
+        5 * exp(4 * NormalDist().inv_cdf(50.5 / 200)), rel=0.01
     )
 
 
@@ -103,34 +97,6 @@ def test_replies_have_a_distribution_of_their_own():
     ].max() == pytest.approx(30)
 
 
-def test_regions_are_as_far_apart_as_measured():
-    cluster = Cluster(
-        size=5, seed=1, config=replace(PRODUCTION, election_timeout_ms=(1_500, 3_000))
-    )
-    assert spread_over_regions(cluster) == [
-        "Washington",
-        "Frankfurt",
-        "Tokyo",
-        "Sydney",
-        "São Paulo",
-    ]
-    assert (
-        cluster.view.links["S4", "S5"].delay_ms
-        == cluster.view.links["S5", "S4"].delay_ms
-        == pytest.approx((164, 180.4))
-    )
-    with pytest.raises(ConfigError, match=r"6 servers.*region.* 5"):
-        spread_over_regions(Cluster(size=6, config=PRODUCTION), FIVE_REGIONS)
-    two_ways = Cluster(size=2, config=PRODUCTION)
-    spread_over_regions(two_ways, {("A", "B"): 100, ("B", "A"): 300}, jitter=0)
-    assert [two_ways.view.links[ends].delay_ms[0] for ends in (("S1", "S2"), ("S2", "S1"))] == [
-        50,
-        150,
-    ]
-    with pytest.raises(ConfigError, match="none for A and C"):
-        spread_over_regions(Cluster(size=3, config=PRODUCTION), {("A", "B"): 10, ("B", "C"): 20})
-
-
 @pytest.mark.parametrize("wrong", [(0, 2), (0,), (0.1, 1), (0, 0.5), (0, 0.6, 0.5, 1), ("a", 1), 3])
 def test_wrong_quantiles_are_refused(wrong):
     with pytest.raises(ConfigError, match=r"delay_quantiles=.*from 0 to 1"):
@@ -150,8 +116,8 @@ def test_wrong_delays_of_replies_are_refused(wrong):
         (normal, (inf, 1)),
         (lognormal, (1, -1)),
         (lognormal, (1, 500)),
-        (pareto, (1, "a")),
-        (pareto, (1, 0.1)),
+        (lognormal, (1, "a")),
+        (lognormal, (1, 20)),
         (empirical, ([1],)),
         (empirical, ([5, None],)),
         (empirical, ([1, inf],)),
@@ -164,6 +130,6 @@ def test_wrong_distributions_are_refused(distribution, values):
         distribution(*values)
 
 
-@pytest.mark.parametrize("distribution", [normal, lognormal, pareto])
+@pytest.mark.parametrize("distribution", [normal, lognormal])
 def test_small_numbers_of_numpy_give_the_same_delays(distribution):
     assert distribution(np.float16(2_000), np.float16(1.5)) == distribution(2_000, 1.5)

@@ -55,7 +55,6 @@ QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda c: c.simulation.act_now("crash"), "'crash' is not an action"),
     (lambda _: Rulebook(everywhere=4), "everywhere=4 must be one table"),
     (lambda _: Rulebook(reference={"S1": Rules()}), "reference={'S1': Rules.* must be one table"),
-    (lambda c: figures.log_grid(c, from_index=1.5), "from_index=1.5 is not an index of a log"),
     (lambda _: figures.history_figure(3), "is not a run"),
     (lambda _: figures.timeline(5), "is not a run"),
     (lambda _: Replay(5), "can't be replayed"),
@@ -116,7 +115,6 @@ def test_numbers_of_numpy_are_numbers_in_questions_too(run: Cluster) -> None:
     longest = max(server.log.last_index for server in run.view.servers.values())
     assert longest > 255  # the largest of the kind of number below
     assert why_not_committed(run.view, np.uint8(255)) == why_not_committed(run.view, 255)
-    assert figures.log_grid(run, from_index=np.uint8(255)) == figures.log_grid(run, from_index=255)
     assert explore(Bounds(terms=1, commands=0), limit=np.uint8(200)).distinct_states > 0
 
 

@@ -15,9 +15,7 @@ from widgets.figures.canvas import TEMPLATE
 from widgets.figures.commit_index import commit_index
 from widgets.figures.history import history_figure
 from widgets.figures.kv_store import kv_store
-from widgets.figures.latency import latency
 from widgets.figures.log_grid import log_grid
-from widgets.figures.throughput import throughput
 from widgets.figures.timeline import timeline
 
 if TYPE_CHECKING:
@@ -34,10 +32,8 @@ __all__ = [
     "distributions",
     "history_figure",
     "kv_store",
-    "latency",
     "log_grid",
     "sweep",
-    "throughput",
     "timeline",
 ]
 

@@ -12,16 +12,16 @@ from widgets.models.timeline import period as span_text
 
 
 class Background(Struct, frozen=True):
-    """Leaders and faults up to `end_ms` (0 without a run). Rival leaders get separate lanes."""
+    """Leaders and faults up to `end_ms`. Rival leaders get separate lanes."""
 
-    end_ms: float = 0.0
-    faults: tuple[Fault, ...] = ()
-    lanes: tuple[tuple[LeadershipPeriod, ...], ...] = ()
-    trace: Trace | None = None
+    end_ms: float
+    faults: tuple[Fault, ...]
+    lanes: tuple[tuple[LeadershipPeriod, ...], ...]
+    trace: Trace
 
     def time_of(self, position: float) -> float:
-        """When the event at this position of the trace happened; without a trace, the position."""
-        return self.trace[int(position)].at_ms if self.trace is not None else position
+        """When the event at this position of the trace happened."""
+        return self.trace[int(position)].at_ms
 
 
 def background_of(run: Run) -> Background:

@@ -8,9 +8,6 @@ import numpy as np
 import plotly.graph_objects as go
 from numpy.typing import NDArray
 
-from raftcore import Cluster
-from raftcore.recording.recording import Recording
-from raftcore.trace.run import Run, require_run
 from widgets.palette import SERVERS
 
 Figure: TypeAlias = Any  # plotly has no types
@@ -122,17 +119,6 @@ def empty(words: str) -> Figure:
     }
     hidden = {"visible": False}
     return canvas([], "", height=120, xaxis=hidden, yaxis=hidden, annotations=[note])
-
-
-def recorded(run: Run) -> Recording:
-    """The recording of a run, which has its tables.
-
-    Raises ConfigError if the argument is not a run.
-    """
-    require_run(run)
-    if isinstance(run, Recording):
-        return run
-    return run.recording if isinstance(run, Cluster) else Recording(run)
 
 
 def plain(text: str) -> str:

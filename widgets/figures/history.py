@@ -13,7 +13,6 @@ from typing import Any, TypeVar
 
 import plotly.graph_objects as go
 
-from raftcore._support.reprs import short_repr
 from raftcore.checks.linearizability import (
     BUDGET,
     LinearizabilityResult,
@@ -24,7 +23,6 @@ from raftcore.checks.linearizability import (
 )
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Command, Get
-from raftcore.vocabulary.errors import ConfigError
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import (
     BAR_LABEL,
@@ -78,37 +76,20 @@ WORDS = {
 }
 
 
-def history_figure(source: Run | Iterable[Operation], budget: int = BUDGET) -> Figure:
+def history_figure(run: Run, budget: int = BUDGET) -> Figure:
     """Check a client history for linearizability, and plot its operations.
 
     At most 2,000 operations are shown: those before the contradiction, or else the latest.
 
     Args:
-        source: A cluster or a recording, plotted over simulated milliseconds with its leaders and
-            faults; or operations that were read from a file, plotted by line number.
+        run: A cluster or a recording. Its leaders and faults are shown too.
         budget: The maximum number of steps for the checker.
 
     Raises:
-        ConfigError: An argument is invalid, or an operation ends before it begins.
+        ConfigError: An argument is invalid.
     """
-    if isinstance(source, Iterable):
-        operations = _operations(source)
-        background = Background()
-    else:
-        operations = history(source)
-        background = background_of(source)
-    return _HistoryPlot(operations, check(operations, budget), background).figure()
-
-
-def _operations(source: Iterable[Operation]) -> tuple[Operation, ...]:
-    try:
-        operations = iter(source)
-    except TypeError:  # an array of no dimension claims to be iterable
-        raise ConfigError(
-            f"{short_repr(source)} is not a history; give a run, "
-            "or operations that were read from a file"
-        ) from None
-    return tuple(operations)
+    operations = history(run)
+    return _HistoryPlot(operations, check(operations, budget), background_of(run)).figure()
 
 
 def _shown_operations(
@@ -175,7 +156,6 @@ class _HistoryPlot:
     def _layout(self) -> dict[str, Any]:
         names = ["leader" if lane == 0 else "" for lane in range(self._lanes)]
         names += map(plain, self._row_of)
-        unit = {} if self._background.end_ms else {"ticksuffix": "", "title": {"text": "line"}}
         rows = {
             "tickvals": [row + 0.5 for row in range(self._rows)],
             "ticktext": names,
@@ -186,7 +166,6 @@ class _HistoryPlot:
             "annotations": self._contradiction(),
             "xaxis": {
                 **TIME_AXIS,
-                **unit,
                 "range": [self._begin, self._end + 0.005 * (self._end - self._begin)],
             },
             "yaxis": {"showgrid": False, **rows, "fixedrange": True},

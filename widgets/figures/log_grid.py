@@ -7,13 +7,10 @@ from typing import ClassVar
 import pandas as pd
 from msgspec import Struct
 
-from raftcore._support.reprs import short_repr
 from raftcore.checks.fates import Fate
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
-from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import as_int
 from widgets.figures.canvas import GREEN, GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
     CELL_FONT,
@@ -64,8 +61,10 @@ LEGENDS = {
 DASHED = "3px,2px"
 
 
-def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = None) -> Figure:
+def log_grid(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's log at one moment.
+
+    The figure shows the newest entries and those where logs differ, and folds the rest.
 
     A cell shows the key above the value; hover over it for the whole command. Its colour and the
     number in its corner give the term. It is filled if the server knows that the entry is
@@ -78,18 +77,11 @@ def log_grid(run: Run, at_ms: float | None = None, from_index: Index | None = No
     Args:
         run: A cluster or a recording.
         at_ms: The moment, in simulated milliseconds. By default, the end of the run.
-        from_index: The first entry to show. By default, the figure shows the newest entries and
-            those where logs differ, and folds the rest.
 
     Raises:
-        ConfigError: The run, the time or the index is invalid.
+        ConfigError: The run or the time is invalid.
     """
-    first = None if from_index is None else as_int(from_index)
-    if first is None and from_index is not None:
-        raise ConfigError(
-            f"from_index={short_repr(from_index)} is not an index of a log; the first entry is 1"
-        )
-    return static_figure(Logs(first), run, at_ms)
+    return static_figure(Logs(), run, at_ms)
 
 
 class LogCell(Struct, frozen=True):
@@ -132,20 +124,19 @@ class Placed(Struct, frozen=True):
 
 
 class Logs(Panel):
-    """A row of entries for each server, from the index `first` on, or the most important ones."""
+    """A row of the most important entries for each server."""
 
     name = "logs"
     xaxis: ClassVar[Props] = HEADINGS
 
-    def __init__(self, first: Index | None = None) -> None:
-        self._first = first
+    def __init__(self) -> None:
         self._columns: list[LogColumn] = []
 
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
         view = with_saved_logs(frame.view)
         is_applied = log_source(view) is LogSource.APPLIED
         servers = list(view.servers.values())
-        columns = self._columns = fit_columns(view, room.characters, self._first)
+        columns = self._columns = fit_columns(view, room.characters)
         cells = list(_placed(view, columns))
         entries = [it for it in cells if it.cell.is_entry]
         folds = [it for it in cells if not it.cell.is_entry]
@@ -157,7 +148,7 @@ class Logs(Panel):
         ]
         legend = [f"dashed: {STATES[False]}", *(LEGENDS[fate] for fate in LEGENDS if marked[fate])]
         notes = ["; ".join(legend)]
-        sentence = fate_sentence(view, ranked_indexes(view, self._first))
+        sentence = fate_sentence(view, ranked_indexes(view))
         if sentence:
             notes.append(sentence[1])
         return PanelDrawing(

@@ -62,10 +62,10 @@ class Cell(Struct, frozen=True):
         return bool(self.stripes) and not self.column.is_fold
 
 
-def fit_columns(view: ClusterView, room: int, start: Index | None = None) -> list[LogColumn]:
+def fit_columns(view: ClusterView, room: int) -> list[LogColumn]:
     """The most important indexes that fit, and the folds between them."""
     widest = min(WIDEST, max(FOLD, room // 2 - FOLD))
-    widths = {index: min(_width(view, index), widest) for index in ranked_indexes(view, start)}
+    widths = {index: min(_width(view, index), widest) for index in ranked_indexes(view)}
     while True:
         columns = list(_with_folds(_with_lone_entries(view, widths), extent(view).stop))
         if len(widths) <= 1 or sum(column.width for column in columns) <= room:

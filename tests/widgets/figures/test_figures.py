@@ -16,19 +16,14 @@ from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import (
     Committed,
-    Completed,
     Crashed,
-    Invoked,
-    Queued,
     RoleChanged,
 )
 from widgets import figures
 from widgets.figures import (
     commit_index,
     kv_store,
-    latency,
     log_grid,
-    throughput,
     timeline,
 )
 from widgets.figures.kv_store import Stores
@@ -84,16 +79,12 @@ FIGURES = [
     log_grid,
     commit_index,
     kv_store,
-    latency,
-    throughput,
 ]
 NAMES = [
     "timeline",
     "log_grid",
     "commit_index",
     "kv_store",
-    "latency",
-    "throughput",
 ]
 
 
@@ -195,9 +186,8 @@ def test_the_timeline_shows_each_answer_at_the_height_of_its_wait():
     )
 
 
-@pytest.mark.parametrize("draw", [*FIGURES[4:], figures.history_figure])
-def test_the_caption_fits_beside_a_docked_lab(draw):
-    title = draw(recorded()).layout.title
+def test_the_caption_fits_beside_a_docked_lab():
+    title = figures.history_figure(recorded()).layout.title
     assert len(title.text) <= 60
     assert all(len(line) <= 80 for line in title.subtitle.text.split("<br>"))
 
@@ -238,15 +228,10 @@ def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
     assert "crashed" in " ".join(figure.layout.yaxis.ticktext)
 
 
-def test_the_log_grid_can_begin_at_any_index_and_escapes_text():
-    figure = log_grid(recorded(), from_index=3)
-    assert figure.layout.xaxis.ticktext[:2] == ("1–2", "3")
-    number = next(
-        index
-        for index, entry in enumerate(eventful().view.servers[eventful().leader].log, 1)
-        if "<b>" in str(entry.command)
-    )
-    texts = trace(log_grid(recorded(), from_index=number), "entries").hovertext
+def test_the_log_grid_escapes_text():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client("C1").set("x", "<b>v</b>")
+    texts = trace(log_grid(cluster), "entries").hovertext
     assert any("&lt;b&gt;v&lt;/b&gt;" in text for text in texts)
     assert not any("<b>v</b>" in text for text in texts)
 
@@ -324,40 +309,6 @@ def test_long_keys_and_values_that_differ_in_the_middle_look_different():
     assert len(set(trace(figure, "values").text)) == 2
 
 
-# ---- clients
-
-
-def test_the_histogram_counts_every_answer_and_the_distribution_gives_its_percentiles():
-    figure = latency(recorded())
-    submitted_ms = {(it.client, it.sequence_num): it.at_ms for it in (*of(Invoked), *of(Queued))}
-    waited = sorted(
-        it.at_ms - submitted_ms[it.client, it.sequence_num]
-        for it in of(Completed)
-        if it.ok is not None
-    )
-    bars = trace(figure, "histogram")
-    assert sum(bars.y) == len(waited)
-    assert bars.x[0] - bars.width[0] / 2 == pytest.approx(waited[0])
-    curve = trace(figure, "distribution")
-    assert (curve.y[0], curve.y[-1]) == (waited[0], waited[-1])
-    assert set(curve.y) <= set(waited)
-    median = float(np.percentile(waited, 50, method="inverted_cdf"))
-    assert f"median {median:,.1f} ms" in figure.layout.title.subtitle.text
-    assert min(y for x, y in zip(curve.x, curve.y, strict=True) if x >= -np.log10(0.5)) >= median
-
-
-def test_the_throughput_over_all_steps_is_the_number_of_answers():
-    figure = throughput(recorded())
-    line = trace(figure, "answered")
-    total = sum(
-        rate * seconds for rate, seconds in zip(line.y[:-1], np.diff(line.x) / 1_000, strict=True)
-    )
-    assert total == pytest.approx(sum(event.ok is not None for event in of(Completed)))
-    outages = recorded().outages
-    assert sorted(shape.x0 for shape in figure.layout.shapes) == sorted(outages["from_ms"])
-    assert len(trace(figure, "no leader with a majority").hovertext) == len(outages)
-
-
 # ---- arguments
 
 
@@ -373,13 +324,3 @@ def test_an_argument_that_is_no_run_is_refused(figure: str, what: object) -> Non
 @pytest.mark.parametrize("figure", FUNCTIONS)
 def test_a_path_through_the_model_has_figures(figure: str) -> None:
     assert getattr(figures, figure)(ModelPath(Bounds(), [0, 0]))
-
-
-def test_commands_that_were_not_sent_have_no_answer_and_have_not_ended():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
-    for value in range(3):
-        cluster.submit("C1", f"SET x {value}")
-    cluster.run_for(10)
-    assert throughput(cluster).layout.annotations[0].text == Mentions("No command")
-    cluster.run_until(lambda view: bool(view.completed))
-    assert "2 without an answer" in latency(cluster).layout.title.subtitle.text

@@ -6,15 +6,13 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
-from raftcore.checks.linearizability import Operation, history
-from raftcore.vocabulary.commands import Get, Set
+from raftcore import PRODUCTION, Cluster, Config
+from raftcore.checks.linearizability import history
 from raftcore.vocabulary.errors import ConfigError
 from widgets.figures.background import background_of
 from widgets.figures.canvas import CLEAR, RED
-from widgets.figures.history import MAX_OPERATIONS, PALE, history_figure, moments
+from widgets.figures.history import PALE, history_figure, moments
 
 
 def traces(figure: Any) -> dict[str, Any]:
@@ -32,6 +30,20 @@ def split_run() -> Cluster:
     cluster.submit("C2", "SET x 2", through=old)
     cluster.run_until(lambda view: view.leader not in (None, old))
     cluster.client("C1").get("x")
+    return cluster
+
+
+def appended_by_each_retry(later_writes: int) -> Cluster:
+    """Without sessions, one APPEND takes effect twice, and a read sees that."""
+    cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
+    leader = cluster.run_until_elected()
+    cluster.client("C2").set("x", "1")
+    cluster.set_link(leader, "C1", up=False)
+    cluster.submit("C1", "APPEND x a")
+    cluster.run_for(250)
+    cluster.client("C2").get("x")
+    for number in range(later_writes):
+        cluster.client("C3").set("x", str(number))
     return cluster
 
 
@@ -80,77 +92,53 @@ def test_a_healed_fault_and_a_finished_leadership_have_an_end() -> None:
 
 
 def test_the_contradicting_operation_is_red_and_those_without_a_place_are_pale() -> None:
-    lost_update = [
-        Operation("C1", Set("x", "1"), 1, 2, True),
-        Operation("C2", Get("x"), 3, 4, True, None),
-        Operation("C3", Set("x", "3"), 5, 6, True),
-    ]
-    figure = history_figure(lost_update)
+    figure = history_figure(appended_by_each_retry(later_writes=1))
     bars = traces(figure)["operations"]
-    assert [colour == RED for colour in bars.marker.color] == [False, True, False]
-    assert list(bars.marker.opacity) == [1.0, 1.0, PALE]
-    assert list(traces(figure)["moments"].text) == ["1"]
+    assert [colour == RED for colour in bars.marker.color] == [False, False, True, False]
+    assert list(bars.marker.opacity) == [1.0, 1.0, 1.0, PALE]
+    assert list(traces(figure)["moments"].text) == ["1", "2"]
     assert "Not linearizable" in figure.layout.title.text
-    assert "C2 GET x -&gt; absent contradicts" in figure.layout.title.subtitle.text
-    assert figure.layout.xaxis.title.text == "line"
+    assert "C2 GET x -&gt; " in figure.layout.title.subtitle.text
+    assert [note.text for note in figure.layout.annotations] == ["GET x → 1aa"]
 
 
 def test_reads_are_hollow_and_open_operations_thin() -> None:
-    bars = traces(
-        history_figure(
-            [Operation("C1", Set("x", "1"), 1), Operation("C1", Get("x"), 2, 3, True, "1")]
-        )
-    )["operations"]
-    assert [colour == CLEAR for colour in bars.marker.color] == [False, True]
-    assert bars.width[0] < bars.width[1]
-    assert bars.base[0] + bars.x[0] > bars.base[1] + bars.x[1], "it goes on to the end"
+    bars = traces(history_figure(appended_by_each_retry(later_writes=0)))["operations"]
+    assert bars.width[1] < bars.width[0]
+    assert bars.base[1] + bars.x[1] == pytest.approx(bars.base[2] + bars.x[2]), (
+        "it goes on to the end"
+    )
+    colours = bars_of(history_figure(split_run()))[1]
+    assert [colour == CLEAR for colour in colours] == [False, False, True]
 
 
 def test_typed_text_is_escaped() -> None:
-    figure = history_figure([Operation("C1", Set("<b>", "$x$"), 1, 2, True)])
+    cluster = Cluster(size=3)
+    cluster.client().set("<b>", "$x$")
+    figure = history_figure(cluster)
     bars = traces(figure)["operations"]
     assert bars.text[0] == "SET &lt;b&gt; &#36;x&#36;"
     assert "<b>" not in bars.hovertext[0]
 
 
 def test_an_empty_history_is_an_empty_figure() -> None:
-    assert len(traces(history_figure([]))["operations"].base) == 0
     assert len(traces(history_figure(Cluster(size=3, config=PRODUCTION)))["operations"].base) == 0
 
 
-@pytest.mark.slow
-def test_a_long_history_is_cut_to_the_part_before_the_contradiction() -> None:
-    history = [
-        Operation("C1", Set("x", str(number)), 2 * number, 2 * number + 1, True)
-        for number in range(3 * MAX_OPERATIONS)
-    ]
-    assert len(bars_of(history_figure(history))[0]) == MAX_OPERATIONS
-    stale = Operation("C2", Get("x"), 2_000.1, 2_000.2, True, "7")
-    figure = history_figure([*history[:1_001], stale, *history[1_001:]])
-    colours = bars_of(figure)[1]
-    assert len(colours) == MAX_OPERATIONS
+def test_a_long_history_is_cut_to_the_part_before_the_contradiction(monkeypatch) -> None:
+    monkeypatch.setattr("widgets.figures.history.MAX_OPERATIONS", 10)
+    cluster = Cluster(size=3)
+    for number in range(30):
+        cluster.client().set("x", str(number))
+    assert bars_of(history_figure(cluster))[0] == [f"SET x {number}" for number in range(20, 30)]
+    colours = bars_of(history_figure(appended_by_each_retry(later_writes=30)))[1]
+    assert len(colours) == 10
     assert colours.count(RED) == 1
-    assert [note.text for note in figure.layout.annotations] == ["GET x -> 7"]
 
 
-def test_an_argument_that_is_no_history_is_refused() -> None:
-    with pytest.raises(ConfigError, match=r"item 1 .*'GET x'"):
-        history_figure(["GET x"])  # type: ignore[list-item]
+def test_a_budget_without_steps_is_refused() -> None:
     with pytest.raises(ConfigError, match="budget=0"):
-        history_figure([], budget=0)
-
-
-def test_a_command_that_was_applied_twice_is_the_contradiction() -> None:
-    cluster = Cluster(
-        size=3, seed=5, config=replace(PRODUCTION, client_sessions=False, client_retry_ms=100)
-    )
-    cluster.run_until(lambda view: view.leader is not None)
-    cluster.set_link(cluster.leader or "", "C1", up=False)
-    cluster.submit("C1", "APPEND x a")
-    cluster.run_for(250)
-    cluster.client("C2").get("x")
-    notes = [note.text for note in history_figure(cluster).layout.annotations]
-    assert notes == ["GET x → aaa"], "appended by each try"
+        history_figure(Cluster(size=3), budget=0)
 
 
 def bars_of(figure: Any) -> tuple[list[str], list[str]]:

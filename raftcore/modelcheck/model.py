@@ -149,7 +149,11 @@ class Model:
                     budget,
                 )
             return self._successor(
-                state, server, self.transitions.delivery(servers[server], number), messages, budget
+                state,
+                server,
+                self.transitions.transition(servers[server], number),
+                messages,
+                budget,
             )
         if kind == DROP:
             return Successor(

@@ -122,17 +122,13 @@ class TransitionTable:
             [self.transition(server_state, FIRST_START) for server_state in not_started]
         )
 
-    def transition(self, server_state: int, stimulus: str | Stimulus) -> Transition:
+    def transition(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
         """The response of a server in this state to a start, a crash, a restart, the end of a sync,
-        or a stimulus of the node.
+        a stimulus of the node, or a packet, which is given by its number.
         """
         return self._transitions.get((server_state, stimulus)) or self._compute(
             server_state, stimulus
         )
-
-    def delivery(self, server_state: int, packet: int) -> Transition:
-        """The response of a server in this state to a packet."""
-        return self._transitions.get((server_state, packet)) or self._compute(server_state, packet)
 
     def _compute(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
         """Compute the response to a packet, which is given by its number, or to

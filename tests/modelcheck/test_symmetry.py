@@ -122,4 +122,4 @@ def test_permutations_of_several_swaps_are_compared() -> None:
     with pytest.raises(
         SymmetryBroken, match=r"^S1 does not respond to .* from S3 as S1 responds to .* from S2$"
     ):
-        transitions.delivery(transitions.first_starts[1].after_id, request)
+        transitions.transition(transitions.first_starts[1].after_id, request)

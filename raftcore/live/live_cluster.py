@@ -228,12 +228,6 @@ class LiveCluster(LiveRun):
             except subprocess.TimeoutExpired:
                 self.kill(server)
 
-    def rolling_restart(self, *servers: ServerId) -> None:
-        """Restart these servers, by default all, gracefully and in turn. No command is lost."""
-        for server in servers or self.server_ids:
-            self.stop(server)
-            self.start(server)
-
     def pause(self, server: ServerId) -> None:
         """Suspend a server's process (SIGSTOP). The others can't tell this from a crash.
 

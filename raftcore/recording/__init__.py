@@ -6,6 +6,5 @@ to load.
 """
 
 from raftcore.recording.recording import Recording
-from raftcore.recording.sources import InMemorySource
 
-__all__ = ["InMemorySource", "Recording"]
+__all__ = ["Recording"]

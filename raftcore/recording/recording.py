@@ -63,7 +63,7 @@ class Recording:
     in a notebook to list its tables. Times are simulated milliseconds since the start of the run.
 
     Args:
-        run: A cluster, or `InMemorySource(trace, scenario)` for an existing trace.
+        run: The cluster to record.
         table: The events of a finished run, if they are already in Arrow columns.
         find_violations: Returns the run's violations. By default, the trace is checked on demand.
         paused: A reusable context manager that keeps the run from advancing.

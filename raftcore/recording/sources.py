@@ -1,4 +1,4 @@
-"""The sources of recordings other than clusters: traces in memory, and files."""
+"""What a recording needs from a run, and how a file provides it."""
 
 from functools import cached_property
 from typing import Protocol
@@ -25,25 +25,6 @@ class Source(Protocol):
     def server_ids(self) -> tuple[ServerId, ...]: ...
     @property
     def now_ms(self) -> float: ...
-
-
-class InMemorySource:
-    """A trace with its scenario."""
-
-    def __init__(self, trace: Trace, scenario: Scenario) -> None:
-        self.trace = trace
-        self.scenario = scenario
-
-    @property
-    def now_ms(self) -> float:
-        """The time of the last event."""
-        return self.trace.end_ms
-
-    @property
-    def server_ids(self) -> tuple[ServerId, ...]:
-        """The initial servers and those that were created later."""
-        created = (event.server for event in self.trace if type(event) is Created)
-        return tuple(dict.fromkeys((*self.trace.server_ids, *created)))
 
 
 class FileSource:

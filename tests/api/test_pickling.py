@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 import cloudpickle
 import pytest
+from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import run_of
 
 from raftcore import PRODUCTION, Cluster, Config, Rules
@@ -16,7 +17,7 @@ from raftcore.consensus import election
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds, ModelPath, explore
-from raftcore.recording import InMemorySource, Recording
+from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary import errors
 from widgets import Lab, ModelExplorer, Ring

@@ -104,7 +104,8 @@ def test_a_server_that_has_lost_its_log_does_not_start(tmp_path: Path):
     the acknowledged writes.
     """
     with LiveCluster(size=1, data=tmp_path / "data", trace=False) as cluster:
-        cluster.rolling_restart()  # before it has saved anything, or after its first vote
+        cluster.stop()  # before it has saved anything, or after its first vote
+        cluster.start()
         wait_until(lambda: [*(tmp_path / "data" / "S1").glob("wal.*")])
         cluster.stop()
         for log in (tmp_path / "data" / "S1").glob("wal.*"):

@@ -102,7 +102,9 @@ def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
             await client.delete("rolling")
             ended = asyncio.Event()
             writing = asyncio.create_task(write(client, ended))
-            await asyncio.to_thread(cluster.rolling_restart)
+            for server in cluster.server_ids:
+                await asyncio.to_thread(cluster.stop, server)
+                await asyncio.to_thread(cluster.start, server)
             ended.set()
             written = await writing
             assert (await client.get("rolling")).value == "." * written

@@ -201,7 +201,9 @@ def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
         run_async(append("1"))
         assert cluster.violations == ()
         os.truncate(cluster.data / "clients.trace", 0)  # somebody needs space on the disk
-        cluster.rolling_restart()
+        for server in cluster.server_ids:
+            cluster.stop(server)
+            cluster.start(server)
         run_async(append("11"))
         with pytest.raises(ControlError, match=r"clients.trace is missing its beginning"):
             assert cluster.violations

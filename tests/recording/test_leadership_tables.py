@@ -8,12 +8,12 @@ from math import isnan
 
 import pandas as pd
 import pytest
+from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import every_run, plain, run_of
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
 from raftcore.recording import Recording
-from raftcore.recording.sources import InMemorySource
 from raftcore.recording.table_schemas import TABLES
 from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.trace import Trace

@@ -14,12 +14,13 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 from helpers.forged_files import forged, refused, with_column
+from helpers.in_memory_source import InMemorySource
 from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
 
 from raftcore import PRODUCTION, Cluster, diff, recording
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.recording import InMemorySource, Recording, incremental, parquet_file
+from raftcore.recording import Recording, incremental, parquet_file
 from raftcore.recording.event_columns import SCHEMA
 from raftcore.recording.parquet_file import from_parquet, sealed
 from raftcore.recording.table_schemas import TABLES

@@ -4,11 +4,12 @@ from collections import Counter, defaultdict
 from math import isnan
 
 import pytest
+from helpers.in_memory_source import InMemorySource
 from helpers.paths import ROOT
 from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Role
-from raftcore.recording import InMemorySource, Recording
+from raftcore.recording import Recording
 from raftcore.recording.log_tables import compact_configuration
 from raftcore.recording.table_schemas import TABLES
 from raftcore.statemachine.command_text import format_command

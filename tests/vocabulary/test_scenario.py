@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from helpers.in_memory_source import InMemorySource
 from helpers.schemas import is_published
 from msgspec.structs import replace
 
@@ -21,7 +22,6 @@ from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.recording import Recording
-from raftcore.recording.sources import InMemorySource
 from raftcore.server import Server
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Cas, Set

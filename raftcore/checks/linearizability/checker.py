@@ -104,13 +104,6 @@ class LinearizabilityResult(Struct, frozen=True):
             "explains all answers"
         )
 
-    def points(self) -> list[float]:
-        """The earliest possible linearization point of each operation in `longest_prefix`.
-
-        The points are positions in the history, and never decrease.
-        """
-        return _earliest_moments(self.longest_prefix)
-
 
 def check(history: Iterable[Operation], budget: int = BUDGET) -> LinearizabilityResult:
     """Check whether a history of client operations is linearizable.

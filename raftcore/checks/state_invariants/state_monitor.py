@@ -37,10 +37,6 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries
 
 
-class CheckedNode(Protocol):
-    state: NodeState
-
-
 class CheckedDisk(Protocol):
     @property
     def keeps_all(self) -> bool:
@@ -50,7 +46,7 @@ class CheckedDisk(Protocol):
 class CheckedServer(Protocol):
     alive: bool
     paused: bool
-    node: Any  # a CheckedNode
+    node: Any  # its `state` is a NodeState
 
 
 class DurableState:

@@ -9,7 +9,6 @@ from raftcore._support.reprs import short_repr
 from raftcore._support.source_lines import line_of, user_frame
 from raftcore.course.challenges.challenge import (
     LIMIT_MS,
-    MAX_POINTS,
     GoalMissed,
     Start,
     name_action,
@@ -37,10 +36,6 @@ class Judgement(Struct, frozen=True):
     def __bool__(self) -> bool:
         """Whether the challenge is solved."""
         return self.solved
-
-    @property
-    def max_points(self) -> int:
-        return MAX_POINTS
 
 
 class Attempt:

@@ -42,7 +42,7 @@ class Connection:
     def __init__(self, sandbox: Sandbox, attempt: SandboxGroup) -> None:
         self.broken = ""
         self.used_s = 0.0
-        command = sandbox.python(WORKER, ())
+        command = sandbox.python(WORKER)
         try:
             self._process = SandboxProcess(command, "The submission", attempt)
         except RuleError:

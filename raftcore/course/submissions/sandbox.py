@@ -151,12 +151,10 @@ class Sandbox(Struct, frozen=True):
             *("env", "PATH=/usr/bin:/bin", "HOME=/tmp", *variables, *map(str, words)),
         ]
 
-    def python(
-        self, module: str, arguments: Sequence[str], readable: Iterable[Path] = ()
-    ) -> list[str]:
+    def python(self, module: str) -> list[str]:
         """A command that runs a module of raftcore, with all of raftcore importable."""
         packages = [LAB, _package("cloudpickle")]
-        return self.interpreter(["-m", module, *arguments], readable, packages)
+        return self.interpreter(["-m", module], packages=packages)
 
     def interpreter(
         self,

@@ -60,12 +60,12 @@ def test_unanswered_reads_alone_are_linearizable() -> None:
 
 def test_an_operation_happens_after_its_call() -> None:
     result = check([wrote("1", 0.25, 0.5), read(None, 0.75, 0.9)])
-    assert result.points() == [0.25]
+    assert result.longest_prefix == (wrote("1", 0.25, 0.5),)
 
 
-def test_moments_never_decrease_along_the_order() -> None:
+def test_overlapping_writes_may_take_effect_in_the_opposite_order() -> None:
     result = check([wrote("1", 1, 10), wrote("2", 2, 3), read("1", 4, 5)])
-    assert result.points() == [2, 2, 4]
+    assert [operation.began for operation in result.longest_prefix] == [2, 1, 4]
 
 
 def test_operations_on_several_keys_are_shown_in_order_of_time() -> None:

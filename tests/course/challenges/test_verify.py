@@ -4,13 +4,14 @@ import re
 from pathlib import Path
 
 import pytest
+from helpers.in_memory_source import InMemorySource
 from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.bugs.elections import never_hear_leader
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges import CHALLENGES, verify
-from raftcore.recording import InMemorySource, Recording
+from raftcore.recording import Recording
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.errors import ConfigError
 
@@ -27,7 +28,7 @@ def test_fewer_actions_give_more_points(cluster: Cluster) -> None:
     cluster.restart("S1")
     CHALLENGE.solution(cluster)
     judged = verify(cluster, "Two leaders")
-    assert (judged.solved, judged.actions, judged.points, judged.max_points) == (True, 3, 8, 10)
+    assert (judged.solved, judged.actions, judged.points) == (True, 3, 8)
 
 
 def test_too_many_actions_do_not_count(cluster: Cluster) -> None:

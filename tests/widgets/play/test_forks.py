@@ -3,13 +3,14 @@
 import sys
 
 import pytest
+from helpers.in_memory_source import InMemorySource
 from helpers.mentions import Mentions
 from helpers.playheads import forked
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from raftcore.cluster import run_progress
-from raftcore.recording import InMemorySource, Recording
+from raftcore.recording import Recording
 from raftcore.vocabulary.actions import Crash, Restart
 from raftcore.vocabulary.errors import ControlError
 from widgets import Lab

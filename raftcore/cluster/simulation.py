@@ -331,14 +331,17 @@ class Simulation:
     def _wait_for(self, find: Callable[[], T | None], limit_ms: float) -> T | None:
         """Run until `find` has a result, and return it; None if there is none within `limit_ms`."""
         until_ms = self.world.now_ms + limit_ms
+
+        def is_found() -> bool:
+            return find() is not None  # the answer to a failed compare-and-set is falsy
+
         while True:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                if found := find():  # another thread may have let time pass
-                    return found
-                if not self._step_until(find, until_ms):
-                    return None
-                if found := find():
-                    return found
+                if is_found():  # another thread may have let time pass
+                    return find()
+                can_continue = self._step_until(is_found, until_ms)
+                if is_found() or not can_continue:
+                    return find()
 
     def _step_to_event_of(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
         """Repeat `_step_to_event`, for at most one batch, until an event is of these kinds."""

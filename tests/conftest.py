@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from helpers.golden import Golden
 from helpers.needs import skip_or_fail
+from helpers.open_labs import close_labs
 from helpers.paths import ROOT
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
@@ -86,11 +87,7 @@ def _labs_end_with_their_test() -> Iterator[None]:
     this process.
     """
     yield
-    if "widgets.play.player" in sys.modules:  # most tests need no widgets
-        for player in list(sys.modules["widgets.play.player"]._players.values()):
-            player.close()
-    if "widgets.jupyter.dock_pane" in sys.modules:
-        sys.modules["widgets.jupyter.dock_pane"].dock_pane.close()
+    close_labs()
 
 
 @pytest.fixture(autouse=True)

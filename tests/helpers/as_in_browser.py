@@ -1,5 +1,7 @@
-"""`python -m helpers.as_in_browser NOTEBOOK` runs cells without what Python lacks in a browser, and
-without threads. It prints what each cell that fails would show, after the number of its part.
+"""`python -m helpers.as_in_browser` runs notebooks without what Python lacks in a browser.
+
+For each path on its input, it prints a line: what each cell that fails would show, after the number
+of its part. Both are in JSON.
 """
 
 import asyncio
@@ -16,6 +18,7 @@ from IPython.core.interactiveshell import InteractiveShell
 from IPython.utils.capture import capture_output
 from traitlets.config import Config
 
+from helpers.open_labs import close_labs
 from tools.site.lite.needs_installed_lab import LACKING, load_ipython_extension
 
 
@@ -39,8 +42,7 @@ async def failures(shell: Any, notebook: str) -> AsyncIterator[tuple[int, str]]:
     for cell in json.loads(notebook)["cells"]:
         source = "".join(cell["source"])
         if cell["cell_type"] == "code":
-            with capture_output(display=False):
-                await shell.run_cell_async(source, transformed_cell=shell.transform_cell(source))
+            await shell.run_cell_async(source, transformed_cell=shell.transform_cell(source))
             if shown:
                 yield part, "\n".join(shown)
                 shown.clear()
@@ -56,8 +58,13 @@ async def main() -> None:
     import widgets.course  # noqa: F401, PLC0415  the standard library must see the real platform
 
     sys.platform = "emscripten"
-    notebook = Path(sys.argv[1]).read_text(encoding="utf-8")  # noqa: ASYNC240
-    print(json.dumps([it async for it in failures(shell, notebook)]))
+    for line in sys.stdin:
+        notebook = Path(json.loads(line)).read_text(encoding="utf-8")  # noqa: ASYNC240
+        with capture_output(display=False):
+            failed = [it async for it in failures(shell, notebook)]
+            close_labs()
+            shell.reset()
+        print(json.dumps(failed), flush=True)
 
 
 if __name__ == "__main__":

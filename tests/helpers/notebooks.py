@@ -49,6 +49,12 @@ def names_after(code: str) -> dict[str, Any]:
     return names
 
 
+def names_after_analysis(name: str) -> dict[str, Any]:
+    """Runs the cells of a lab that open no lab and ask no question, and returns their names."""
+    cells = [code for code in code_cells(name) if "lab = " not in code and "predict(" not in code]
+    return names_after("\n".join(cells))
+
+
 def write_notebook(path: Path, *cells: str, kind: str = "code") -> Path:
     made = [{"cell_type": kind, "source": cell.splitlines(keepends=True)} for cell in cells]
     path.write_text(json.dumps({"cells": made}))

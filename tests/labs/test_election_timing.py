@@ -3,15 +3,14 @@
 from typing import Any
 
 import pytest
-from helpers.notebooks import cluster_of, code_cells, names_after
+from helpers.notebooks import cluster_of, names_after_analysis
 
 LAB = "12_election_timing.ipynb"
 
 
 @pytest.fixture(scope="module")
 def names() -> dict[str, Any]:
-    """The names of a kernel that has run all cells."""
-    return names_after("\n".join(code_cells(LAB)))
+    return names_after_analysis(LAB)
 
 
 def test_equal_timeouts_elect_nobody_until_a_person_helps():
@@ -25,7 +24,6 @@ def test_equal_timeouts_elect_nobody_until_a_person_helps():
     assert cluster.leader == "S3"
 
 
-@pytest.mark.slow
 def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     times = names["upper"]
     median = times.median()
@@ -33,7 +31,6 @@ def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     assert times["150 to 155"].max() > 2 * times["150 to 200"].max() > 2 * times["150 to 300"].max()
 
 
-@pytest.mark.slow
 def test_downtime_follows_the_timeout(names):
     mean = names["lower"].mean()
     assert mean["12 to 24"] == pytest.approx(30, abs=5)

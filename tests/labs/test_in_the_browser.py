@@ -8,7 +8,7 @@ import re
 import shutil
 import subprocess
 import sys
-from pathlib import Path
+from collections.abc import Iterator
 
 import pytest
 from helpers.paths import ROOT
@@ -21,18 +21,32 @@ PATTERNS = ("*.ipynb", "studies/*.ipynb", "exercises/[0h][1o]*.ipynb", "project/
 NAMES = sorted(path.relative_to(LABS).as_posix() for it in PATTERNS for path in LABS.glob(it))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", NAMES)
-def test_a_notebook_names_the_parts_that_need_the_installed_lab(name: str, tmp_path: Path) -> None:
-    shutil.copy(LABS / "project" / "raft.py", tmp_path)
-    printed = subprocess.check_output(
-        [sys.executable, "-m", "helpers.as_in_browser", LABS / name],
-        cwd=tmp_path,
+@pytest.fixture(scope="module")
+def python(tmp_path_factory: pytest.TempPathFactory) -> Iterator[subprocess.Popen[str]]:
+    """One process for all notebooks, since its imports take longer than most of them."""
+    folder = tmp_path_factory.mktemp("browser")
+    shutil.copy(LABS / "project" / "raft.py", folder)
+    with subprocess.Popen(
+        [sys.executable, "-m", "helpers.as_in_browser"],
+        cwd=folder,
         env=os.environ
         | {"PYTHONPATH": f"{ROOT}{os.pathsep}{ROOT / 'tests'}"}
-        | {"PATH": "", "XDG_CACHE_HOME": str(tmp_path)},  # neither Go nor nodes that it has built
-    )
-    failures = json.loads(printed.splitlines()[0])  # then an open lab may update its picture
+        | {"PATH": "", "XDG_CACHE_HOME": str(folder)},  # neither Go nor nodes that it has built
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        encoding="utf-8",
+    ) as process:
+        yield process
+        process.kill()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", NAMES)
+def test_a_notebook_names_the_parts_that_need_the_installed_lab(
+    name: str, python: subprocess.Popen[str]
+) -> None:
+    print(json.dumps(str(LABS / name)), file=python.stdin, flush=True)
+    failures = json.loads(python.stdout.readline())
     for _, shown in failures:
         assert shown.startswith("This cell needs the installed lab: "), shown
     if runs_in_browser(LABS / name):

@@ -1,15 +1,20 @@
 """The notebooks in `labs` run from top to bottom in a real kernel.
 
-The studies are run by the build of the site, which `make test-all` includes.
+They share it, since its start and its imports take longer than most labs. The build of the site,
+which `make test-all` includes, runs each lab and each study in a new kernel.
 """
 
 import os
 import shutil
+from collections.abc import Iterator
+from inspect import getsource
 from pathlib import Path
 
-import nbformat
 import pytest
-from nbclient import NotebookClient
+from helpers import open_labs
+from helpers.notebooks import code_cells
+from jupyter_client import BlockingKernelClient
+from jupyter_client.manager import start_new_kernel
 
 from raftcore._support.lab_files import LABS
 
@@ -21,27 +26,45 @@ def notebooks(pattern: str) -> list[str]:
     return sorted(path.relative_to(LABS).as_posix() for path in LABS.glob(pattern))
 
 
-def run(name: str, folder: Path) -> None:
-    """Run a notebook in this folder, where it saves its files. Raise the error of a cell."""
-    notebook = nbformat.read(LABS / name, as_version=4)
-    NotebookClient(notebook, timeout=120, record_timing=False).execute(cwd=folder)
+@pytest.fixture(scope="module")
+def kernel() -> Iterator[BlockingKernelClient]:
+    manager, client = start_new_kernel()
+    yield client
+    client.stop_channels()
+    manager.shutdown_kernel(now=True)
+
+
+def execute(kernel: BlockingKernelClient, code: str) -> None:
+    reply = kernel.execute_interactive(
+        code, allow_stdin=False, stop_on_error=False, timeout=120, output_hook=lambda _: None
+    )
+    assert reply["content"]["status"] == "ok", "\n".join(reply["content"]["traceback"])
+
+
+def run(kernel: BlockingKernelClient, name: str, folder: Path) -> None:
+    """Run a notebook in this folder, without the labs and the variables of earlier ones."""
+    execute(kernel, f"{getsource(open_labs)}\nclose_labs()")
+    execute(kernel, f"import os\nos.chdir({str(folder)!r})")
+    execute(kernel, "%reset -f")
+    for code in code_cells(name):
+        execute(kernel, code)
 
 
 @pytest.mark.parametrize("name", notebooks("[0-9]*.ipynb"))
-def test_a_lab_runs(name: str, tmp_path: Path) -> None:
+def test_a_lab_runs(kernel: BlockingKernelClient, name: str, tmp_path: Path) -> None:
     if name == "13_live.ipynb" and os.name != "posix":
         pytest.skip("needs Linux or macOS, for real servers")
-    run(name, tmp_path)
+    run(kernel, name, tmp_path)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", notebooks(EXERCISES))
-def test_an_exercise_runs(name: str, tmp_path: Path) -> None:
-    run(name, tmp_path)
+def test_an_exercise_runs(kernel: BlockingKernelClient, name: str, tmp_path: Path) -> None:
+    run(kernel, name, tmp_path)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", notebooks("project/*.ipynb"))
-def test_a_part_of_the_project_runs_with_the_empty_starter(name: str, tmp_path: Path) -> None:
+def test_a_part_of_the_project_runs_with_the_empty_starter(kernel: BlockingKernelClient, name: str, tmp_path: Path) -> None:
     shutil.copy(LABS / "project" / "raft.py", tmp_path)
-    run(name, tmp_path)
+    run(kernel, name, tmp_path)

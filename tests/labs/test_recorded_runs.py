@@ -7,7 +7,7 @@ from statistics import median
 from typing import Any
 
 import pytest
-from helpers.notebooks import code_cells, names_after
+from helpers.notebooks import code_cells, names_after_analysis
 from helpers.paths import ROOT
 
 from raftcore import Role
@@ -20,10 +20,9 @@ LAB = "11_recorded_runs.ipynb"
 
 @pytest.fixture(scope="module")
 def names(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
-    """The names of a kernel that has run all cells."""
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(tmp_path_factory.mktemp("lab"))
-        return names_after("\n".join(code_cells(LAB)))
+        return names_after_analysis(LAB)
 
 
 def events(run, *kinds):

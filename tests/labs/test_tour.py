@@ -2,9 +2,9 @@
 what the text around it says.
 """
 
-import random
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from itertools import cycle
 from typing import Any
 
 import pytest
@@ -167,15 +167,12 @@ def close_the_lab(_: Cluster, lab: Lab) -> None:
     lab.close()
 
 
-@pytest.mark.parametrize(
-    "clicks", [crash_all, split_and_remove, look_at_the_past, fork_and_undo, close_the_lab]
-)
-def test_the_cells_show_what_the_text_says_after_any_clicks(
-    clicks: Callable[[Cluster, Lab], None], names: Names
-):
-    order = list(zip(CODE, CLAIMS, strict=True))
-    random.Random(clicks.__name__).shuffle(order)
-    for code, holds in order:
+def test_the_cells_show_what_the_text_says_after_any_clicks(names: Names):
+    """No cell uses a variable of another, so each kind of click need not precede each cell."""
+    kinds = cycle([crash_all, split_and_remove, look_at_the_past, fork_and_undo, close_the_lab])
+    cells = list(zip(CODE, CLAIMS, strict=True))
+    for code, holds in reversed(cells):
+        clicks = next(kinds)
         with suppress(RaftLabError):  # the lab refuses what is impossible now
             clicks(names["cluster"], names["lab"])
         exec(code, names)

@@ -64,7 +64,7 @@ def optional_modules() -> list[str]:
 
 def copy_core(copy: Path) -> None:
     for folder in ("raftcore", "widgets", "labs", "docs"):
-        shutil.copytree(ROOT / folder, copy / folder, ignore=shutil.ignore_patterns("__pycache__"))
+        shutil.copytree(ROOT / folder, copy / folder)
     for module in optional_modules():
         path = copy.joinpath(*module.split("."))
         if path.is_dir():

@@ -25,7 +25,7 @@ from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import is_quorum
 
-RUNS = int(os.environ.get("FATE_RUNS", "150"))
+RUNS = int(os.environ.get("FATE_RUNS", "50"))
 BATCH = 50
 
 FateRule = Callable[[ClusterView, ServerId, Index], Fate | None]

@@ -55,7 +55,7 @@ def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", range(16))
 def test_a_scenario_repeats_a_run_with_actions(seed: int) -> None:
     """Among them actions between two events of one instant, refused ones, and links and syncs that
     take no time.

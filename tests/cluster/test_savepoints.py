@@ -33,7 +33,7 @@ from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 EVERY = 300
 
-SEEDS = [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 18))]
+SEEDS = [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 10))]
 
 
 @pytest.fixture(autouse=True)

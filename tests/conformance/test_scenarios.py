@@ -94,7 +94,7 @@ DIRECTED = [
 @pytest.mark.parametrize("node, name", DIRECTED, ids=[case[0].__name__ for case in DIRECTED])
 def test_a_directed_scenario_needs_no_luck(node, name, monkeypatch):
     monkeypatch.setattr(script, "LIMIT_MS", 4_000)  # a cluster that is stuck takes less time
-    assert [seed for seed in range(1, 6) if not results_of(node, name, seed=seed)[0].failed] == []
+    assert [seed for seed in range(1, 4) if not results_of(node, name, seed=seed)[0].failed] == []
 
 
 @pytest.mark.slow

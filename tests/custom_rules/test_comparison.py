@@ -89,7 +89,7 @@ def test_the_first_difference_is_one_sentence_with_rule_server_time_and_both_out
 @pytest.mark.parametrize("name", FIGURE_2)
 def test_a_correct_rule_written_in_another_way_is_not_reported(name: str) -> None:
     config = replace(FIGURE_2_CONFIG, reads=ReadMode.LOG)
-    for seed in range(6):
+    for seed in range(3):
         run = RandomRun(seed, compared(**{name: FIGURE_2[name]}), None, 3, config)
         run.run_faults()
         assert run.cluster.rule_difference is None

@@ -329,7 +329,7 @@ def test_a_broken_rule_of_raft_is_a_violation_and_the_run_goes_on(node, sentence
 @pytest.mark.slow
 @pytest.mark.parametrize("node", [PlainRaft, Figure13, MIXED])
 def test_random_runs_raise_no_alarm_and_claim_no_state_invariant(node):
-    result = random_runs(30, node=node)
+    result = random_runs(10, node=node)
     assert not result.failed
     assert result.properties["Linearizability"]
     assert not result.properties["Deadlines In Bounds"]

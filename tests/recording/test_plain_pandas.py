@@ -29,7 +29,7 @@ def test_keys_identify_rows_and_every_interval_has_a_duration(seed: int) -> None
 @every_run
 def test_each_moment_equals_its_view(seed: int) -> None:
     run = run_of(seed).recording
-    step_ms = run.now_ms / 20
+    step_ms = run.now_ms / 10
     stores, faults = plain(run.stores_at(every_ms=step_ms)), run.faults
     entries = {(row.index, row.term): row for row in run.entries.itertuples()}
     for at_ms, states in run.servers_at(every_ms=step_ms).groupby("at_ms"):

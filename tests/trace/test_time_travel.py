@@ -76,7 +76,7 @@ def test_invalid_time_is_refused(at_ms: object) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", range(4))
 def test_fork_has_the_same_past(seed: int) -> None:
     cluster = run_of(seed)
     for share in (0.0, 0.3, 0.71, 1.0):

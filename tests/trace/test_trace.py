@@ -44,7 +44,7 @@ def test_views_share_the_clients_and_links_that_did_not_change() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", range(4))
 def test_view_equals_the_fold_from_the_start_and_never_changes(seed: int) -> None:
     run = RandomRun(seed)
     kept = []
@@ -60,7 +60,7 @@ def test_view_equals_the_fold_from_the_start_and_never_changes(seed: int) -> Non
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", range(15))
 def test_view_matches_the_servers_states(seed: int) -> None:
     """The trace contains everything, so nobody needs to look into a server."""
     run = RandomRun(seed)

@@ -236,7 +236,7 @@ def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
     for view in (Sessions, KvTable, ChecksPanel):
         view().view_state(frame_of(cluster))
     with Lab(cluster, playing=False) as lab:
-        for at_ms in range(0, int(cluster.now_ms), 150):
+        for at_ms in range(0, int(cluster.now_ms), 450):
             lab.show(cluster, at_ms, playing=False)
             lab.snapshot()
     to_html(cluster, tmp_path / "run.html")

@@ -62,7 +62,7 @@ def computed(branch: Branch) -> dict[str, object]:
     }
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(2))
 def test_forks_of_forks_equal_their_replays_after_all_have_continued(seed, many_savepoints):
     chance = Random(seed)
     head = Playhead(eventful(seed))

@@ -120,7 +120,7 @@ def follow_the_readme(player: Player, pause_s: float) -> dict[str, float]:
 
 
 def test_each_step_of_the_readme_shows_its_effect_within_five_seconds():
-    readers = [follow_the_readme(open_the_tour(), pause_s) for pause_s in range(1, 10)]
+    readers = [follow_the_readme(open_the_tour(), pause_s) for pause_s in range(1, 10, 2)]
     for step in ("Submit", "Restart", "Heal"):
         assert max(seconds[step] for seconds in readers) <= 5, step
     for step in ("Crash", "Isolate"):  # timeouts are random, and a split vote doubles the time

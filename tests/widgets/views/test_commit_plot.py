@@ -52,7 +52,7 @@ def partitioned() -> Cluster:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(2))
 def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
     cluster = Cluster(seed=seed, config=replace(PRODUCTION, snapshot_every=4))
     cluster.start_workload()

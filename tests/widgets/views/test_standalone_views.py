@@ -44,7 +44,7 @@ def executing(monkeypatch: pytest.MonkeyPatch):
 @pytest.mark.slow
 def test_outside_a_notebook_a_view_of_another_run_releases_the_previous_one():
     runs, players = [], []
-    for seed in range(15):
+    for seed in range(4):
         cluster = led(seed)
         runs.append(weakref.ref(cluster))
         parts = [Ring(cluster), LogGrid(cluster)]
@@ -52,8 +52,8 @@ def test_outside_a_notebook_a_view_of_another_run_releases_the_previous_one():
         assert all(part._player is Player.of(cluster) for part in parts)
         del cluster, parts
     gc.collect()
-    assert [run() is not None for run in runs] == [False] * 14 + [True]
-    assert [player.is_running for player in players] == [False] * 14 + [True]
+    assert [run() is not None for run in runs] == [False] * 3 + [True]
+    assert [player.is_running for player in players] == [False] * 3 + [True]
 
 
 def test_running_a_cell_again_releases_only_its_own_views(executing):

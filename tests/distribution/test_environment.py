@@ -7,10 +7,12 @@ import re
 import sys
 import tomllib
 from importlib.metadata import PackageNotFoundError, packages_distributions, requires
+from itertools import chain
 
 import pytest
 import yaml
 from helpers.paths import ROOT
+from helpers.product_code import syntax_nodes
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from packaging.version import Version
@@ -49,8 +51,8 @@ def imported_modules() -> set[str]:
     """The top-level modules of others that the packages import, even inside a function."""
     own = {"raftcore", "widgets"}
     names: set[str] = set()
-    for path in (path for package in own for path in (ROOT / package).rglob("*.py")):
-        for node in ast.walk(ast.parse(path.read_bytes())):
+    for package in own:
+        for node in chain.from_iterable(syntax_nodes(package).values()):
             if isinstance(node, ast.Import):
                 names.update(alias.name for alias in node.names)
             elif isinstance(node, ast.ImportFrom) and node.module and not node.level:

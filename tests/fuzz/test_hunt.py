@@ -228,16 +228,11 @@ def test_correct_rules_have_no_counterexample() -> None:
 
 
 @pytest.mark.slow
-def test_correct_raft_of_figure_2_is_not_blamed_for_retries() -> None:
-    assert hunt(seeds=[6], cores=1, config=FIGURE_2) is None
-    assert hunt(seeds=[6], cores=1, config=FIGURE_2, wanted="Client Integrity")
-
-
-@pytest.mark.slow
-def test_a_property_whose_violations_do_not_count_is_not_exercised() -> None:
+def test_figure_2_is_not_blamed_for_retries_and_those_properties_are_not_exercised() -> None:
     messages: list[str] = []
     assert hunt(seeds=[6], cores=1, config=FIGURE_2, on_progress=messages.append) is None
     assert {"Client Integrity", "Linearizability"} <= set(listed(messages[-1], "not exercised"))
+    assert hunt(seeds=[6], cores=1, config=FIGURE_2, wanted="Client Integrity")
     assert (
         "Client Integrity"
         in runner.run_seed(8, config=FIGURE_2, wanted="Client Integrity").properties

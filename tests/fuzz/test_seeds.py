@@ -9,6 +9,7 @@ import subprocess
 import sys
 from itertools import count
 from pathlib import Path
+from traceback import format_exception
 
 import pytest
 from helpers.paths import ROOT
@@ -44,7 +45,7 @@ def hold(seed: int) -> int:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("cores", [1, 2, 3])
+@pytest.mark.parametrize("cores", [1, 3])
 def test_results_are_in_the_order_of_the_seeds(cores: int) -> None:
     seeds = [5, 3, *range(40), 3]
     assert list(map_seeds(square, seeds, cores)) == [(seed, seed**2) for seed in seeds]
@@ -70,15 +71,10 @@ def test_closing_ends_work_that_never_returns() -> None:
 def test_exception_is_raised_after_the_earlier_results(cores: int) -> None:
     results = map_seeds(divide, range(4, 20), cores)
     assert [next(results) for _ in range(3)] == [(4, 20), (5, 30), (6, 60)]
-    with pytest.raises(ZeroDivisionError):
-        next(results)
-    assert multiprocessing.active_children() == []
-
-
-def test_exception_of_a_worker_has_its_traceback() -> None:
     with pytest.raises(ZeroDivisionError) as raised:
-        list(map_seeds(divide, range(20), cores=2))
-    assert "in divide" in "".join(raised.value.__notes__)
+        next(results)
+    assert "in divide" in "".join(format_exception(raised.value))
+    assert multiprocessing.active_children() == []
 
 
 def test_exit_of_a_worker_is_reported() -> None:

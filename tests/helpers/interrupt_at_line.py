@@ -9,6 +9,7 @@ import signal
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import cache
 from types import CodeType, FrameType
 from typing import Any
 
@@ -17,12 +18,12 @@ from helpers.paths import ROOT
 OURS = tuple(str(ROOT / package) for package in ("raftcore", "widgets"))
 
 
-def _can_be_interrupted(frame: FrameType, event: str) -> bool:
+@cache
+def _can_be_interrupted(file: str, line: int) -> bool:
     """Python reports the line of a `with` again just before `__exit__`. No signal is handled there,
     and an exception would leave a lock held.
     """
-    line = linecache.getline(frame.f_code.co_filename, frame.f_lineno) if event == "line" else None
-    return line is not None and not line.lstrip().startswith("with ")
+    return not linecache.getline(file, line).lstrip().startswith("with ")
 
 
 @contextmanager
@@ -37,9 +38,9 @@ def at_line(count: int, act: Callable[[], None]) -> Iterator[None]:
 
     def look(frame: FrameType, event: str, _: Any) -> Any:
         nonlocal left
-        if not frame.f_code.co_filename.startswith(OURS):
+        if event == "call" and not frame.f_code.co_filename.startswith(OURS):
             return None
-        if _can_be_interrupted(frame, event):
+        if event == "line" and _can_be_interrupted(frame.f_code.co_filename, frame.f_lineno):
             left -= 1
             if left == 0:
                 sys.settrace(None)  # the rest can be fast
@@ -62,9 +63,10 @@ def lines_of(work: Callable[[], object]) -> int:
 
     def look(frame: FrameType, event: str, _: Any) -> Any:
         nonlocal count
-        if not frame.f_code.co_filename.startswith(OURS):
+        if event == "call" and not frame.f_code.co_filename.startswith(OURS):
             return None
-        count += _can_be_interrupted(frame, event)
+        if event == "line" and _can_be_interrupted(frame.f_code.co_filename, frame.f_lineno):
+            count += 1
         return look
 
     before = sys.gettrace()

@@ -22,10 +22,9 @@ def run_of(seed: int) -> Cluster:
 
 def plain(table: pd.DataFrame) -> list[tuple]:
     """The rows, with None for missing values."""
-    return [
-        tuple(None if pd.isna(value) else value for value in row)
-        for row in table.itertuples(index=False, name=None)
-    ]
+    values = table.astype(object).to_numpy(copy=True)
+    values[pd.isna(values)] = None
+    return [tuple(row) for row in values]
 
 
 every_run = pytest.mark.parametrize("seed", SEEDS)

@@ -4,6 +4,7 @@ They share it, since its start and its imports take longer than most labs. The b
 which `make test-all` includes, runs each lab and each study in a new kernel.
 """
 
+import gc
 import os
 import shutil
 from collections.abc import Iterator
@@ -29,6 +30,7 @@ def notebooks(pattern: str) -> list[str]:
 @pytest.fixture(scope="module")
 def kernel() -> Iterator[BlockingKernelClient]:
     manager, client = start_new_kernel()
+    execute(client, f"import gc\ngc.set_threshold{gc.get_threshold()}")  # see tests/conftest.py
     yield client
     client.stop_channels()
     manager.shutdown_kernel(now=True)
@@ -65,6 +67,9 @@ def test_an_exercise_runs(kernel: BlockingKernelClient, name: str, tmp_path: Pat
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", notebooks("project/*.ipynb"))
-def test_a_part_of_the_project_runs_with_the_empty_starter(kernel: BlockingKernelClient, name: str, tmp_path: Path) -> None:
+def test_a_part_of_the_project_runs_and_the_starter_gets_nothing(
+    kernel: BlockingKernelClient, name: str, tmp_path: Path
+) -> None:
     shutil.copy(LABS / "project" / "raft.py", tmp_path)
     run(kernel, name, tmp_path)
+    execute(kernel, "assert report.points == 0, report")

@@ -155,7 +155,7 @@ def test_search_from_a_path_finds_a_distant_violation() -> None:
 
 
 @pytest.mark.slow
-def test_search_from_a_path_visits_only_its_successors() -> None:
+def test_search_is_deterministic_and_from_a_path_visits_only_its_successors() -> None:
     model_path = ModelPath(Bounds(terms=1))
     whole = explore(model_path)
     assert replace(whole, seconds=1.0) == replace(explore(model_path.bounds), seconds=1.0)
@@ -290,12 +290,6 @@ def test_search_reports_progress_and_can_be_stopped(monkeypatch: pytest.MonkeyPa
         explore(Bounds(), on_progress=report)
     assert len(reported) >= 9
     assert reported == sorted(reported)
-
-
-@pytest.mark.slow
-def test_search_is_deterministic() -> None:
-    one, other = explore(Bounds(terms=1)), explore(Bounds(terms=1))
-    assert replace(one, seconds=1.0) == replace(other, seconds=1.0)
 
 
 # ---- model paths

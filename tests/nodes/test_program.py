@@ -243,10 +243,12 @@ def comparable(output: Output) -> Output:
 def test_the_exchange_in_the_guide_is_that_of_a_correct_node_and_fits_the_schema():
     exchanges = re.findall(r"```text\n> (.*?)\n< (.*?)```", REFERENCE, re.DOTALL)
     assert len(exchanges) == 8
+    validator = jsonschema.Draft202012Validator(json_schema())
+    validator.check_schema(validator.schema)
     node = PlainRaft()
     for given, answer in exchanges:
         for line in (given, answer):
-            jsonschema.validate(json.loads(line), json_schema())
+            validator.validate(json.loads(line))
         output = validated_copy(step_node(node, input_from_json(given)))
         assert comparable(output) == comparable(output_from_json(answer))
 

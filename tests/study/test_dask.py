@@ -18,7 +18,7 @@ distributed = pytest.importorskip("distributed", reason="needs the extra scale")
 elections = partial(campaign, measure=downtime, seeds=20, on_progress=str)
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def client() -> Iterator[Any]:
     """Even without a dashboard, Dask takes port 8787 unless it is given another one."""
     processes = distributed.LocalCluster(
@@ -65,3 +65,4 @@ def test_runs_of_a_dead_worker_are_repeated(client, tmp_path: Path):
     )
     assert elections(run, executor=client.get_executor()).equals(elections(crash_leader))
     assert (tmp_path / "killed").exists()
+    client.wait_for_workers(2)  # Dask replaces it, and other tests share the cluster

@@ -1,6 +1,6 @@
 """The lab leaves the settings of plotly, pandas and IPython as the user has them."""
 
-from nbconvert.preprocessors import ExecutePreprocessor
+from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell, new_notebook
 
 BEFORE = """
@@ -38,5 +38,5 @@ AFTER = "print([name for name, value in settings().items() if value != before[na
 
 def test_widgets_and_figures_change_no_global_setting():
     book = new_notebook(cells=[new_code_cell(cell) for cell in (BEFORE, USE, AFTER)])
-    ExecutePreprocessor(timeout=120, kernel_name="python3").preprocess(book)
+    NotebookClient(book, timeout=120).execute()
     assert book.cells[-1].outputs[0]["text"].strip() == "[]"

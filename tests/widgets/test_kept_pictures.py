@@ -3,7 +3,7 @@
 from xml.etree import ElementTree as ET
 
 import pytest
-from nbconvert.preprocessors import ExecutePreprocessor
+from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell, new_notebook
 
 Pictures = dict[str, list[dict[str, str]]]
@@ -44,7 +44,7 @@ def pictures() -> Pictures:
     """Each cell's pictures, by MIME type."""
     kernel = {"kernelspec": {"name": "python3", "display_name": "Python 3"}}
     book = new_notebook(cells=[new_code_cell(cell) for cell in CELLS.values()], metadata=kernel)
-    ExecutePreprocessor(timeout=120).preprocess(book)
+    NotebookClient(book, timeout=120).execute()
     data = ([output.get("data", {}) for output in cell.outputs] for cell in book.cells)
     return {
         name: [one for one in shown if "image/svg+xml" in one]

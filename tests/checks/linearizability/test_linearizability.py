@@ -11,7 +11,7 @@ from math import inf
 import pytest
 from helpers.histories import read_porcupine
 from helpers.paths import SHARED
-from hypothesis import event, find, given, settings
+from hypothesis import Phase, event, find, given, settings
 from hypothesis import strategies as st
 from msgspec import UNSET
 from msgspec.structs import replace
@@ -245,13 +245,14 @@ def test_an_unanswered_operation_is_found_if_an_answer_needs_it() -> None:
 
 
 @pytest.mark.slow
-def test_a_search_stops_at_the_memory_limit() -> None:
+def test_a_search_stops_at_the_memory_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(checker, "MEMORY_BYTES", checker.MEMORY_BYTES // 16)
     tracemalloc.start()
     result = check([*nine_open_appends(), read("never", 20, 21)])
     _, peak_bytes = tracemalloc.get_traced_memory()
     tracemalloc.stop()
     assert (result.verdict, result.out_of_memory) == (Verdict.UNKNOWN, True)
-    assert "256 MB" in result.sentence
+    assert "16 MB" in result.sentence
     assert peak_bytes < 1.5 * checker.MEMORY_BYTES
 
 
@@ -465,6 +466,7 @@ def test_the_random_histories_have_both_verdicts(verdict: Verdict) -> None:
     assert find(
         histories(),
         lambda history: len(history) > 2 and check(history).verdict is verdict,
+        settings=settings(max_examples=2_000, phases=[Phase.generate]),
     )
 
 

@@ -54,11 +54,19 @@ def test_all_links_work_once_an_assignment_is_among_the_labs() -> None:
     assert dead_links(Path("labs")) == []
 
 
+@pytest.fixture(scope="module")
+def dist(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("built") / "dist"
+    build(folder)
+    return folder
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["tar.gz", "whl"])
-def test_a_download_gives_a_working_lab_without_solutions_or_teachers_documents(kind: str) -> None:
-    build(Path("dist"))
-    [download] = Path("dist").glob(f"*.{kind}")
+def test_a_download_gives_a_working_lab_without_solutions_or_teachers_documents(
+    kind: str, dist: Path
+) -> None:
+    [download] = dist.glob(f"*.{kind}")
     module = "zipfile" if kind == "whl" else "tarfile"
     subprocess.check_call([sys.executable, "-m", module, "--extract", download, "teacher"])
     teacher = next(Path("teacher").rglob("raftcore")).parent

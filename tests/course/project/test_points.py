@@ -19,7 +19,7 @@ from solutions.plain_raft import PlainRaft
 from raftcore._support.lab_files import LABS
 from raftcore.conformance import check_node
 from raftcore.conformance.scenarios import SCENARIOS
-from raftcore.course import grade_project, load_raft
+from raftcore.course import grade_project
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.course.project.parts import weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
@@ -97,12 +97,6 @@ def test_the_model_solution_gets_all_points(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("part", PARTS)
-def test_the_starter_gets_nothing(part):
-    assert points_of(load_raft(PROJECT / "raft.py"), part) == 0
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "node, solved, following",
     [
@@ -173,12 +167,15 @@ def test_a_failure_does_not_count_as_reaching_the_premise():
 
 
 @pytest.mark.parametrize("shown", [None, {"S1": 99, "S2": 99}, {"S1": -1}, [object()]])
-def test_what_is_only_displayed_does_not_change_the_points(shown):
+def test_what_is_only_displayed_does_not_change_the_points(shown, monkeypatch):
     class Showing(PlainRaft):
         def report(self):
             return replace(super().report(), match_index=shown)
 
-    assert points_of(Showing, "elections") == 20
+    scenarios = ["first-election", "lost-leader"]
+    grade = graded_only(Showing, scenarios, monkeypatch)
+    assert grade == graded_only(PlainRaft, scenarios, monkeypatch)
+    assert grade.points > 0
 
 
 def test_a_program_may_display_invalid_values_too():

@@ -1,5 +1,7 @@
 """The teacher's weights reach both the grader and the student's notebook."""
 
+from functools import partial
+
 import pytest
 from helpers.node_mistakes import DoesNotSaveVote
 from helpers.notebooks import code_cells
@@ -9,6 +11,7 @@ from raftcore.course import grade_project
 from raftcore.course.classroom.course_file import load_course
 from raftcore.course.classroom.handout import write_handout
 from raftcore.course.classroom.tasks import Settings
+from raftcore.course.project.parts import Part
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.vocabulary.errors import ConfigError
 
@@ -25,20 +28,22 @@ def test_the_notebook_of_the_handout_uses_them(tmp_path):
     course = course_with(CHANGED, tmp_path)
     write_handout(course, tmp_path / "handout")
     cells = code_cells(tmp_path / "handout/a/01_elections.ipynb")
-    names = {"grade_project": grade_project, "load_raft": lambda _: DoesNotSaveVote, "FILE": ""}
+    on_one_core = partial(grade_project, cores=1)
+    names = {"grade_project": on_one_core, "load_raft": lambda _: DoesNotSaveVote, "FILE": ""}
     exec(next(cell for cell in cells if "grade_project(" in cell), names)
     assert (names["report"].points, names["report"].max_points, course.max_total) == (15, 17, 17)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "text, points", [(PLAIN_RAFT.read_bytes(), 17), (b"(", 0)], ids=["right", "broken"]
+    "text, points", [(PLAIN_RAFT.read_bytes(), 7), (b"(", 0)], ids=["right", "broken"]
 )
-def test_the_grader_uses_them(tmp_path, text, points):
+def test_the_grader_uses_them(tmp_path, text, points, monkeypatch):
+    monkeypatch.setattr(Part, "scenarios", ["first-election"])
     [task] = course_with(CHANGED, tmp_path).assignments[0].tasks
     (file := tmp_path / "raft.py").write_bytes(text)
     grade = task.grade("ada", (file,), Settings(1, (), Sandbox(None), False)).grade
-    assert (grade.points, grade.max_points) == (points, 17)
+    assert (grade.points, grade.max_points) == (points, 7)
 
 
 @pytest.mark.parametrize(

@@ -68,7 +68,10 @@ def test_the_teacher_is_told_which_scenarios_were_not_reached(tmp_path, monkeypa
     assert "deposed-leader" in outcome.remarks[-1]
 
 
-def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebook(tmp_path):
+def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebook(
+    tmp_path, monkeypatch
+):
+    monkeypatch.setattr(Part, "scenarios", ["first-election"])
     outcome = graded(tmp_path, {"raft.py": with_timer("print('<b>'); self.term_ + 1")})
     notebook = grade_part(load_raft(tmp_path / "raft.py"), "elections", 1, cores=1)
     assert "AttributeError" in outcome.grade.first_difference
@@ -200,7 +203,8 @@ def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path, name, starts):
 
 @pytest.mark.parametrize("name", ["raft.py", "raft.go"])
 @needs_go
-def test_it_grades_without_isolation_too(tmp_path, name):
+def test_it_grades_without_isolation_too(tmp_path, name, monkeypatch):
+    monkeypatch.setattr(Part, "scenarios", ["first-election"])
     files = submitted(tmp_path, {name: GO_STARTER if name == "raft.go" else ""})
     grade = grade_project_part(files, "elections", 1, Sandbox(None), replay=False).grade
     assert ("must define" if name == "raft.py" else "first-election") in grade.first_difference

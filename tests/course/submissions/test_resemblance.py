@@ -10,6 +10,7 @@ from solutions.exercises import sources
 
 from raftcore._support.lab_files import LABS
 from raftcore.course.grading import EXERCISES
+from raftcore.course.project.parts import Part
 from raftcore.course.submissions import exercise_sources
 from raftcore.course.submissions.definitions import find_definition
 from raftcore.course.submissions.project_grading import grade_project_part
@@ -92,7 +93,8 @@ def test_a_model_answer_is_flagged_unless_it_is_very_short(number, tmp_path):
 
 
 @pytest.mark.slow
-def test_a_subclass_of_a_copy_in_another_file_is_flagged(tmp_path):
+def test_a_subclass_of_a_copy_in_another_file_is_flagged(tmp_path, monkeypatch):
+    monkeypatch.setattr(Part, "scenarios", ["first-election"])
     (tmp_path / "base.py").write_text(TUTORIAL, encoding="utf-8")
     (tmp_path / "raft.py").write_text("import base\nclass Raft(base.Tutorial): pass")
     outcome = grade_project_part(

@@ -56,6 +56,16 @@ def eventful() -> Cluster:
     return cluster
 
 
+@cache
+def eventful_page() -> str:
+    return page_html(eventful())
+
+
+@cache
+def eventful_data() -> dict[str, Any]:
+    return build_replay_data(eventful())
+
+
 def patched(old: Any, change: Any) -> Any:
     """The same as in replay_data.js."""
     if isinstance(change, list):
@@ -85,7 +95,7 @@ def unpacked(page: str) -> dict[str, Any]:
 
 def test_each_state_equals_the_state_of_the_live_view_at_that_moment():
     run = eventful()
-    replay_data = build_replay_data(run)
+    replay_data = eventful_data()
     pictures = dict(shown(replay_data))  # of several at one moment, the last one is seen
     assert len(pictures) > 500
     for at, picture in list(pictures.items())[::37]:
@@ -103,7 +113,7 @@ def test_each_state_equals_the_state_of_the_live_view_at_that_moment():
 
 
 def test_the_last_state_is_the_end_of_the_run():
-    _, picture = shown(build_replay_data(eventful()))[-1]
+    _, picture = shown(eventful_data())[-1]
     view = eventful().view
     assert [server["commit"] for server in picture["log"]["servers"]] == [
         server.known_committed for server in view.servers.values()
@@ -112,7 +122,7 @@ def test_the_last_state_is_the_end_of_the_run():
 
 def test_each_message_and_each_drop_is_stored_once():
     run = eventful()
-    replay_data = build_replay_data(run)
+    replay_data = eventful_data()
     sent = [event for event in run.trace if type(event) is MessageSent]
     lost = [event for event in run.trace if type(event) is MessageDropped]
     messages, drops = replay_data["messages"], replay_data["drops"]
@@ -191,7 +201,7 @@ def test_a_run_of_a_minute_with_default_settings_is_a_small_page():
 
 @pytest.mark.slow
 def test_the_same_run_gives_the_same_page_also_from_a_file(tmp_path):
-    page = page_html(eventful())
+    page = eventful_page()
     eventful().recording.save(tmp_path / "run.parquet")
     to_html(Recording.load(tmp_path / "run.parquet"), tmp_path / "run.html")
 
@@ -200,7 +210,7 @@ def test_the_same_run_gives_the_same_page_also_from_a_file(tmp_path):
 
 
 def test_typed_text_is_escaped_in_the_page():
-    page = page_html(eventful())
+    page = eventful_page()
     assert NASTY not in page
     replay_data = unpacked(page)
     assert any(NASTY in entry[2] for entry in replay_data["entries"])
@@ -239,7 +249,9 @@ def test_an_empty_run_has_a_page():
 
 def test_the_page_has_a_bar_for_each_leadership():
     run = eventful()
-    bars = {(bar[1], bar[5].split("\n")[0]) for bar in unpacked(page_html(run))["timeline"]["bars"]}
+    bars = {
+        (bar[1], bar[5].split("\n")[0]) for bar in unpacked(eventful_page())["timeline"]["bars"]
+    }
     elected = [
         event for event in run.trace if isinstance(event, RoleChanged) and event.role is Role.LEADER
     ]
@@ -289,7 +301,7 @@ def test_a_page_names_each_violation_and_its_moment():
     assert f'data-go="{violation.at_ms!r}"' in page
     assert violated_at(page) == [round(it.at_ms, 2) for it in first_violations(cluster)]
     assert page_html(cluster) == page
-    sound = page_html(eventful())
+    sound = eventful_page()
     assert 'class="replay-violation"' not in sound
     assert violated_at(sound) == []
 

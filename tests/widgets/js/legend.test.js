@@ -4,6 +4,7 @@ import { legendOf } from "../../../widgets/views/ring/legend.js";
 
 /** @type {any} */
 const FIGURE_2 = {
+  reports_figure_2: true,
   pre_vote: false,
   leader_guard: false,
   has_snapshots: false,

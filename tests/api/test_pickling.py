@@ -11,7 +11,7 @@ import pytest
 from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import run_of
 
-from raftcore import PRODUCTION, Cluster, Config, Rules
+from raftcore import Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
 from raftcore.fuzz import hunt, silent
@@ -52,7 +52,7 @@ def test_a_recording_comes_back_with_all_its_data(
 
 
 def test_the_recording_of_a_run_that_goes_on_comes_back_as_it_was_when_it_was_sent() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(500)
     run = sent(cluster.recording)
     cluster.run_for(500)
@@ -126,7 +126,7 @@ def test_an_error_comes_back_with_its_sentence(kind: type[Exception]) -> None:
 
 @pytest.mark.parametrize("how", [pickle.dumps, cloudpickle.dumps, copy.copy, copy.deepcopy])
 def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) -> None:
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     for value in (cluster, [cluster], cluster.client("C1")):
         if how is copy.copy and value is not cluster:
             continue  # the copy of a list has the cluster itself
@@ -141,7 +141,7 @@ def test_a_cluster_says_what_to_send_instead(how: Callable[[object], object]) ->
 @pytest.mark.slow
 @pytest.mark.parametrize("how", [pickle.dumps, cloudpickle.dumps, copy.copy, copy.deepcopy])
 def test_a_lab_and_its_parts_say_what_to_send_instead(how: Callable[[object], object]) -> None:
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     cluster.run_for(500)
     with Lab(cluster) as lab:
         for screen in (lab, Ring(cluster), ModelExplorer(ModelPath(Bounds()))):

@@ -4,9 +4,8 @@ with correct rules.
 
 import pytest
 from helpers.paths import ROOT
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Scenario
+from raftcore import Cluster, Config, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.fuzz.guided_run import GuidedRun
@@ -41,9 +40,7 @@ def test_trigger_violates_the_named_property(bug: PlantedBug) -> None:
 
 
 def test_bug_38_violates_nothing_in_a_restart_without_a_clock_change() -> None:
-    cluster = Cluster(
-        1, config=replace(PRODUCTION, sync_ms=30), rules=PLANTED_BUGS["38"].rules, checks="full"
-    )
+    cluster = Cluster(1, config=Config(sync_ms=30), rules=PLANTED_BUGS["38"].rules, checks="full")
     cluster.run_until_elected()
     cluster.crash("S1", power_loss=False)
     cluster.restart("S1")

@@ -7,7 +7,7 @@ from helpers.opaque_raft import OpaqueRaft
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster, RuleError
+from raftcore import Cluster, Config, RuleError
 from raftcore.checks.explain.exchanges import opaque_tally
 from raftcore.conformance import check_node, script
 from raftcore.custom_rules.rulebook import Rulebook
@@ -183,11 +183,7 @@ def test_a_flood_of_messages_leads_to_the_step_that_began_it():
                 self.replicate(peer)
                 self.replicate(peer)
 
-    cluster = Cluster(
-        3,
-        rules=replace(Rulebook.of(None, StartsWithMatchIndex), max_node_steps=500),
-        config=PRODUCTION,
-    )
+    cluster = Cluster(3, rules=replace(Rulebook.of(None, StartsWithMatchIndex), max_node_steps=500))
 
     def play(_stop):
         cluster.crash("S3")
@@ -267,7 +263,7 @@ def test_an_error_among_the_messages_of_a_pause_is_not_replaced():
                 raise ValueError("the first error")
             super().on_message(source, message)
 
-    cluster = Cluster(3, node=FailsWithEntries, config=replace(PRODUCTION, sync_ms=0))
+    cluster = Cluster(3, node=FailsWithEntries, config=Config(sync_ms=0))
     cluster.pause("S3")
     cluster.client("C1").set("x", "1")
     cluster.run_for(300)

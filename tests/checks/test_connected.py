@@ -16,6 +16,7 @@ SLOW = (20_000, 20_000)
 
 
 def with_links(**fault: Any) -> Cluster:
+    # Without the extensions, nothing is ever overdue while links have faults.
     cluster = cluster_with_leader(seed=1, size=3, config=PRODUCTION)
     for source, target in permutations(cluster.view.servers, 2):
         cluster.set_link(source, target, **fault)

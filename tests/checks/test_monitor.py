@@ -5,9 +5,8 @@ from helpers.broken_rules import first_violation, trace_violations, vote_twice
 from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
 from helpers.trace_builder import TraceBuilder, no_op, put
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Rules
+from raftcore import Cluster, Config, Rules
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.checks.monitor import MAX_VIOLATIONS_PER_PROPERTY, Monitor, check_trace
@@ -148,8 +147,8 @@ def test_check_trace_uses_the_configuration_of_the_run() -> None:
         *read,
     ]
     assert (
-        len(check_trace(Trace(["S1"], events), PRODUCTION))
-        == len(check_trace(Trace(["S1"], events), replace(PRODUCTION, reads=ReadMode.STALE))) + 1
+        len(check_trace(Trace(["S1"], events), Config()))
+        == len(check_trace(Trace(["S1"], events), Config(reads=ReadMode.STALE))) + 1
     )
 
 
@@ -165,14 +164,14 @@ def test_logs_share_their_entries() -> None:
 
 
 def test_why_not_converged() -> None:
-    cluster = Cluster(3, seed=7, config=PRODUCTION)
+    cluster = Cluster(3, seed=7)
     assert why_not_converged(cluster.view) == Mentions("no leader … majority")
     cluster.run_for(2_000)
     assert why_not_converged(cluster.view) == ""
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.isolate(follower)
-    cluster.client("C1").set("x", "1")
-    cluster.run_for(100)
+    cluster.submit("C1", "SET x 1", cluster.leader)
+    cluster.run_until(lambda view: view.servers[view.leader].kv_store)
     log_end = cluster.view.servers[cluster.leader].log.last_index
     assert Mentions(
         f"{follower} … applied index 1 … {cluster.leader} … {log_end}"

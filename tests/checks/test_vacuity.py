@@ -3,7 +3,7 @@
 import pytest
 from helpers.trace_builder import TraceBuilder
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
@@ -37,7 +37,7 @@ def names(trace: TraceBuilder) -> set[str]:
 
 
 def test_a_single_server_exercises_few_properties() -> None:
-    cluster = Cluster(1, config=PRODUCTION)
+    cluster = Cluster(1)
     cluster.run_for(2_000)
     cluster.client("C1").set("x", "1")
     properties = set(exercised(INVARIANTS, cluster.situations))
@@ -56,8 +56,8 @@ def test_a_single_server_exercises_few_properties() -> None:
 
 def test_a_cluster_without_checks_has_no_situations() -> None:
     with pytest.raises(ControlError, match="this cluster has no checks"):
-        _ = Cluster(3, checks=False, config=PRODUCTION).situations
-    assert Cluster(3, config=PRODUCTION).situations.keys() == {"timer set"}
+        _ = Cluster(3, checks=False).situations
+    assert Cluster(3).situations.keys() == {"timer set"}
 
 
 # ---- random runs and hunts

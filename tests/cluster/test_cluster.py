@@ -1,7 +1,6 @@
 """The public interface of Cluster, and the effect of each action."""
 
 import pytest
-from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.trace.view import ClusterView
@@ -24,7 +23,7 @@ from raftcore.vocabulary.messages import AppendEntries
 
 
 def led(size: int = 5, seed: int = 7, config: Config | None = None) -> tuple[Cluster, str]:
-    cluster = Cluster(size, seed, config or PRODUCTION)
+    cluster = Cluster(size, seed, config or Config())
     cluster.run_until(lambda view: view.leader is not None)
     leader = cluster.leader
     assert leader is not None
@@ -39,7 +38,7 @@ def others(cluster: Cluster, *names: str) -> list[str]:
 
 
 def test_time_passes_only_when_the_cluster_runs() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     before = len(cluster.trace)
     assert (cluster.now_ms, cluster.view.at_ms, cluster.leader) == (0.0, 0.0, None)
     cluster.run_for(0)
@@ -49,7 +48,7 @@ def test_time_passes_only_when_the_cluster_runs() -> None:
 
 
 def test_step_runs_until_the_next_event() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     for _ in range(300):
         before, at_ms = len(cluster.trace), cluster.now_ms
         assert cluster.step()
@@ -60,7 +59,7 @@ def test_step_runs_until_the_next_event() -> None:
 
 
 def test_steps_and_run_for_make_the_same_run() -> None:
-    stepped, strode = Cluster(3, seed=3, config=PRODUCTION), Cluster(3, seed=3, config=PRODUCTION)
+    stepped, strode = Cluster(3, seed=3), Cluster(3, seed=3)
     strode.run_for(800)
     while stepped.now_ms < 800 and len(stepped.trace) < len(strode.trace):
         stepped.step()
@@ -68,7 +67,7 @@ def test_steps_and_run_for_make_the_same_run() -> None:
 
 
 def test_run_until_stops_at_the_event_that_makes_it_true() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     cluster.run_until(lambda view: view.servers["S1"].current_term == 1)
     views = cluster.view
     assert views.servers["S1"].current_term == 1
@@ -76,21 +75,21 @@ def test_run_until_stops_at_the_event_that_makes_it_true() -> None:
 
 
 def test_run_until_checks_only_after_events_of_the_given_types() -> None:
-    cluster, asked = Cluster(3, config=PRODUCTION), []
+    cluster, asked = Cluster(3), []
 
     def has_leader(view: ClusterView) -> bool:
         asked.append(len(cluster.trace))
         return view.leader is not None
 
     cluster.run_until(has_leader, after={RoleChanged, LeaderRecognized})
-    often = Cluster(3, config=PRODUCTION)
+    often = Cluster(3)
     often.run_until(lambda view: view.leader is not None)
     assert cluster.trace.to_bytes() == often.trace.to_bytes()
     assert len(asked) < len(cluster.trace) / 4
 
 
 def test_a_condition_that_never_holds_raises_an_error_and_the_run_can_continue() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
 
     def pigs_fly(_view: object) -> bool:
         return False
@@ -129,7 +128,7 @@ def test_a_crashed_leader_is_replaced_and_restarts_as_a_follower() -> None:
 
 def test_the_restart_event_shows_which_entries_were_lost() -> None:
     """The leader crashes with an entry that its disk has not synced yet."""
-    cluster, leader = led(3, config=replace(PRODUCTION, sync_ms=40))
+    cluster, leader = led(3, config=Config(sync_ms=40))
     cluster.run_for(500)
     kept = cluster.view.servers[leader].log.last_index
     cluster.submit("C1", Set("x", "lost"), leader)
@@ -191,7 +190,7 @@ def test_a_server_that_is_timed_out_starts_an_election() -> None:
 
 
 def test_a_timed_out_server_does_not_depose_a_leader_that_others_hear() -> None:
-    cluster, leader = led()
+    cluster, leader = led(config=PRODUCTION)
     before = cluster.view.servers[leader].current_term
     cluster.run_for(100)
     cluster.time_out(others(cluster, leader)[0])
@@ -222,7 +221,7 @@ def test_a_minority_commits_nothing_and_its_entries_are_truncated() -> None:
 
 
 def test_a_partition_cuts_exactly_the_links_between_groups() -> None:
-    cluster = Cluster(5, config=PRODUCTION)
+    cluster = Cluster(5)
     cluster.partition({"S1", "S2", "C2"}, {"S3", "C1"})
     down = {ends for ends, link in cluster.view.links.items() if not link.up}
     group = {"S1": 1, "S2": 1, "C2": 1, "S3": 2, "C1": 2, "S4": 3, "S5": 3}
@@ -243,7 +242,7 @@ def test_a_partition_cuts_exactly_the_links_between_groups() -> None:
 
 
 def test_a_client_that_the_next_partition_does_not_name_reaches_every_server() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     cluster.partition({"S1", "C1"}, {"S2", "S3"})
     cluster.partition({"S1"}, {"S2", "S3"})
     assert not [ends for ends, link in cluster.view.links.items() if "C1" in ends and not link.up]
@@ -260,7 +259,7 @@ def test_isolate_cuts_all_links_of_a_server_and_heal_restores_them() -> None:
 
 
 def test_cut_and_mend_work_both_ways_and_leave_other_faults_alone() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     cluster.set_link("S1", "S2", loss=0.5)
     cluster.cut("S1", "S2")
     cluster.cut("S1", "S2")
@@ -291,7 +290,7 @@ def test_a_leader_can_send_over_one_way_links_without_receiving_replies() -> Non
 
 
 def test_a_scheduled_action_takes_effect_after_all_events_of_its_time() -> None:
-    cluster = Cluster(3, config=replace(PRODUCTION, delay_ms=(10, 10), sync_ms=0))
+    cluster = Cluster(3, config=Config(delay_ms=(10, 10), sync_ms=0))
     cluster.run_for(400)
     at_ms = cluster.now_ms + 73
     cluster.act(act.Crash(at_ms, "S1"))
@@ -302,7 +301,7 @@ def test_a_scheduled_action_takes_effect_after_all_events_of_its_time() -> None:
 
 
 def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     cluster.run_for(10)
     cluster.crash("S1")
     with pytest.raises(ControlError):
@@ -321,7 +320,7 @@ def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
 
 
 def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
-    cluster = Cluster(3, trace=False, config=PRODUCTION)
+    cluster = Cluster(3, trace=False)
     assert cluster.client("C1").set("x", "1").ok
     assert cluster.leader in cluster.server_ids
     for look in (lambda: cluster.view, lambda: cluster.trace):
@@ -333,7 +332,7 @@ def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
 
 
 def test_a_client_reads_what_it_wrote() -> None:
-    client = Cluster(3, config=PRODUCTION).client("C1")
+    client = Cluster(3).client("C1")
     assert client.set("x", "1").ok
     assert client.append("x", "2").value == "12"
     assert client.cas("x", "12", "3").ok
@@ -345,7 +344,7 @@ def test_a_client_reads_what_it_wrote() -> None:
 
 
 def test_without_an_answer_the_outcome_is_unknown() -> None:
-    cluster = Cluster(3, config=replace(PRODUCTION, client_limit_ms=1_000))
+    cluster = Cluster(3, config=Config(client_limit_ms=1_000))
     for name in cluster.server_ids:
         cluster.crash(name)
     answer = cluster.client("C1").set("x", "1")
@@ -354,8 +353,8 @@ def test_without_an_answer_the_outcome_is_unknown() -> None:
 
 def test_run_until_elected_stops_at_the_next_leader_with_and_without_a_trace() -> None:
     traced, untraced = (
-        Cluster(5, seed=4, config=PRODUCTION),
-        Cluster(5, seed=4, trace=False, config=PRODUCTION),
+        Cluster(5, seed=4),
+        Cluster(5, seed=4, trace=False),
     )
     for _ in range(3):
         winner = traced.run_until_elected()
@@ -394,7 +393,7 @@ def test_run_until_elected_completes_an_election_that_was_just_won() -> None:
 
 
 def test_leader_without_a_trace_needs_a_majority() -> None:
-    cluster = Cluster(5, seed=4, trace=False, config=PRODUCTION)
+    cluster = Cluster(5, seed=4, trace=False)
     old = cluster.run_until_elected()
     cluster.run_for(100)
     cluster.isolate(old)

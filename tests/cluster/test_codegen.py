@@ -113,25 +113,25 @@ def assertions(cluster: Cluster) -> str:
 
 
 def test_generated_test_asserts_leader_committed_entries_and_answers() -> None:
-    cluster = Cluster(5, seed=7, config=PRODUCTION)
+    cluster = Cluster(5, seed=7)
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", "1")
     cluster.client("C1").get("x")
     cluster.crash(cluster.leader)
     cluster.run_for(500)
     cluster.submit("C2", "SET y 2")
-    assert "def test_s5_leads_term_2_at_975_ms() -> None:" in cluster.as_test()
+    assert "def test_s1_leads_term_2_at_948_ms() -> None:" in cluster.as_test()
     assert (
         assertions(cluster)
         == """\
 view = cluster.view
-assert view.leader == 'S5'
+assert view.leader == 'S1'
 
-s5 = view.servers['S5']
-assert s5.current_term == 2
-assert s5.commit_index == 4
-assert s5.log.term_at(4) == 2
-assert dict(s5.kv_store) == {'x': '1'}
+s1 = view.servers['S1']
+assert s1.current_term == 2
+assert s1.commit_index == 4
+assert s1.log.term_at(4) == 2
+assert dict(s1.kv_store) == {'x': '1'}
 
 answers = [(done.client, done.ok, done.value) for done in view.completed[-8:]]
 assert answers == [
@@ -145,7 +145,7 @@ assert sorted(view.pending) == ['C2']
 
 def test_generated_test_of_a_run_between_two_events_of_one_moment_passes() -> None:
     """The answers of the followers arrive together, and the second one commits the entry."""
-    cluster = Cluster(5, seed=1, config=replace(PRODUCTION, delay_ms=(10, 10)))
+    cluster = Cluster(5, seed=1, config=Config(delay_ms=(10, 10)))
     leader = cluster.run_until_elected()
     cluster.run_until(
         lambda view: any(
@@ -175,7 +175,7 @@ def test_generated_test_shows_two_leaders() -> None:
 
 
 def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() -> None:
-    cluster = Cluster(3, seed=7, config=PRODUCTION)
+    cluster = Cluster(3, seed=7)
     assert assertions(cluster) == "view = cluster.view\nassert view.leader is None\n"
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", "1")
@@ -187,7 +187,7 @@ def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() ->
 
 
 def test_assertions_do_not_grow_with_the_run() -> None:
-    cluster = Cluster(3, seed=7, config=PRODUCTION)
+    cluster = Cluster(3, seed=7)
     cluster.run_until(lambda view: view.leader)
     for number in range(100):
         cluster.client("C1").set(f"key {number}", 'a "quoted"\n\x00 value' * 3)
@@ -202,7 +202,6 @@ def test_generated_code_names_the_rules_to_define() -> None:
                 me.current_term, me.id, vote_granted=False
             )
         ),
-        config=PRODUCTION,
     )
     assert "# The rule answer_request_vote was" in cluster.as_code()
 
@@ -222,9 +221,7 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(
     (tmp_path / "own_rules.py").write_text(OWN_RULES)
     monkeypatch.syspath_prepend(tmp_path)
     own = import_module("own_rules")
-    cluster = Cluster(
-        3, rules=Rules(answer_request_vote=own.cluster, start_election=own.Rules), config=PRODUCTION
-    )
+    cluster = Cluster(3, rules=Rules(answer_request_vote=own.cluster, start_election=own.Rules))
     cluster.run_for(500)
     cell: dict[str, Any] = {}
     exec(as_code(cluster.scenario, cluster.now_ms, trusted=True), cell)
@@ -241,7 +238,7 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(
 )
 def test_a_name_that_leads_out_of_the_package_is_neither_pasted_nor_imported(function: str) -> None:
     scenario = replace(
-        Cluster(3, config=PRODUCTION).scenario,
+        Cluster(3).scenario,
         rules=(CustomRule(None, "start_election", function, importable=True),),
     )
     code = as_code(scenario, 500.0)
@@ -256,4 +253,4 @@ def test_a_class_is_not_imported_as_a_rule() -> None:
         None, "start_election", "raftcore.vocabulary.keywords:KeywordsOnly", importable=True
     )
     with pytest.raises(UnknownRulesError, match="not a function defined there"):
-        Cluster.from_scenario(replace(Cluster(3, config=PRODUCTION).scenario, rules=(rule,)))
+        Cluster.from_scenario(replace(Cluster(3).scenario, rules=(rule,)))

@@ -77,7 +77,7 @@ def test_the_leader_guard_keeps_a_server_that_hears_no_leader_from_deposing_it(o
 
 @off_and_on
 def test_sessions_keep_a_retry_from_being_applied_again(on: bool) -> None:
-    cluster, leader, _ = led(replace(PRODUCTION, client_sessions=on))
+    cluster, leader, _ = led(Config(client_sessions=on))
     cluster.set_link(leader, "C1", up=False)
     cluster.submit("C1", Append("x", "+"), leader)
     cluster.run_for(100)
@@ -89,7 +89,7 @@ def test_sessions_keep_a_retry_from_being_applied_again(on: bool) -> None:
 
 @off_and_on
 def test_snapshots_keep_the_log_short_and_replace_entries_for_a_slow_follower(on: bool) -> None:
-    cluster, leader, (laggard, _) = led(replace(PRODUCTION, snapshot_every=10 if on else 0))
+    cluster, leader, (laggard, _) = led(Config(snapshot_every=10 if on else 0))
     cluster.crash(laggard)
     for number in range(60):
         cluster.client("C1").set("x", str(number))
@@ -144,7 +144,7 @@ def test_a_stale_read_or_a_lease_with_a_slow_clock_misses_a_write(
 @off_and_on
 def test_a_disk_that_syncs_keeps_acknowledged_writes(on: bool) -> None:
     """Without it, a crash of all servers loses a write that was acknowledged."""
-    cluster, _, _ = led(PRODUCTION)
+    cluster, _, _ = led(Config())
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=not on)
     assert cluster.client("C1").set("x", "2").ok

@@ -10,9 +10,8 @@ from random import Random
 import pytest
 from helpers.paths import ROOT
 from helpers.recorded_runs import run_of
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Scenario
+from raftcore import Cluster, Config, Scenario
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
@@ -74,8 +73,8 @@ def test_a_scenario_repeats_a_run_with_actions(seed: int) -> None:
 @pytest.mark.parametrize(
     "config",
     [
-        replace(PRODUCTION, delay_ms=(0, 0), sync_ms=0),
-        replace(PRODUCTION, delay_ms=(5, 5), sync_ms=5),
+        Config(delay_ms=(0, 0), sync_ms=0),
+        Config(delay_ms=(5, 5), sync_ms=5),
     ],
 )
 def test_actions_between_events_of_one_instant_come_last_in_it(config: Config) -> None:
@@ -96,7 +95,7 @@ def test_actions_between_events_of_one_instant_come_last_in_it(config: Config) -
 
 def test_refused_actions_and_reads_of_the_state_change_nothing() -> None:
     """The order in which clients and links were first used has no effect."""
-    cluster = Cluster(5, 3, config=PRODUCTION)
+    cluster = Cluster(5, 3)
     for refused in (
         lambda: cluster.set_link("S5", "S4", loss=7),
         lambda: cluster.set_link("S4", "C2", delay_ms=(5, 1)),
@@ -140,7 +139,7 @@ def test_a_run_without_a_trace_is_the_same(seed: int) -> None:
 
 def test_removing_the_loss_of_one_link_changes_no_delay() -> None:
     """Neither on other links nor on its own."""
-    lossy, calm = Cluster(5, 9, config=PRODUCTION), Cluster(5, 9, config=PRODUCTION)
+    lossy, calm = Cluster(5, 9), Cluster(5, 9)
     lossy.set_link("S1", "S2", loss=0.3, duplication=0.3)
     for cluster in (lossy, calm):
         cluster.run_for(400)
@@ -163,15 +162,12 @@ def delays_by_link(cluster: Cluster) -> dict[tuple[str, str], list[float]]:
 
 
 def test_another_seed_is_another_run() -> None:
-    traces = {
-        replayed(Scenario(size=3, seed=seed, config=PRODUCTION), 1_000).trace.to_bytes()
-        for seed in range(5)
-    }
+    traces = {replayed(Scenario(size=3, seed=seed), 1_000).trace.to_bytes() for seed in range(5)}
     assert len(traces) == 5
 
 
 def test_scheduled_and_immediate_actions_of_one_time_keep_their_order() -> None:
-    cluster = Cluster(3, 4, config=PRODUCTION)
+    cluster = Cluster(3, 4)
     cluster.act(act.Crash(100.0, "S1"))
     cluster.run_for(99)
     cluster.act(act.Restart(100.0, "S1"))
@@ -187,7 +183,7 @@ def test_scheduled_and_immediate_actions_of_one_time_keep_their_order() -> None:
 
 
 def test_a_fork_continues_with_what_was_scheduled_before_it() -> None:
-    cluster = Cluster(3, 4, config=PRODUCTION)
+    cluster = Cluster(3, 4)
     cluster.run_for(100)
     crash, restart = act.Crash(300.0, "S1"), act.Restart(500.0, "S1")
     cluster.act(crash)
@@ -207,7 +203,7 @@ def test_a_fork_continues_with_what_was_scheduled_before_it() -> None:
 
 
 def test_a_fork_does_not_try_again_what_was_refused() -> None:
-    cluster = Cluster(3, 4, config=PRODUCTION)
+    cluster = Cluster(3, 4)
     cluster.act(act.Restart(100.0, "S1"))
     with pytest.raises(ControlError):
         cluster.run_to(200)
@@ -216,7 +212,7 @@ def test_a_fork_does_not_try_again_what_was_refused() -> None:
 
 
 def test_what_was_refused_later_may_be_possible_in_a_fork() -> None:
-    cluster = Cluster(3, 4, config=PRODUCTION)
+    cluster = Cluster(3, 4)
     cluster.act(act.Crash(300.0, "S1"))
     cluster.run_to(200)
     cluster.crash("S1")
@@ -230,12 +226,7 @@ def test_what_was_refused_later_may_be_possible_in_a_fork() -> None:
 def test_a_fork_of_a_repeated_run_leaves_out_what_was_done_later() -> None:
     """A scenario does not say when its actions were scheduled."""
     repeated = replayed(
-        Scenario(
-            size=3,
-            seed=4,
-            actions=(act.Crash(100.0, "S1"), act.Restart(300.0, "S1")),
-            config=PRODUCTION,
-        ),
+        Scenario(size=3, seed=4, actions=(act.Crash(100.0, "S1"), act.Restart(300.0, "S1"))),
         500,
     )
     fork = repeated.fork(200)

@@ -9,7 +9,7 @@ from helpers.broken_rules import deny_every_vote
 from helpers.histories import read_edn
 from helpers.raft_network import terms_of
 
-from raftcore import PRODUCTION, Cluster, Role, Rules, Scenario
+from raftcore import Cluster, Role, Rules, Scenario
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import history
 from raftcore.custom_rules.rulebook import Rulebook
@@ -46,7 +46,7 @@ FIGURES = {
 
 def drawn(figure: str, **more: object) -> Cluster:
     logs = {f"S{number}": log for number, log in enumerate(FIGURES[figure], 1)}
-    return Cluster(size=len(logs), logs=logs, **{"checks": "full", "config": PRODUCTION, **more})
+    return Cluster(size=len(logs), logs=logs, **{"checks": "full", **more})
 
 
 def logs_of(cluster: Cluster) -> list[str]:
@@ -126,7 +126,7 @@ def test_the_logs_are_on_disk_from_the_beginning() -> None:
 
 
 def test_servers_without_a_log_and_new_ones_start_empty() -> None:
-    cluster = Cluster(3, logs={"S2": " 1  2 "}, term=9, config=PRODUCTION)
+    cluster = Cluster(3, logs={"S2": " 1  2 "}, term=9)
     cluster.create_server("S4")
     assert logs_of(cluster) == ["", "1 2", "", ""]
     assert [server.current_term for server in cluster.view.servers.values()] == [9, 9, 9, 0]
@@ -212,7 +212,7 @@ class Forgetful(Server):
 
 
 def test_a_server_that_refuses_its_disk_stays_down() -> None:
-    cluster = Cluster(3, logs={"S1": "1"}, rules=Rulebook(server=Forgetful), config=PRODUCTION)
+    cluster = Cluster(3, logs={"S1": "1"}, rules=Rulebook(server=Forgetful))
     assert [server.halted for server in cluster.view.servers.values()] == [
         "this server reads no log",
         "",
@@ -228,7 +228,7 @@ def test_a_server_that_refuses_its_disk_stays_down() -> None:
 def test_random_logs_can_be_reached() -> None:
     found = [random_logs(Random(seed), 5) for seed in range(300)]
     for logs, term in found:
-        Scenario(size=5, seed=1, logs=logs, term=term, config=PRODUCTION)
+        Scenario(size=5, seed=1, logs=logs, term=term)
     assert len({str(logs) for logs, _ in found}) > 200
 
 
@@ -236,9 +236,7 @@ def test_random_logs_can_be_reached() -> None:
 def test_shrinking_leaves_out_logs_that_do_not_matter() -> None:
     rules = Rules(answer_request_vote=deny_every_vote)
     logs = {"S1": "1 1 2", "S3": "1"}
-    failure = replay(
-        Scenario(size=3, seed=1, logs=logs, config=PRODUCTION), rules, "Convergence", 2_000
-    )
+    failure = replay(Scenario(size=3, seed=1, logs=logs), rules, "Convergence", 2_000)
     assert failure is not None
     assert failure.scenario.logs == logs
     assert shrink(failure, rules, print).scenario.logs == {}

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from raftcore import PRODUCTION, Cluster, Config, Scenario
+from raftcore import Cluster, Config, Scenario
 from raftcore.recording import Recording
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageDropped, MessageSent
@@ -262,4 +262,4 @@ def test_a_run_without_a_trace_has_the_same_raft_state() -> None:
 
 def test_a_cluster_without_a_trace_says_that_its_messages_have_no_ids() -> None:
     with pytest.raises(ControlError, match=r"no ids.*trace=False"):
-        Cluster(3, trace=False, config=PRODUCTION).hold_message(1)
+        Cluster(3, trace=False).hold_message(1)

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from raftcore import PRODUCTION, Cluster, Config, Recording
+from raftcore import Cluster, Config, Recording
 from raftcore.vocabulary.errors import ControlError
 
 
@@ -61,7 +61,7 @@ def test_a_name_is_taken_while_a_server_may_not_know_of_the_removal() -> None:
 
 
 def test_the_name_of_a_former_sole_voter_stays_taken() -> None:
-    cluster = Cluster(1, config=PRODUCTION)
+    cluster = Cluster(1)
     cluster.run_for(500)
     cluster.change_membership([cluster.create_server()])
     cluster.run_for(2_000)

@@ -15,7 +15,7 @@ def faulty(cluster):
 
 @pytest.mark.parametrize("kind", FAULT_KINDS)
 def test_each_period_ends_with_a_fault_and_stopping_repairs_it(kind):
-    cluster = Cluster(checks="full", config=PRODUCTION)
+    cluster = Cluster(checks="full")
     cluster.start_workload(rate=5)
     cluster.start_nemesis(kind, every_ms=1_000, duration_ms=300)
     for at_ms, has_fault in {699: False, 700: True, 999: True, 1_000: False, 1_700: True}.items():
@@ -30,7 +30,7 @@ def test_each_period_ends_with_a_fault_and_stopping_repairs_it(kind):
 
 @pytest.mark.parametrize("share", [0, 1])
 def test_leader_share_decides_who_is_hit(share):
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     leader = cluster.run_until_elected()
     cluster.start_nemesis("crash", leader_share=share)
     cluster.run_for(1_500)
@@ -40,7 +40,7 @@ def test_leader_share_decides_who_is_hit(share):
 
 @pytest.mark.parametrize("change", [{"loss": 0.1}, {"up": False}])
 def test_the_faults_of_a_person_stay(change):
-    cluster = Cluster(config=PRODUCTION)
+    cluster = Cluster()
     cluster.crash("S5")
     cluster.set_link("S1", "S2", **change)
     link = cluster.view.links["S1", "S2"]
@@ -52,7 +52,7 @@ def test_the_faults_of_a_person_stay(change):
 
 @pytest.mark.parametrize("size", [1, 2, 5])
 def test_a_person_may_repair_first(size):
-    cluster = Cluster(size, config=PRODUCTION)
+    cluster = Cluster(size)
     cluster.start_nemesis(FAULT_KINDS, every_ms=200)
     for period in range(30):
         cluster.run_to(200 * period + 150)

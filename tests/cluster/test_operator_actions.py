@@ -17,7 +17,7 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 
 
 def led(size: int = 3, seed: int = 7, config: Config | None = None) -> Cluster:
-    cluster = Cluster(size, seed, config or PRODUCTION)
+    cluster = Cluster(size, seed, config or Config())
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(200)
     return cluster
@@ -152,7 +152,7 @@ def test_the_last_voter_cannot_be_removed() -> None:
 
 
 def test_the_membership_can_not_change_without_a_leader() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     with pytest.raises(ControlError, match="there is no leader now"):
         cluster.add_server()
     assert cluster.server_ids == ("S1", "S2", "S3")
@@ -180,7 +180,7 @@ def test_an_added_server_receives_the_log_then_votes_and_can_lead() -> None:
 
 
 def test_a_removed_leader_steps_down_and_does_not_disrupt_the_others() -> None:
-    cluster = led(5)
+    cluster = led(5, config=PRODUCTION)
     removed = cluster.leader or ""
     cluster.remove_server(removed)
     cluster.run_for(3_000)
@@ -209,7 +209,7 @@ def test_all_voters_can_be_replaced_in_one_joint_change() -> None:
 
 
 def test_a_slow_disk_slows_its_server_and_not_the_others() -> None:
-    cluster = led(config=replace(PRODUCTION, delay_ms=(10, 10)))
+    cluster = led(config=Config(delay_ms=(10, 10)))
     cluster.client("C1").set("x", "0")
     healthy = cluster.client("C1").set("x", "1").latency_ms
     cluster.set_disk(follower(cluster), sync_ms=100)
@@ -220,7 +220,7 @@ def test_a_slow_disk_slows_its_server_and_not_the_others() -> None:
 
 
 def test_a_follower_catches_up_by_a_snapshot_and_no_log_grows_meanwhile() -> None:
-    cluster = led(config=replace(PRODUCTION, snapshot_every=50))
+    cluster = led(config=Config(snapshot_every=50))
     name = follower(cluster)
     cluster.crash(name)
     longest = 0
@@ -257,7 +257,7 @@ def test_a_sole_voter_answers_reads_while_its_learner_is_down() -> None:
 
 
 def test_a_sole_voter_still_leads_after_a_pause_and_with_a_slow_disk() -> None:
-    cluster = led(1)
+    cluster = led(1, config=Config(check_quorum=True))
     cluster.pause("S1")
     cluster.run_for(1_000)
     cluster.resume("S1")
@@ -274,7 +274,7 @@ def test_a_server_created_later_has_the_same_rules() -> None:
         asked.append(me.id)
         return Rules().answer_append_entries(me, request)
 
-    cluster = Cluster(1, 7, rules=Rules(answer_append_entries=answer), config=PRODUCTION)
+    cluster = Cluster(1, 7, rules=Rules(answer_append_entries=answer))
     cluster.run_for(1_000)
     cluster.add_server()
     cluster.run_for(500)
@@ -294,7 +294,7 @@ def test_a_server_created_later_has_the_same_rules() -> None:
 def test_a_membership_change_ends_with_its_leader(
     end: Callable[[Cluster, str], None], why: str
 ) -> None:
-    cluster = led()
+    cluster = led(config=Config(check_quorum=True))
     leader = cluster.leader or ""
     a_change_is_under_way(cluster)
     end(cluster, leader)
@@ -342,7 +342,7 @@ def test_a_server_with_a_full_disk_halts_and_can_restart_when_there_is_space() -
 
 
 def test_files_have_what_a_crash_left():
-    cluster = Cluster(3, 1, config=PRODUCTION)
+    cluster = Cluster(3, 1)
     cluster.client("C1").set("x", "hello")
     synced = cluster.files("S1")["wal.1"]
     assert b"hello" in synced

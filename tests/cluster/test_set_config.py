@@ -20,7 +20,7 @@ FAST = {"election_timeout_ms": (150.0, 300.0), "heartbeat_ms": 50.0}
 
 
 def led(seed: int = 1, **more: object) -> Cluster:
-    cluster = Cluster(5, seed=seed, checks="full", **{"config": PRODUCTION, **more})
+    cluster = Cluster(5, seed=seed, checks="full", **more)
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(400)
     return cluster
@@ -38,10 +38,10 @@ def shown_links(cluster: Cluster) -> dict[tuple[str, str], Link]:
 def test_configuration_and_view_have_the_present_values() -> None:
     cluster = led()
     cluster.set_config(loss=0.25, **SLOW)
-    assert cluster.config == cluster.view.config == replace(PRODUCTION, loss=0.25, **SLOW)
-    assert cluster.scenario.config == cluster.trace.view_at(100).config == PRODUCTION
+    assert cluster.config == cluster.view.config == Config(loss=0.25, **SLOW)
+    assert cluster.scenario.config == cluster.trace.view_at(100).config == Config()
     cluster.set_config(loss=0)
-    assert cluster.config == cluster.recording.config == replace(PRODUCTION, **SLOW)
+    assert cluster.config == cluster.recording.config == Config(**SLOW)
 
 
 def test_every_link_gets_the_delay_and_the_loss_and_keeps_its_other_faults() -> None:
@@ -78,7 +78,7 @@ def test_messages_take_the_new_delay() -> None:
 
 @pytest.mark.parametrize("seed", range(5))
 def test_a_leader_survives_other_timeouts(seed: int) -> None:
-    cluster = led(seed)
+    cluster = led(seed, config=PRODUCTION)
     leader = cluster.leader
     for timing in (SLOW, FAST, SLOW, FAST):
         cluster.set_config(**timing)
@@ -90,7 +90,7 @@ def test_a_leader_survives_other_timeouts(seed: int) -> None:
 
 @pytest.mark.parametrize("after_ms", range(0, 50, 10))
 def test_a_leader_survives_a_heartbeat_interval_close_to_the_new_timeouts(after_ms: int) -> None:
-    cluster = led()
+    cluster = led(config=PRODUCTION)
     cluster.run_for(after_ms)
     cluster.set_config(election_timeout_ms=(1_000, 1_100), heartbeat_ms=900)
     cluster.run_for(5_000)
@@ -138,7 +138,7 @@ def test_a_slow_round_of_catching_up_does_not_count_as_fast_after_a_change() -> 
     cluster = Cluster(
         1,
         1,
-        replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=0),
+        Config(max_entries_per_message=1, max_messages_in_flight=1, snapshot_every=0),
     )
     cluster.run_for(500)
     cluster.create_server("S2")
@@ -154,7 +154,7 @@ def test_a_slow_round_of_catching_up_does_not_count_as_fast_after_a_change() -> 
 
 
 def test_an_isolated_leader_steps_down_a_timeout_after_the_change() -> None:
-    cluster = led()
+    cluster = led(config=PRODUCTION)
     leader, changed_ms = cluster.leader, cluster.now_ms
     cluster.isolate(leader)
     cluster.set_config(**SLOW)
@@ -231,7 +231,7 @@ def test_invalid_values_change_nothing(values: dict[str, object], sentence: str)
     with pytest.raises(ConfigError, match=sentence):
         cluster.set_config(**values)
     assert (cluster.config, len(cluster.trace), cluster.scenario.actions) == (
-        PRODUCTION,
+        Config(),
         events,
         (),
     )
@@ -260,17 +260,15 @@ def test_a_file_with_contradicting_values_is_refused() -> None:
     )
     assert (
         Scenario.from_json(
-            Scenario(size=3, seed=1, actions=actions, config=PRODUCTION).to_json()
+            Scenario(size=3, seed=1, actions=actions).to_json()
         ).latest_config.heartbeat_ms
         == 400
     )
     with pytest.raises(ConfigError, match=r"action 1 \(SetConfig at 20.0 ms\): heartbeat_ms=400"):
-        Scenario(size=3, seed=1, actions=actions[1:], config=PRODUCTION).to_json()
+        Scenario(size=3, seed=1, actions=actions[1:]).to_json()
     with pytest.raises(FileError, match="heartbeat_ms=400 must be shorter"):
         Scenario.from_json(
-            Scenario(size=3, seed=1, actions=actions, config=PRODUCTION)
-            .to_json()
-            .replace("500.0", "300.0")
+            Scenario(size=3, seed=1, actions=actions).to_json().replace("500.0", "300.0")
         )
 
 

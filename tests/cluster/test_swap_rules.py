@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from helpers.interrupt_at_line import at_line
 
-from raftcore import PRODUCTION, Cluster, Config, Rules, Scenario, diff
+from raftcore import Cluster, Config, Rules, Scenario, diff
 from raftcore.cluster.cluster import begin_fork
 from raftcore.consensus import election
 from raftcore.consensus.extensions import stickiness, transfer
@@ -36,7 +36,7 @@ def forget_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 
 def running_cluster(**options: Any) -> Cluster:
-    cluster = Cluster(3, seed=7, checks="full", **{"config": PRODUCTION} | options)
+    cluster = Cluster(3, seed=7, checks="full", **options)
     cluster.client("C1").set("x", "1")
     return cluster
 

@@ -6,7 +6,7 @@ from helpers.needs import needs_go
 from helpers.opaque_raft import OpaqueRaft
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.cli.main import main
 from raftcore.conformance import check_node, suite
 from raftcore.conformance.premises import Premise, premises_in
@@ -29,7 +29,7 @@ def results_of(node, *only):
 
 @pytest.mark.parametrize("node", [PlainRaft, OpaqueRaft])
 def test_a_run_without_faults_has_only_an_election_and_commands(node):
-    cluster = Cluster(3, seed=1, node=node, config=PRODUCTION)
+    cluster = Cluster(3, seed=1, node=node)
     cluster.client().set("x", "1")
     cluster.run_for(500)
     assert set(premises_in(cluster.trace)) - {Premise.RIVALS} == {Premise.ELECTED, Premise.APPLIED}

@@ -330,7 +330,7 @@ def test_leader_without_lease_emits_none_after_a_clock_rate_change() -> None:
 def test_time_does_not_go_back_to_a_deadline_that_passed_during_a_sync(
     act: Callable[[Cluster, str], None],
 ) -> None:
-    cluster = Cluster(3, trace=False, config=PRODUCTION)
+    cluster = Cluster(3, trace=False)
     leader = cluster.run_until_elected()
     cluster.client("C1").set("x", "0")
     cluster.set_disk(leader, sync_ms=5_000)

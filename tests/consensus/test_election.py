@@ -12,7 +12,7 @@ from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Role
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import VoteCounted
 from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply, TimeoutNow
 from raftcore.vocabulary.membership import Configuration
@@ -225,7 +225,7 @@ def test_pre_vote_event_names_the_requested_term() -> None:
 
 
 def test_follow_without_a_round_keeps_the_latest_round() -> None:
-    me = NodeState("S1", Configuration(("S1", "S2", "S3")), PRODUCTION, lambda: 0.5, HardState(2))
+    me = NodeState("S1", Configuration(("S1", "S2", "S3")), Config(), lambda: 0.5, HardState(2))
     me.follow("S2")
     assert (me.leader_id, me.leader_round) == ("S2", 0)
 

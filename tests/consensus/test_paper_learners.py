@@ -1,13 +1,12 @@
 """Servers that catch up as learners before they vote (thesis 4.2.1)."""
 
 from helpers.raft_network import NO_GUARD, network_led_by_s1, objection, outcomes, three_of
-from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.consensus.extensions.membership import MAX_CATCH_UP_ROUNDS, MAX_TIMEOUTS_PER_ROUND
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import FOLLOWER
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -173,7 +172,7 @@ def test_created_server_keeps_its_configuration_after_a_restart() -> None:
     cluster = Cluster(
         3,
         1,
-        replace(PRODUCTION, snapshot_every=0, max_entries_per_message=4, max_messages_in_flight=1),
+        Config(snapshot_every=0, max_entries_per_message=4, max_messages_in_flight=1),
     )
     cluster.run_until(lambda view: view.leader)
     for number in range(40):

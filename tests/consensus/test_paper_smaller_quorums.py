@@ -4,7 +4,7 @@ servers proceed at once.
 
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.consensus.node_io import ProposeConfChange
 from raftcore.vocabulary.events import Committed, ConfigurationChanged
 from raftcore.vocabulary.membership import Configuration
@@ -60,7 +60,7 @@ def test_promoted_learner_commits_an_entry_at_once() -> None:
     """§6: the learner's reply leads to its promotion, and it has the entry that the crashed voter
     lacks.
     """
-    cluster = Cluster(3, seed=1, checks="full", config=PRODUCTION)
+    cluster = Cluster(3, seed=1, checks="full")
     leader = cluster.run_until_elected()
     cluster.run_for(300)
     voter, learner = (name for name in cluster.server_ids if name != leader)

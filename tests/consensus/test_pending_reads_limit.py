@@ -247,7 +247,7 @@ def test_leader_deposed_before_its_first_commit_refuses_its_reads() -> None:
 
 @pytest.mark.usefixtures("three_reads")
 def test_clients_retry_refused_reads() -> None:
-    cluster = Cluster(3, seed=1, config=PRODUCTION)
+    cluster = Cluster(3, seed=1)
     cluster.run_until(lambda view: view.leader)
     reading = [
         cluster.submit(f"C{number}", Get("x", ReadMode.READ_INDEX)) for number in range(1, 30)

@@ -10,7 +10,7 @@ from raftcore.consensus.extensions.snapshots import (
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
@@ -113,7 +113,7 @@ def test_entries_needed_after_a_snapshot_are_kept_for_every_follower() -> None:
     me = NodeState(
         "S1",
         Configuration(("S1", "S2", "S3", "S4")),
-        PRODUCTION,
+        Config(),
         lambda: 0.5,
         HardState(1),
         SNAPSHOT_OF_5,

@@ -23,7 +23,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, FollowerState
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import AppendRefused
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
@@ -180,7 +180,7 @@ def test_refusal_from_before_the_match_does_not_reset_match_index(prev: int) -> 
 @pytest.mark.parametrize("compacts", [False, True])
 def test_server_whose_disk_lied_catches_up_under_the_same_leader(compacts: bool) -> None:
     """Even if the leader has compacted the lost entries away."""
-    cluster = Cluster(3, seed=1, config=replace(PRODUCTION, snapshot_every=0))
+    cluster = Cluster(3, seed=1, config=Config(snapshot_every=0))
     cluster.set_disk("S3", loses_writes=True)
     cluster.run_until(lambda view: view.leader is not None)
     leader, term = cluster.leader, cluster.view.servers["S1"].current_term
@@ -380,7 +380,7 @@ def test_entries_are_sent_up_to_the_limit_in_flight(
     state: FollowerState, in_flight: list[int], next_index: int
 ) -> None:
     me = leader()
-    me.config = replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=2)
+    me.config = Config(max_entries_per_message=1, max_messages_in_flight=2)
     me.progress["S3"] = Progress(1, state=state)
     start_append_entries(me, "S3")
     assert [message.prev_log_index for _, message in me.outbox] == [

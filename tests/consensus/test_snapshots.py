@@ -20,14 +20,12 @@ from raftcore.consensus.node_io import DeadlineReached, SnapshotReady
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.messages import AppendEntriesReply, Entry, RequestVote
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 
-TEN_IN_FLIGHT = replace(
-    PRODUCTION, max_entries_per_message=2, max_messages_in_flight=5, snapshot_chunk_bytes=10
-)
+TEN_IN_FLIGHT = Config(max_entries_per_message=2, max_messages_in_flight=5, snapshot_chunk_bytes=10)
 THREE_CHUNKS = b"25 bytes are three chunks"
 
 
@@ -73,7 +71,7 @@ def test_new_snapshot_keeps_the_entries_that_followers_need(
 
 def test_a_follower_that_is_down_keeps_only_so_many_bytes_in_the_log() -> None:
     entries = [Entry(1, Set("x", "v" * (MIN_LOG_BYTES // 16)))] * 100
-    me = NodeState("S1", VOTERS, PRODUCTION, lambda: 0.5, HardState(1), None, entries)
+    me = NodeState("S1", VOTERS, Config(), lambda: 0.5, HardState(1), None, entries)
     me.commit_index = me.last_applied = 100
     me.progress = {"S2": Progress(101, snapshot=Snapshot(5, 1, VOTERS, DATA))}
     take_snapshot(me, 100, DATA)
@@ -112,7 +110,7 @@ def test_snapshot_is_saved_once(restarts: bool) -> None:
 
 
 def test_last_chunk_may_be_full() -> None:
-    network = s3_lags(replace(PRODUCTION, snapshot_every=0, snapshot_chunk_bytes=5))
+    network = s3_lags(Config(snapshot_every=0, snapshot_chunk_bytes=5))
     network.step("S1", AppendEntriesReply(1, "S3", False, prev_log_index=10, conflict_index=2))
     network.step("S1", InstallSnapshotReply(1, "S3", 10, 5, installed=False))
     assert chunks(network) == [(0, b"01234", False), (5, b"56789", True)]

@@ -122,7 +122,7 @@ def test_a_log_that_is_rewritten_from_the_start_is_reported() -> None:
             me.log.replace_from(1, me.log.after(0, me.log.last_index))
         return reply
 
-    cluster = Cluster(3, seed=7, rules=compared(answer_append_entries=rewrite), config=PRODUCTION)
+    cluster = Cluster(3, seed=7, rules=compared(answer_append_entries=rewrite))
     for value in "1234":
         cluster.client("C1").set("x", value)
     assert str(cluster.rule_difference) == Mentions("wrote … index 1 … Raft … index 4")
@@ -166,10 +166,7 @@ def test_a_rule_that_raises_or_does_not_return_is_reported_and_ends_the_run() ->
         (endless, 0.1, "has not returned for"),
     ):
         cluster = Cluster(
-            3,
-            seed=7,
-            rules=replace(compared(answer_request_vote=rule), timeout_s=timeout_s),
-            config=PRODUCTION,
+            3, seed=7, rules=replace(compared(answer_request_vote=rule), timeout_s=timeout_s)
         )
         with pytest.raises(RuleError, match=said):
             cluster.run_for(2_000)
@@ -247,7 +244,7 @@ def test_a_hunt_finds_and_shrinks_the_difference() -> None:
 def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    cluster = Cluster(3, seed=7, config=PRODUCTION)
+    cluster = Cluster(3, seed=7)
     cluster.client("C1").set("x", "1")
     me = cluster._world.servers["S1"].node.state
     before = list(me.log.entries)

@@ -87,7 +87,7 @@ def frames_below(error: BaseException) -> int:
 @pytest.mark.slow
 @pytest.mark.parametrize("rule", [forever, careful, polling], ids=lambda rule: rule.__name__)
 def test_a_rule_that_does_not_return_ends_the_run_which_can_still_be_forked(rule) -> None:
-    cluster = Cluster(size=3, seed=1, rules=elections(rule), config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1, rules=elections(rule))
     with pytest.raises(
         RuleError,
         match=(rf"answer_request_vote \({rule.__name__}\).*not returned.* \S+ s \(line \d+ of "),
@@ -107,7 +107,7 @@ def test_a_server_class_that_does_not_return_ends_the_run() -> None:
             while True:
                 pass
 
-    cluster = Cluster(size=1, rules=Rulebook(server=Endless, timeout_s=0.2), config=PRODUCTION)
+    cluster = Cluster(size=1, rules=Rulebook(server=Endless, timeout_s=0.2))
     with pytest.raises(RuleError, match=r"class Endless.*not returned.* \S+ s \(line \d+ of "):
         cluster.crash("S1")
 
@@ -118,9 +118,7 @@ def test_a_rule_that_does_not_return_is_stopped_in_any_thread(rule) -> None:
 
     def run() -> None:
         try:
-            Cluster(size=3, seed=1, rules=elections(rule), config=PRODUCTION).client("C1").set(
-                "x", "1"
-            )
+            Cluster(size=3, seed=1, rules=elections(rule)).client("C1").set("x", "1")
         except RuleError as error:
             said.append(str(error))
 
@@ -133,7 +131,7 @@ def test_a_rule_that_does_not_return_is_stopped_in_any_thread(rule) -> None:
 
 def test_a_lab_names_a_rule_that_does_not_return_and_its_thread_ends() -> None:
     others = set(threading.enumerate())
-    cluster = Cluster(size=3, seed=1, rules=elections(forever, 0.5), config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1, rules=elections(forever, 0.5))
     with Lab(cluster) as lab:
         lab.speed = 10
         lab.play()
@@ -214,7 +212,7 @@ def test_an_exception_in_a_rule_is_reported_with_its_line_and_a_short_traceback(
             rf"{RAISED[rule]}.*\(line \d+ of .*\)$"
         ),
     ) as caught:
-        Cluster(size=3, seed=1, rules=elections(rule, LIMIT_S), config=PRODUCTION).run_for(1_000)
+        Cluster(size=3, seed=1, rules=elections(rule, LIMIT_S)).run_for(1_000)
     assert frames_below(caught.value) <= 7
     assert caught.value.__suppress_context__ or caught.value.__context__ is None
 
@@ -278,9 +276,7 @@ def test_a_wrong_type_in_the_state_is_reported(place: str, value: object, told: 
         RuleError,
         match=rf"^the rule advance_commit_index \(.*mine\) {told} \(defined in line \d+ of ",
     ):
-        Cluster(size=3, seed=1, rules=Rules(advance_commit_index=mine), config=PRODUCTION).run_for(
-            1_000
-        )
+        Cluster(size=3, seed=1, rules=Rules(advance_commit_index=mine)).run_for(1_000)
 
 
 def test_a_wrong_type_in_the_log_is_reported() -> None:
@@ -288,9 +284,7 @@ def test_a_wrong_type_in_the_log_is_reported() -> None:
         me.log.append(Entry(term=True))
 
     with pytest.raises(RuleError, match=r"term is True.* int"):
-        Cluster(size=3, seed=1, rules=Rules(advance_commit_index=mine), config=PRODUCTION).run_for(
-            1_000
-        )
+        Cluster(size=3, seed=1, rules=Rules(advance_commit_index=mine)).run_for(1_000)
 
 
 def believing_every_reply():
@@ -307,9 +301,7 @@ def believing_every_reply():
             progress.match_index = reply.match_index
             lowered.extend([before] * (progress.match_index < before))
 
-    cluster = Cluster(
-        size=3, seed=1, rules=Rules(handle_append_entries_reply=mine), config=PRODUCTION
-    )
+    cluster = Cluster(size=3, seed=1, rules=Rules(handle_append_entries_reply=mine))
     for source, target in permutations(cluster.server_ids, 2):
         cluster.set_link(source, target, duplication=0.5, reordering=0.5)
     for number in range(1, 30):

@@ -7,7 +7,7 @@ import pytest
 from helpers.figure_2_rules import start_election
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Rules
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.runner import run_seed
@@ -98,7 +98,7 @@ def test_messages_need_only_what_the_paper_and_the_thesis_give_them() -> None:
 
 def with_outdated_follower(rules: Rules) -> Cluster:
     """A second ago, a follower has restarted that needs a snapshot."""
-    cluster = Cluster(3, config=replace(PRODUCTION, snapshot_every=10), rules=rules)
+    cluster = Cluster(3, config=Config(snapshot_every=10), rules=rules)
     leader = cluster.run_until_elected()
     follower = next(name for name in cluster.server_ids if name != leader)
     cluster.crash(follower)
@@ -140,7 +140,7 @@ def test_a_leader_that_refuses_what_it_appends_is_found() -> None:
         )
         return replication.answer_client_request(me, request) or refusal
 
-    cluster = Cluster(3, rules=Rules(answer_client_request=append_and_refuse), config=PRODUCTION)
+    cluster = Cluster(3, rules=Rules(answer_client_request=append_and_refuse))
     assert not cluster.client("C1").set("x", "1").ok
     assert [violation.property for violation in cluster.violations] == ["Client Integrity"]
 
@@ -166,7 +166,7 @@ def test_late_pre_votes_start_no_further_election() -> None:
 def test_entries_in_flight_are_not_sent_again() -> None:
     sent = []
     for rules in (Rules(), Rules(handle_append_entries_reply=handle_append_entries_reply)):
-        cluster = Cluster(5, rules=rules, config=PRODUCTION)
+        cluster = Cluster(5, rules=rules)
         cluster.run_until_elected()
         for number in range(20):
             cluster.submit(f"C{number + 1}", "SET x 1")

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import PRODUCTION, Cluster, Config, Rules
+from raftcore import Cluster, Config, Rules
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import RAFT
@@ -52,7 +52,7 @@ MISTAKES = {
 def test_cluster_names_the_rule_that_returned_an_invalid_value(name: str) -> None:
     rules, sentence = MISTAKES[name]
     with pytest.raises(RuleError, match=sentence):
-        Cluster(size=3, rules=rules, config=PRODUCTION).run_for(3_000)
+        Cluster(size=3, rules=rules).run_for(3_000)
 
 
 @pytest.mark.parametrize("name", MISTAKES)
@@ -63,7 +63,7 @@ def test_model_checker_names_the_rule_that_returned_an_invalid_value(name: str) 
 
 
 def test_rules_with_optional_results_may_return_none() -> None:
-    me = NodeState("S1", Configuration(("S1",)), PRODUCTION, lambda: 0.0, HardState())
+    me = NodeState("S1", Configuration(("S1",)), Config(), lambda: 0.0, HardState())
     with pytest.raises(RuleError, match="must return a ClientReply or None"):
         guarded(Rules(answer_client_request=lambda _me, _ask: "ok")).answer_client_request(me, None)  # type: ignore[arg-type]
 
@@ -118,7 +118,7 @@ def test_exception_names_the_rule() -> None:
         return 1 / 0
 
     with pytest.raises(RuleError) as caught:
-        Cluster(size=3, rules=Rules(answer_request_vote=divide), config=PRODUCTION).run_for(3_000)  # type: ignore[arg-type]
+        Cluster(size=3, rules=Rules(answer_request_vote=divide)).run_for(3_000)  # type: ignore[arg-type]
     assert str(caught.value) == Mentions(
         "answer_request_vote (divide) … ZeroDivisionError: division by zero … line"
     )
@@ -130,7 +130,7 @@ def test_invalid_write_names_the_rule() -> None:
         me.votes = 1  # type: ignore[assignment]
 
     with pytest.raises(RuleError) as caught:
-        Cluster(size=3, rules=Rules(start_election=count_grants), config=PRODUCTION).run_for(3_000)
+        Cluster(size=3, rules=Rules(start_election=count_grants)).run_for(3_000)
     assert str(caught.value) == Mentions(
         "start_election (count_grants) … me.votes = 1 … set of str"
     )

@@ -14,7 +14,7 @@ from helpers.figure_2_rules import (
     majority_index,
 )
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.cluster.cluster import AnyRules
 from raftcore.consensus import election, replication
 from raftcore.consensus.state import NodeState
@@ -97,7 +97,7 @@ def test_votes_count_that_a_rule_adds_before_it_becomes_leader() -> None:
 
 
 def test_transfer_with_such_rules_emits_its_result() -> None:
-    cluster = Cluster(3, seed=1, rules=Rules(**FIGURE_2), config=PRODUCTION)
+    cluster = Cluster(3, seed=1, rules=Rules(**FIGURE_2))
     cluster.run_until(lambda view: view.leader)
     cluster.run_for(100)
     target = next(name for name in cluster.server_ids if name != cluster.leader)
@@ -213,7 +213,7 @@ def take_back(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
 
 
 def test_decreasing_commit_index_is_found() -> None:
-    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=take_back), config=PRODUCTION)
+    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=take_back))
     cluster.run_until(lambda view: view.leader is not None)
     cluster.submit("C1", Set("x", "1"))
     cluster.run_for(500)
@@ -256,7 +256,7 @@ def test_leadership_must_begin_and_end_with_methods(role) -> None:
         RuleError,
         match=(rf"{name} .*wrote me.role = Role.{role.name};.*me.become_leader\(\)"),
     ):
-        Cluster(3, seed=1, rules=Rules(**{name: write}), config=PRODUCTION).run_for(3_000)
+        Cluster(3, seed=1, rules=Rules(**{name: write})).run_for(3_000)
 
 
 def test_rules_must_not_write_last_applied() -> None:
@@ -269,9 +269,7 @@ def test_rules_must_not_write_last_applied() -> None:
         RuleError,
         match=(r"advance_commit_index .* wrote me.last_applied;.*me.commit_index"),
     ):
-        Cluster(3, seed=1, rules=Rules(advance_commit_index=apply), config=PRODUCTION).run_for(
-            3_000
-        )
+        Cluster(3, seed=1, rules=Rules(advance_commit_index=apply)).run_for(3_000)
 
 
 def test_vote_event_precedes_the_reply() -> None:
@@ -340,7 +338,7 @@ def drop_change(me: NodeState) -> None:
     ],
 )
 def test_change_that_is_assigned_none_ends_once(rule, why: str) -> None:
-    cluster = Cluster(3, rules=Rules(advance_change=rule), config=PRODUCTION)
+    cluster = Cluster(3, rules=Rules(advance_change=rule))
     cluster.run_for(1_000)
     cluster.add_server()
     cluster.run_for(1_000)
@@ -357,7 +355,7 @@ def drop_transfer(me: NodeState) -> None:
 
 @pytest.mark.parametrize("rule", [drop_transfer, partial(RAFT.advance_transfer)])
 def test_transfer_that_is_assigned_none_ends_once(rule) -> None:
-    cluster = Cluster(3, rules=Rules(advance_transfer=rule), config=PRODUCTION)
+    cluster = Cluster(3, rules=Rules(advance_transfer=rule))
     leader = cluster.run_until_elected()
     target = next(name for name in cluster.server_ids if name != leader)
     cluster.crash(target)
@@ -375,7 +373,7 @@ def test_the_view_follows_a_commit_index_that_is_lowered_and_raised_again() -> N
             me.commit_index = 0
         return reply
 
-    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer), config=PRODUCTION)
+    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer))
     cluster.run_for(790)
     assert sorted(server.commit_index for server in cluster.view.servers.values()) == [0, 0, 1]
     cluster.run_for(200)

@@ -11,7 +11,7 @@ from helpers.interrupt_at_line import at_line, fail, handler, interrupt, lines_o
 from helpers.needs import needs_posix
 from helpers.replayed import is_repeatable
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.errors import ControlError, IncompleteStepError, RuleError
@@ -48,7 +48,7 @@ WAYS: dict[str, Callable[[Cluster], object]] = {
 
 
 def made() -> Cluster:
-    cluster = Cluster(3, 4, config=PRODUCTION)
+    cluster = Cluster(3, 4)
     cluster.run_for(500)
     return cluster
 
@@ -115,7 +115,7 @@ def test_timer_interrupts_change_no_run():
     gc.disable()
     try:
         for seed in range(30):
-            cluster = Cluster(5, seed, config=PRODUCTION)
+            cluster = Cluster(5, seed)
             with suppress(KeyboardInterrupt):
                 signal.setitimer(signal.ITIMER_REAL, 0.002 + seed / 5_000)
                 while seed not in rang:
@@ -137,7 +137,7 @@ def test_an_interrupt_ends_a_run_after_the_current_call():
             interrupt()
         return Rules().answer_request_vote(me, request)
 
-    cluster = Cluster(3, 4, rules=Rules(answer_request_vote=answer), config=PRODUCTION)
+    cluster = Cluster(3, 4, rules=Rules(answer_request_vote=answer))
     with pytest.raises(KeyboardInterrupt):
         cluster.run_for(10_000)
     assert len(seen) == 1
@@ -156,7 +156,7 @@ def mistaken(me, request):
 
 @pytest.fixture
 def broken() -> Cluster:
-    cluster = Cluster(3, 4, rules=Rules(answer_request_vote=mistaken), config=PRODUCTION)
+    cluster = Cluster(3, 4, rules=Rules(answer_request_vote=mistaken))
     with pytest.raises(RuleError, match="ZeroDivisionError"):
         cluster.run_for(1_000)
     return cluster
@@ -198,7 +198,7 @@ def test_a_broken_run_can_be_viewed_and_forked_at_an_earlier_time(broken: Cluste
 
 
 def test_a_refused_action_does_not_break_a_run():
-    cluster = Cluster(3, 4, config=PRODUCTION)
+    cluster = Cluster(3, 4)
     cluster.crash("S1")
     with pytest.raises(ControlError):
         cluster.crash("S1")
@@ -207,9 +207,7 @@ def test_a_refused_action_does_not_break_a_run():
 
 
 def test_a_rule_that_returns_a_wrong_type_breaks_the_run():
-    cluster = Cluster(
-        3, 4, rules=Rules(answer_request_vote=lambda _me, _ask: None), config=PRODUCTION
-    )
+    cluster = Cluster(3, 4, rules=Rules(answer_request_vote=lambda _me, _ask: None))
     with pytest.raises(RuleError):
         cluster.run_for(1_000)
     with pytest.raises(IncompleteStepError, match="RuleError: the rule answer_request_vote"):
@@ -222,6 +220,6 @@ def test_a_rule_can_not_run_its_own_cluster():
     def answer(me, request):
         held[0].run_for(1)
 
-    held.append(Cluster(3, 4, rules=Rules(answer_request_vote=answer), config=PRODUCTION))
+    held.append(Cluster(3, 4, rules=Rules(answer_request_vote=answer)))
     with pytest.raises(RuleError, match="a step is still running"):
         held[0].run_for(1_000)

@@ -7,9 +7,8 @@ from itertools import count
 
 import pytest
 from helpers.mentions import Mentions
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Config, Rules
 from raftcore._support.progress_line import silent
 from raftcore.consensus.node_io import Stimulus
 from raftcore.consensus.state import NodeState
@@ -33,7 +32,7 @@ PLACE = f"(defined in line {too_far.__code__.co_firstlineno} of {__file__})"
 
 
 def test_a_rule_that_was_swapped_in_is_named_with_its_line() -> None:
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     cluster.swap_rules(RULES)
     with pytest.raises(RuleError, match="left an invalid state behind") as caught:
         cluster.client("C1").set("x", "1")
@@ -52,7 +51,7 @@ def test_a_server_class_is_named_with_the_line_that_the_exception_came_through()
             self.node.state.log.term_at(99)
 
     with pytest.raises(RuleError, match=r"Careless.*invalid state") as caught:
-        Cluster(size=3, rules=Rulebook(server=Careless), config=PRODUCTION).run_for(1_000)
+        Cluster(size=3, rules=Rulebook(server=Careless)).run_for(1_000)
     assert str(caught.value).endswith(
         f"(line {Careless.receive.__code__.co_firstlineno + 1} of {__file__})"
     )
@@ -71,7 +70,7 @@ class Endless(Server):
 
 
 RUNS = [
-    lambda book: Cluster(3, rules=book, config=PRODUCTION).run_for(1_000),
+    lambda book: Cluster(3, rules=book).run_for(1_000),
     lambda book: explore(Bounds(rules=book)),
 ]
 
@@ -126,7 +125,7 @@ def test_the_traceback_of_a_constructor_is_short(run) -> None:
 
 
 def test_a_server_class_cannot_refuse_an_action_but_the_cluster_still_can() -> None:
-    cluster = Cluster(3, rules=raising("stop", ControlError), config=PRODUCTION)
+    cluster = Cluster(3, rules=raising("stop", ControlError))
     with pytest.raises(ControlError, match="is running"):
         cluster.restart("S1")
     with pytest.raises(RuleError, match="Mine raised ControlError"):
@@ -144,9 +143,7 @@ def test_a_snapshot_that_cannot_be_restored_ends_the_run_and_names_the_state_mac
     class Mine(Server):
         machine_type = Machine
 
-    cluster = Cluster(
-        3, config=replace(PRODUCTION, snapshot_every=2), rules=Rulebook(server=Mine), trace=False
-    )
+    cluster = Cluster(3, config=Config(snapshot_every=2), rules=Rulebook(server=Mine), trace=False)
     cluster.crash("S1")
     for _ in range(3):
         cluster.client("C1").set("x", "1")
@@ -171,11 +168,7 @@ def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_mach
         def snapshot_data(self) -> bytes:
             return data
 
-    cluster = Cluster(
-        3,
-        rules=Rulebook(server=type("Mine", (Server,), {"machine_type": Machine})),
-        config=PRODUCTION,
-    )
+    cluster = Cluster(3, rules=Rulebook(server=type("Mine", (Server,), {"machine_type": Machine})))
     cluster.client("C1").set("x", "1")
     with pytest.raises(
         RuleError,
@@ -194,8 +187,7 @@ def test_the_constructor_of_a_server_class_has_a_timeout() -> None:
             rules=Rulebook(
                 server=type("Mine", (Server,), {"start": lambda me: Endless.receive(me, None)}),
                 timeout_s=0.1,
-            ),
-            config=PRODUCTION,
+            )
         )
 
 

@@ -11,7 +11,7 @@ from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.mentions import Mentions
 from helpers.paths import ROOT
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.custom_rules import timeout
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.errors import RuleError
@@ -24,9 +24,7 @@ def run_endless_rule() -> None:
 
     with pytest.raises(RuleError, match="has not returned"):
         Cluster(
-            size=3,
-            rules=Rulebook(everywhere=Rules(answer_request_vote=forever), timeout_s=0.1),
-            config=PRODUCTION,
+            size=3, rules=Rulebook(everywhere=Rules(answer_request_vote=forever), timeout_s=0.1)
         ).run_for(300)
 
 

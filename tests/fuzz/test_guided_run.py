@@ -6,7 +6,7 @@ from random import Random
 import pytest
 from solutions.plain_raft import PlainRaft
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Rules
+from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.checks.explain.eligible_leaders import guarantees_leader, has_reliable_network
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix, hunt
@@ -94,7 +94,7 @@ def test_correct_raft_raises_no_alarm(rules: Rulebook | None):
 
 def test_abstract_states_tell_relations_apart_and_neither_names_nor_lengths():
     def states(**logs: str) -> set[object]:
-        return set(abstract_states(Cluster(2, logs=logs, term=3, config=PRODUCTION).view))
+        return set(abstract_states(Cluster(2, logs=logs, term=3).view))
 
     assert states(S1="1 1", S2="1") == states(S1="1 2", S2="1 2 3 3")
     assert states(S1="1 1", S2="1") != states(S1="1 1", S2="2") != states(S1="1", S2="1")

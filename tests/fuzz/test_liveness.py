@@ -183,9 +183,7 @@ def test_check_is_not_applicable_with_a_disruptive_server() -> None:
     assert check_after_heal(cluster_without_member(Config(check_quorum=True))) == NOT_APPLICABLE
 
 
-@pytest.mark.parametrize(
-    "config", [replace(PRODUCTION, loss=0.6), replace(PRODUCTION, delay_ms=(200, 400))]
-)
+@pytest.mark.parametrize("config", [Config(loss=0.6), Config(delay_ms=(200, 400))])
 def test_check_is_not_applicable_with_an_unreliable_network(config: Config) -> None:
     """No leader stays, whatever the rules are."""
     assert check_after_heal(Cluster(3, 1, config)) == NOT_APPLICABLE
@@ -205,7 +203,7 @@ def test_removed_server_that_is_down_is_not_disruptive() -> None:
 
 
 def test_bridge_replaces_a_leader_without_quorum() -> None:
-    cluster = led()
+    cluster = led(config=PRODUCTION)
     old, bridge = connect_by_bridge_only(cluster)
     assert bridge in eligible_leaders(cluster.view, cluster.config)
     assert check_while_connected(cluster) == LivenessResult(("Answered",))
@@ -213,7 +211,7 @@ def test_bridge_replaces_a_leader_without_quorum() -> None:
 
 
 def test_leader_that_never_steps_down_blocks_a_connected_quorum() -> None:
-    cluster = led(rules=Rules(has_lost_majority=never_lose_a_majority))
+    cluster = led(config=PRODUCTION, rules=Rules(has_lost_majority=never_lose_a_majority))
     _, bridge = connect_by_bridge_only(cluster)
     result = check_while_connected(cluster)
     assert result.checked == ("Answered",)
@@ -226,7 +224,7 @@ def test_clients_are_answered_though_the_leader_receives_nothing() -> None:
     """All servers hear the leader, but it hears none, and check-quorum makes it step down
     (thesis 6.2).
     """
-    cluster = led()
+    cluster = led(config=PRODUCTION)
     leader = str(cluster.leader)
     for name in cluster.server_ids:
         if name != leader:
@@ -238,7 +236,7 @@ def test_clients_are_answered_though_the_leader_receives_nothing() -> None:
 
 def test_chain_elects_a_server_with_a_majority() -> None:
     """The first leader is at the end of the chain."""
-    cluster = led()
+    cluster = led(config=PRODUCTION)
     chain = [str(cluster.leader), *(name for name in cluster.server_ids if name != cluster.leader)]
     for place, name in enumerate(chain):
         for other in chain[place + 2 :]:
@@ -255,7 +253,7 @@ def test_check_is_not_applicable_without_leader_guarantees(switch: str) -> None:
 
 
 def test_check_is_not_applicable_without_a_connected_quorum() -> None:
-    cluster = led(3)
+    cluster = led(3, config=PRODUCTION)
     leader = str(cluster.leader)
     behind, ahead = [name for name in cluster.server_ids if name != leader]
     cluster.isolate(behind)
@@ -292,7 +290,7 @@ def test_faulty_server_is_not_eligible(inject_fault: object) -> None:
 
 
 def test_time_limit_grows_with_the_number_of_servers() -> None:
-    assert answer_limit_ms(PRODUCTION, 5) > answer_limit_ms(PRODUCTION, 3)
+    assert answer_limit_ms(Config(), 5) > answer_limit_ms(Config(), 3)
 
 
 @pytest.mark.slow
@@ -308,7 +306,7 @@ def test_raft_answers_clients_in_random_partial_partitions(block: int) -> None:
 
 
 def test_a_heal_releases_held_messages() -> None:
-    cluster = Cluster(3, seed=1, config=PRODUCTION)
+    cluster = Cluster(3, seed=1)
     cluster.run_until(lambda view: view.messages)
     cluster.hold_message(min(cluster.view.messages))
     heal_all(cluster)
@@ -317,8 +315,7 @@ def test_a_heal_releases_held_messages() -> None:
 
 @pytest.mark.slow
 def test_answers_may_take_longer_while_little_is_in_flight() -> None:
-    config = replace(
-        PRODUCTION,
+    config = Config(
         max_entries_per_message=1,
         max_messages_in_flight=1,
         snapshot_every=2,
@@ -335,8 +332,7 @@ def test_answers_may_take_longer_while_little_is_in_flight() -> None:
     ids=["without a leader at first", "after the heal", "by a later leader"],
 )
 def test_a_backlog_of_impatient_clients_may_be_worked_off(seed: int, sessions: bool) -> None:
-    config = replace(
-        PRODUCTION,
+    config = Config(
         max_entries_per_message=1,
         max_messages_in_flight=1,
         client_retry_ms=10,
@@ -351,7 +347,7 @@ def test_progress_right_after_a_heal_is_no_excuse_for_a_later_standstill() -> No
         if me.log.last_index - me.commit_index < 5:
             advance_commit_index(me)
 
-    config = replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=1)
+    config = Config(max_entries_per_message=1, max_messages_in_flight=1)
     rules = Rules(advance_commit_index=stop_at_five_waiting)
     assert run_seed(8, rules, wanted=CONVERGENCE, config=config, size=3).verdict == CONVERGENCE
 
@@ -359,14 +355,14 @@ def test_progress_right_after_a_heal_is_no_excuse_for_a_later_standstill() -> No
 @pytest.mark.parametrize(
     "size, config",
     [
-        (1, replace(PRODUCTION, client_sessions=False, client_retry_ms=10)),
+        (1, Config(client_sessions=False, client_retry_ms=10)),
         (
             3,
-            replace(PRODUCTION, delay_ms=(1, 2), late_replies_ms=(100, 100), session_timeout_ms=90),
+            Config(delay_ms=(1, 2), late_replies_ms=(100, 100), session_timeout_ms=90),
         ),
         (
             3,
-            replace(PRODUCTION, delay_ms=(1, 2), reply_delays_ms=(100, 100), session_timeout_ms=90),
+            Config(delay_ms=(1, 2), reply_delays_ms=(100, 100), session_timeout_ms=90),
         ),
     ],
     ids=[
@@ -392,7 +388,7 @@ def test_refused_compare_and_set_is_found_without_sessions() -> None:
     not_live = why_not_live_after_heal(
         led(
             3,
-            config=replace(PRODUCTION, client_sessions=False),
+            config=Config(client_sessions=False),
             rules=Rules(answer_client_request=refuse_cas),
         )
     )
@@ -410,7 +406,7 @@ def test_compare_and_set_that_a_server_calls_unknown_is_found_without_sessions()
     not_live = why_not_live_after_heal(
         led(
             3,
-            config=replace(PRODUCTION, client_sessions=False),
+            config=Config(client_sessions=False),
             rules=Rules(answer_client_request=forget_cas),
         )
     )
@@ -436,7 +432,10 @@ def take_no_step(me: NodeState) -> None:
 
 
 def test_membership_change_must_end() -> None:
-    stuck, correct = led(3, rules=Rules(advance_change=take_no_step)), led(3)
+    stuck, correct = (
+        led(3, config=PRODUCTION, rules=Rules(advance_change=take_no_step)),
+        led(3, config=PRODUCTION),
+    )
     for cluster in (stuck, correct):
         cluster.add_server()
     missing = why_not_live_after_heal(stuck)
@@ -447,7 +446,7 @@ def test_membership_change_must_end() -> None:
 
 
 def test_membership_change_of_an_earlier_leader_is_not_waited_for() -> None:
-    cluster = led(3)
+    cluster = led(3, config=PRODUCTION)
     leader = cluster.leader
     assert leader
     cluster.set_disk(leader, capacity_bytes=0)
@@ -481,4 +480,4 @@ def test_the_guard_of_a_leader_with_rare_heartbeats_need_not_stop_a_removed_serv
 
 def test_liveness_is_not_exercised_where_a_failure_would_not_count() -> None:
     assert check_after_heal(led(3)).checked == ("Convergence", "Answered")
-    assert check_after_heal(led(3, config=replace(PRODUCTION, loss=0.01))).checked == ()
+    assert check_after_heal(led(3, config=Config(loss=0.01))).checked == ()

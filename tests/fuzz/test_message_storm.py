@@ -5,9 +5,8 @@ from collections.abc import Callable
 
 import pytest
 from helpers.random_runs import random_runs
-from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Rules
+from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules import supervisor
@@ -51,8 +50,8 @@ def test_only_a_run_with_many_actions_may_have_many_pending_messages(
 ) -> None:
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 100)
     with pytest.raises(RuleError, match=r": \d{3} messages and timers are pending"):
-        Cluster(3, rules=answering(2), config=PRODUCTION).run_for(1_000)
-    busy = Cluster(3, rules=answering(0), config=PRODUCTION)
+        Cluster(3, rules=answering(2)).run_for(1_000)
+    busy = Cluster(3, rules=answering(0))
     for number in range(1, 301):
         busy.submit(f"C{number}", "SET x 1")
     busy.run_for(1_000)
@@ -62,9 +61,7 @@ def test_heartbeats_on_slow_links_are_no_storm(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 100)
     cluster = Cluster(
         3,
-        config=replace(
-            PRODUCTION, heartbeat_ms=1, delay_ms=(200, 200), election_timeout_ms=(1_000, 2_000)
-        ),
+        config=Config(heartbeat_ms=1, delay_ms=(200, 200), election_timeout_ms=(1_000, 2_000)),
         rules=answering(0),
     )
     cluster.run_until_elected()
@@ -88,7 +85,7 @@ def test_retries_on_slow_links_are_no_storm(
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 100)
     cluster = Cluster(
         9,
-        config=replace(PRODUCTION, delay_ms=(20_000, 20_000), client_retry_ms=50),
+        config=Config(delay_ms=(20_000, 20_000), client_retry_ms=50),
         rules=answering(0),
         trace=False,
     )
@@ -98,7 +95,7 @@ def test_retries_on_slow_links_are_no_storm(
 
 def test_a_storm_on_slow_links_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 100)
-    config = replace(PRODUCTION, delay_ms=(100, 200), election_timeout_ms=(1_000, 2_000))
+    config = Config(delay_ms=(100, 200), election_timeout_ms=(1_000, 2_000))
     with pytest.raises(RuleError, match="messages and timers are pending"):
         Cluster(3, config=config, rules=answering(2), trace=False).run_for(6_000)
 
@@ -108,9 +105,7 @@ def test_a_storm_that_lasts_many_heartbeats_is_reported_at_the_limit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(supervisor, "SCHEDULED_AT_FIRST", 10_000)
-    cluster = Cluster(
-        3, config=replace(PRODUCTION, heartbeat_ms=2), rules=answering(3), trace=False
-    )
+    cluster = Cluster(3, config=Config(heartbeat_ms=2), rules=answering(3), trace=False)
     with pytest.raises(RuleError, match="10,180 messages and timers are pending"):
         cluster.run_for(2_000)
     assert len(cluster._world.clock.queue) < 12_000
@@ -118,7 +113,7 @@ def test_a_storm_that_lasts_many_heartbeats_is_reported_at_the_limit(
 
 def test_commands_that_take_no_time_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "MAX_PER_INSTANT", 300)
-    cluster = Cluster(3, config=replace(PRODUCTION, delay_ms=(0, 0), sync_ms=0), rules=answering(0))
+    cluster = Cluster(3, config=Config(delay_ms=(0, 0), sync_ms=0), rules=answering(0))
     cluster.run_for(1_000)
     for _ in range(100):
         cluster.client("C1").set("x", "1")
@@ -128,7 +123,7 @@ def test_commands_that_take_no_time_are_no_storm(monkeypatch: pytest.MonkeyPatch
 @pytest.mark.parametrize("limit", ["MAX_PER_INSTANT", "MAX_PER_INTERVAL"])
 def test_a_snapshot_in_many_chunks_is_no_storm(limit: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, limit, 300)
-    config = replace(PRODUCTION, delay_ms=(0, 0), snapshot_every=4, snapshot_chunk_bytes=1)
+    config = Config(delay_ms=(0, 0), snapshot_every=4, snapshot_chunk_bytes=1)
     catch_up(
         Cluster(3, config=config, rules=answering(0)), [f"{number:2000}" for number in range(8)]
     )
@@ -136,7 +131,7 @@ def test_a_snapshot_in_many_chunks_is_no_storm(limit: str, monkeypatch: pytest.M
 
 def test_entries_that_are_sent_one_by_one_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "MAX_PER_INSTANT", 300)
-    config = replace(PRODUCTION, delay_ms=(0, 0), sync_ms=0, max_entries_per_message=1)
+    config = Config(delay_ms=(0, 0), sync_ms=0, max_entries_per_message=1)
     catch_up(Cluster(3, config=config, rules=answering(0)), ["1"] * 500)
 
 

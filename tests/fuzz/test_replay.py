@@ -3,7 +3,7 @@
 import pytest
 from helpers.broken_rules import deny_every_vote
 
-from raftcore import PRODUCTION, Rules, Scenario
+from raftcore import Rules, Scenario
 from raftcore.checks.violation import Violation
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
@@ -29,23 +29,21 @@ def test_a_pure_rule_is_reported_with_its_violation() -> None:
 
 
 def test_an_action_after_the_end_of_the_faults_is_in_the_failure() -> None:
-    scenario = Scenario(size=3, seed=1, actions=(Crash(600, "S1"),), config=PRODUCTION)
+    scenario = Scenario(size=3, seed=1, actions=(Crash(600, "S1"),))
     failure = replay(scenario, NOBODY, "Convergence", 590)
     assert failure
     assert (failure.scenario.actions, failure.faults_end_ms) == (scenario.actions, 600)
 
 
 def test_actions_after_a_refused_one_at_the_last_moment_are_in_the_failure() -> None:
-    scenario = Scenario(
-        size=3, seed=1, actions=(Restart(600, "S1"), Crash(600, "S2")), config=PRODUCTION
-    )
+    scenario = Scenario(size=3, seed=1, actions=(Restart(600, "S1"), Crash(600, "S2")))
     failure = replay(scenario, NOBODY, "Convergence", 600)
     assert failure
     assert failure.scenario.actions == (Crash(600, "S2"),)
 
 
 def test_an_exported_test_goes_on_after_an_action_that_correct_rules_refuse() -> None:
-    scenario = Scenario(size=3, seed=1, actions=(Restart(500.0, "S1"),), config=PRODUCTION)
+    scenario = Scenario(size=3, seed=1, actions=(Restart(500.0, "S1"),))
     violation = Violation("Election Safety", 600.0, "two leaders", (), ())
     names: dict[str, object] = {}
     exec(Counterexample(1, scenario, violation, 1, Rulebook()).as_test(), names)

@@ -3,9 +3,8 @@
 import re
 
 import pytest
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Config, Rules
+from raftcore import Config, Rules
 from raftcore.bugs.availability import ignore_repeated_request, refuse_repeated_command
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
 from tests.helpers.led_clusters import led
@@ -14,10 +13,10 @@ from tests.helpers.led_clusters import led
 @pytest.mark.parametrize(
     "config",
     [
-        PRODUCTION,
-        replace(PRODUCTION, client_retry_ms=60),
-        replace(PRODUCTION, delay_ms=(55, 65)),
-        replace(PRODUCTION, client_limit_ms=1e9),
+        Config(),
+        Config(client_retry_ms=60),
+        Config(delay_ms=(55, 65)),
+        Config(client_limit_ms=1e9),
     ],
 )
 def test_a_retry_must_be_answered_after_a_heal(config: Config) -> None:
@@ -30,7 +29,7 @@ def test_a_retry_must_be_answered_after_a_heal(config: Config) -> None:
 
 @pytest.mark.parametrize("retry_ms, limit_ms", [(300, 150), (300, 320), (300, 500), (1e5, 1e6)])
 def test_a_client_need_not_retry_in_time(retry_ms: float, limit_ms: float) -> None:
-    cluster = led(config=replace(PRODUCTION, client_retry_ms=retry_ms, client_limit_ms=limit_ms))
+    cluster = led(config=Config(client_retry_ms=retry_ms, client_limit_ms=limit_ms))
     assert why_not_live_after_heal(cluster) is None
     assert cluster.now_ms < 10_000
 
@@ -44,7 +43,7 @@ def test_a_retry_must_not_be_refused_while_its_session_lasts() -> None:
 
 
 def test_a_retry_may_be_refused_after_its_session_has_expired() -> None:
-    cluster = led(3, config=replace(PRODUCTION, session_timeout_ms=2_000, client_retry_ms=3_000))
+    cluster = led(3, config=Config(session_timeout_ms=2_000, client_retry_ms=3_000))
     assert why_not_live_after_heal(cluster) is None
     last = cluster.view.completed[-1]
     assert last.ok is None

@@ -9,7 +9,7 @@ import pytest
 from helpers.broken_rules import deny_every_vote, read_at_once
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Rules, Scenario
+from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
@@ -63,17 +63,13 @@ def failure_of(scenario: Scenario, rules: Rules | Rulebook) -> Failure:
 
 
 def test_evidence_of_a_convergence_failure_is_its_kind() -> None:
-    assert failure_of(Scenario(size=3, seed=1, config=PRODUCTION), NOBODY).evidence_kinds == (
-        "no leader",
-    )
-    crash = Scenario(size=3, seed=1, actions=(Crash(1_000, "S1"),), config=PRODUCTION)
+    assert failure_of(Scenario(size=3, seed=1), NOBODY).evidence_kinds == ("no leader",)
+    crash = Scenario(size=3, seed=1, actions=(Crash(1_000, "S1"),))
     assert failure_of(crash, Rulebook(server=StartsOnce)).evidence_kinds == ("down",)
 
 
 def test_shrinking_does_not_speed_up_the_messages_of_a_possible_livelock() -> None:
-    failure = failure_of(
-        Scenario(size=2, seed=1, config=replace(PRODUCTION, delay_ms=(1.0, 31.0))), NOBODY
-    )
+    failure = failure_of(Scenario(size=2, seed=1, config=Config(delay_ms=(1.0, 31.0))), NOBODY)
     shrinking = Shrinker(failure, NOBODY, silent)
     shrinking.make_delays_constant()
     assert shrinking.scenario.config.delay_ms == (16.0, 16.0)
@@ -91,7 +87,7 @@ def test_shrinking_keeps_the_cause_of_a_convergence_failure() -> None:
         Crash(1_000, "S1"),
         Submit(1_100, "C1", Set("x", "2"), None),
     )
-    failure = failure_of(Scenario(size=3, seed=1, actions=actions, config=PRODUCTION), book)
+    failure = failure_of(Scenario(size=3, seed=1, actions=actions), book)
     found = minimize(1, failure, book)
     assert replace(found.scenario.actions[0], at_ms=0) == Crash(0, "S1")
     assert "S1 does not start: " in found.violation.sentence
@@ -138,28 +134,28 @@ def appended_twice(config: Config) -> Scenario:
 
 
 def test_simplification_must_not_break_correct_rules() -> None:
-    rules, scenario = Rules(answer_repeated_command=apply_again), appended_twice(PRODUCTION)
+    rules, scenario = Rules(answer_repeated_command=apply_again), appended_twice(Config())
     failure = replay(scenario, rules, "Linearizability", 1_000)
     assert failure
     shrinking = Shrinker(failure, rules, silent)
     shrinking.must_hold_in_raft = True
-    without_sessions = replace(scenario, config=replace(PRODUCTION, client_sessions=False))
+    without_sessions = replace(scenario, config=Config(client_sessions=False))
     assert replay(without_sessions, rules, "Linearizability", 1_000).signature == failure.signature
     assert not shrinking.try_scenario(without_sessions)
-    assert shrinking.try_scenario(replace(scenario, config=replace(PRODUCTION, snapshot_every=0)))
+    assert shrinking.try_scenario(replace(scenario, config=Config(snapshot_every=0)))
 
 
 def test_result_that_fails_with_correct_rules_too_is_not_returned(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def turn_sessions_off(shrinking: Shrinker) -> None:
-        config = replace(PRODUCTION, client_sessions=False)
+        config = Config(client_sessions=False)
         assert shrinking.try_scenario(replace(shrinking.scenario, config=config))
 
     monkeypatch.setattr(Shrinker, "make_timeouts_explicit", turn_sessions_off)
-    monkeypatch.setattr("raftcore.fuzz.shrink.DEFAULTS", replace(PRODUCTION, client_sessions=False))
+    monkeypatch.setattr("raftcore.fuzz.shrink.DEFAULTS", Config(client_sessions=False))
     rules = Rules(answer_repeated_command=apply_again)
-    failure = replay(appended_twice(PRODUCTION), rules, "Linearizability", 1_000)
+    failure = replay(appended_twice(Config()), rules, "Linearizability", 1_000)
     assert failure
     short = shrink(failure, rules, silent)
     assert len(short.scenario.actions) < len(failure.scenario.actions)
@@ -167,7 +163,7 @@ def test_result_that_fails_with_correct_rules_too_is_not_returned(
 
 
 def test_replay_for_linearizability_neither_heals_nor_probes() -> None:
-    rules, scenario = Rules(answer_repeated_command=apply_again), appended_twice(PRODUCTION)
+    rules, scenario = Rules(answer_repeated_command=apply_again), appended_twice(Config())
     failure = replay(scenario, rules, "Linearizability", 1_000)
     assert failure
     assert failure.full_scenario.actions == scenario.actions
@@ -175,7 +171,7 @@ def test_replay_for_linearizability_neither_heals_nor_probes() -> None:
 
 @pytest.mark.slow
 def test_failure_of_correct_rules_is_shrunk() -> None:
-    scenario = appended_twice(replace(PRODUCTION, client_sessions=False))
+    scenario = appended_twice(Config(client_sessions=False))
     for rules in (Rules(), Rules(answer_repeated_command=apply_again)):
         failure = replay(scenario, rules, "Linearizability", 1_000)
         found = minimize(1, failure, Rulebook(everywhere=rules)).scenario.actions
@@ -204,7 +200,7 @@ def test_replay_with_a_mistaken_rule_is_no_failure() -> None:
 
     assert (
         replay(
-            Scenario(size=3, seed=1, config=PRODUCTION),
+            Scenario(size=3, seed=1),
             Rules(answer_request_vote=say_yes),
             "Vote Once",
             1_000,
@@ -249,9 +245,7 @@ def no_even_snapshot(me: NodeState, index: Index, data: bytes) -> None:
 def test_pair_of_actions_is_removed() -> None:
     rules = Rules(take_snapshot=no_even_snapshot)
     commands = Submit(1_000, "C1", Set("x", "1"), None), Submit(1_200, "C2", Set("y", "2"), None)
-    three = Scenario(
-        size=1, seed=1, actions=(*commands, TakeSnapshot(2_000, "S1")), config=PRODUCTION
-    )
+    three = Scenario(size=1, seed=1, actions=(*commands, TakeSnapshot(2_000, "S1")))
     failure = replay(three, rules, "ValueError in no_even_snapshot", 3_000)
     assert failure
     assert [type(action) for action in shrink(failure, rules, silent).scenario.actions] == [
@@ -272,7 +266,7 @@ def late_restart() -> Failure:
         Restart(5_100, "S5"),
     )
     failure = replay(
-        Scenario(size=5, seed=1, actions=actions, config=PRODUCTION),
+        Scenario(size=5, seed=1, actions=actions),
         REFUSES_TO_START,
         "Convergence",
         9_000,

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Config
+from raftcore import Config
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.sim_client import SimClient, SubmittedCommand
 from raftcore.vocabulary.commands import Command, Set
@@ -12,9 +12,7 @@ from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope
 from raftcore.vocabulary.reasons import Reason
 
-CONFIG = replace(
-    PRODUCTION, client_retry_ms=300, client_limit_ms=1_000, heartbeat_ms=50, client_sessions=False
-)
+CONFIG = Config(client_retry_ms=300, client_limit_ms=1_000, heartbeat_ms=50, client_sessions=False)
 WITH_SESSIONS = replace(CONFIG, client_sessions=True, session_timeout_ms=2_000)
 SET_X = Set("x", "1")
 

@@ -6,6 +6,7 @@ from helpers.trace_builder import TraceBuilder, no_op, put
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import REPLICATE
 from raftcore.vocabulary.commands import Cas, Get, ReadMode, Set
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.link_state import Link
@@ -227,6 +228,6 @@ QUORUM = (ev.QuorumHeard, "S1", 1.0, 10_000.0)
 
 
 def came_to(play: Play) -> dict[str, int]:
-    trace = TraceBuilder()
+    trace = TraceBuilder(config=Config(leader_guard=True))  # some situations need a lease
     play(trace)
     return trace.monitor.coverage.first_seen

@@ -1,10 +1,8 @@
 """Clusters that S1 leads, for tests of explanations."""
 
-from msgspec.structs import replace
+from raftcore import Cluster, Config
 
-from raftcore import PRODUCTION, Cluster, Config
-
-PLAIN = replace(PRODUCTION, client_sessions=False)
+PLAIN = Config(client_sessions=False)
 
 
 def led_by_s1(size: int = 5, config: Config = PLAIN) -> Cluster:

@@ -38,7 +38,7 @@ FIGURE_2_CONFIG = Config(snapshot_every=0)
 """What Figure 2 says, and nothing that came after it."""
 
 WITHOUT_SNAPSHOTS = replace(PRODUCTION, snapshot_every=0)
-"""The defaults, but for snapshots: a network takes them by hand."""
+"""With every extension, but without automatic snapshots: a network takes them by hand."""
 
 NO_GUARD = Config(snapshot_every=0)
 FOUNDERS = Configuration(("S1", "S2", "S3"))

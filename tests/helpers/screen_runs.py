@@ -1,6 +1,6 @@
 """Six runs with real data, all of which must be readable on the screen."""
 
-from raftcore import PRODUCTION, Cluster, Config
+from raftcore import Cluster, Config
 from raftcore.staging import RECIPE_SEED
 
 
@@ -53,7 +53,7 @@ def nine_servers() -> Cluster:
 
 def long_run(entries: int = 10_000, keys: int = 1_000) -> Cluster:
     """With snapshots. The last commands are still being replicated."""
-    cluster = _after([], config=PRODUCTION)
+    cluster = _after([])
     for number in range(entries):
         cluster.submit(f"C{number % 20 + 1}", f"SET order:{number % keys} parcel-{number}")
         cluster.run_for(4)

@@ -1,15 +1,13 @@
 """A follower that needs a snapshot, and the chunks that it receives."""
 
-from msgspec.structs import replace
-
 from helpers.raft_network import RaftNetwork, network_led_by_s1
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import Snapshot
 
 DATA = b"0123456789"
-IN_CHUNKS = replace(PRODUCTION, snapshot_every=0, snapshot_chunk_bytes=4)
+IN_CHUNKS = Config(snapshot_every=0, snapshot_chunk_bytes=4)
 VOTERS = Configuration(("S1", "S2", "S3"))
 
 

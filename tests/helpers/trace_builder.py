@@ -8,7 +8,7 @@ from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
 from raftcore.vocabulary.commands import Command, Set
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.messages import Entry, Message, RequestVote, RequestVoteReply
 
 
@@ -27,9 +27,9 @@ class TraceBuilder:
     `tell` takes a kind of event and its fields without the time.
     """
 
-    def __init__(self, size: int = 3, config: Config = PRODUCTION) -> None:
+    def __init__(self, size: int = 3, config: Config | None = None) -> None:
         self.names = [f"S{number}" for number in range(1, size + 1)]
-        self.monitor = Monitor(self.names, config)
+        self.monitor = Monitor(self.names, config or Config())
         self.now_ms = 0.0
 
     def emit(self, kind: type[ev.Event], *details: object) -> int:

@@ -16,7 +16,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
@@ -163,9 +163,7 @@ class TranscriptPlayer:
         rules = Rulebook.of(PLANTED_BUGS[bug].rules).everywhere if bug else Rules()
         if "no_op" not in values:
             rules = replace(rules, start_leading=start_leading_without_no_op)
-        config = replace(
-            PRODUCTION, snapshot_every=0, **{rule: rule in values for rule in THESIS_RULES}
-        )
+        config = Config(snapshot_every=0, **{rule: rule in values for rule in THESIS_RULES})
         voters, term = (
             _number(values.get("voters", str(size)), 1, size),
             _number(values.get("term", "0"), 0, LATEST_TERM),

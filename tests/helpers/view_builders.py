@@ -7,7 +7,7 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
@@ -31,7 +31,7 @@ def cluster_view(*servers: ServerView, at_ms: float = 1_000.0, **more: object) -
         one.id: one if one.configuration.members else replace(one, configuration=everybody)
         for one in servers
     }
-    defaults = {"links": {}, "pending": {}, "config": PRODUCTION}
+    defaults = {"links": {}, "pending": {}, "config": Config()}
     return ClusterView(at_ms=at_ms, servers=named, **defaults | more)
 
 

@@ -11,7 +11,6 @@ import pytest
 from helpers.histories import read_edn
 from helpers.interrupt_at_line import handler
 from helpers.waiting import run_async, wait_until
-from msgspec.structs import replace
 
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.live import Client, LiveCluster, client
@@ -19,7 +18,7 @@ from raftcore.live.cluster_file import DataDirectory, create_cluster
 from raftcore.live.wire import Parcel, Refused, encode_frame
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Call
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, ServerNotFound
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientReply
@@ -227,9 +226,7 @@ def test_a_watch_reports_what_changed_by_a_snapshot():
 
     with LiveCluster(
         size=3,
-        config=replace(
-            PRODUCTION, snapshot_every=5, max_entries_per_message=1, max_messages_in_flight=1
-        ),
+        config=Config(snapshot_every=5, max_entries_per_message=1, max_messages_in_flight=1),
         trace=False,
     ) as cluster:
         run_async(watch(cluster))

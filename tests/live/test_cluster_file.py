@@ -11,7 +11,6 @@ import msgspec
 import numpy as np
 import pytest
 from helpers.waiting import wait_until
-from msgspec.structs import replace
 
 from raftcore.live import LiveCluster
 from raftcore.live.cluster_file import LONGEST_HEAD_BYTES, create_cluster, open_cluster
@@ -19,7 +18,7 @@ from raftcore.live.os_disk import OsDisk
 from raftcore.live.server_process import ServerProcess
 from raftcore.live.wire import MAX_FRAME_BYTES, Parcel, encode_frame
 from raftcore.vocabulary.commands import Set
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, FileError
 from raftcore.vocabulary.messages import AppendEntries, Entry
 
@@ -51,9 +50,9 @@ def test_session_timeout_and_first_voters_can_not_change(tmp_path: Path):
 @pytest.mark.parametrize(
     "config",
     [
-        replace(PRODUCTION, max_entries_per_message=5_000),
-        replace(PRODUCTION, max_bytes_per_message=5 << 20),
-        replace(PRODUCTION, snapshot_chunk_bytes=MAX_FRAME_BYTES),
+        Config(max_entries_per_message=5_000),
+        Config(max_bytes_per_message=5 << 20),
+        Config(snapshot_chunk_bytes=MAX_FRAME_BYTES),
     ],
 )
 def test_messages_that_no_server_accepts_are_refused(tmp_path: Path, config: Config):
@@ -195,7 +194,7 @@ def test_impossible_clusters_are_refused(tmp_path: Path):
 def test_a_tilde_is_the_home_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("HOME", str(tmp_path / "home"))
-    create_cluster("~/one", 1, PRODUCTION)
+    create_cluster("~/one", 1, Config())
     open_cluster("~/one")
     LiveCluster(1, data="~/two").close()
     assert sorted(path.relative_to(tmp_path).as_posix() for path in tmp_path.glob("*/*")) == [

@@ -16,7 +16,7 @@ from raftcore.live.live_run import LiveRun
 from raftcore.live.real_clock import RealClock
 from raftcore.live.trace_merger import TraceMerger
 from raftcore.live.trace_writer import TraceWriter, encode_event
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ControlError, FileError
 from raftcore.vocabulary.events import (
     Committed,
@@ -178,9 +178,7 @@ def test_time_passes_while_the_machine_sleeps(monkeypatch: pytest.MonkeyPatch):
 
 
 def test_a_server_that_has_written_nothing_restarts_too():
-    with LiveCluster(
-        size=1, config=replace(PRODUCTION, election_timeout_ms=(60_000, 60_000))
-    ) as cluster:
+    with LiveCluster(size=1, config=Config(election_timeout_ms=(60_000, 60_000))) as cluster:
         cluster.kill()
         assert not cluster.view.servers["S1"].alive
         cluster.start()

@@ -3,10 +3,9 @@
 import pytest
 from helpers.needs import needs
 from helpers.random_runs import random_runs
-from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster, Config, RuleError
+from raftcore import Cluster, Config, RuleError
 from raftcore.nodes import Etcd, Role
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import UnknownRulesError
@@ -24,7 +23,7 @@ needs_etcd = needs(Etcd)
 
 
 def led_by_s1(node=Etcd, **config) -> Cluster:
-    cluster = Cluster(size=3, node=node, config=replace(PRODUCTION, **config))
+    cluster = Cluster(size=3, node=node, config=Config(**config))
     cluster.time_out("S1")
     cluster.run_for(140)
     assert cluster.leader == "S1"
@@ -163,7 +162,7 @@ def test_random_runs_raise_no_alarm(node):
 
 @needs_etcd
 def test_code_imports_it_by_name_and_a_scenario_does_not_start_it():
-    with Cluster(size=3, node={"S1": Etcd}, config=PRODUCTION) as cluster:
+    with Cluster(size=3, node={"S1": Etcd}) as cluster:
         assert "from raftcore.nodes import Etcd\n" in cluster.as_code()
         assert "node={'S1': Etcd}" in cluster.as_code()
         with pytest.raises(UnknownRulesError, match="never starts a node"):

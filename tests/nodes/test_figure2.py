@@ -4,7 +4,7 @@ import pytest
 from helpers.article_raft import ARTICLE, MISTAKES, changed_article
 from helpers.needs import needs_go
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.suite import rules_of
 from raftcore.fuzz.run_statistics import RunStatistics
@@ -35,7 +35,7 @@ def result_of(node: MitRaft, scenario: str) -> ScenarioResult:
 
 @with_go
 def test_the_lab_shows_entries_that_are_not_applied_and_folds_heartbeats():
-    with Cluster(size=3, node=MitRaft(ARTICLE), config=PRODUCTION) as cluster:
+    with Cluster(size=3, node=MitRaft(ARTICLE)) as cluster:
         leader = cluster.run_until_elected()
         cluster.client("C1").set("x", "1")
         cluster.run_for(1_000)
@@ -172,7 +172,7 @@ def test_delayed_goroutines_repeat_and_neither_end_the_checks_nor_cause_findings
     assert not node.recognition.problem
 
     def run() -> list[ev.Event]:
-        with Cluster(size=3, node=node, config=PRODUCTION) as cluster:
+        with Cluster(size=3, node=node) as cluster:
             for _ in range(30):
                 cluster.client("C1").set("x", "1")
                 cluster.partition({cluster.leader})

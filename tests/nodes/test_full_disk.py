@@ -2,7 +2,7 @@
 
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 
 
 class OneByOne(PlainRaft):
@@ -12,7 +12,7 @@ class OneByOne(PlainRaft):
 
 
 def test_a_restart_reports_the_entries_that_still_fitted_on_the_disk():
-    cluster = Cluster(size=3, node=OneByOne, config=PRODUCTION)
+    cluster = Cluster(size=3, node=OneByOne)
     cluster.run_until_elected()
     follower = "S2" if cluster.leader == "S1" else "S1"
     cluster.submit("C1", "SET x 0")

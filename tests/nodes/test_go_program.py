@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from helpers.needs import needs, needs_go, needs_posix
 
-from raftcore import PRODUCTION, Cluster, RuleError
+from raftcore import Cluster, RuleError
 from raftcore.nodes import Etcd, Hashicorp, go_program
 from raftcore.nodes.go_program import GoLibrary, GoProgram
 from raftcore.vocabulary import events as ev
@@ -40,7 +40,7 @@ def new_etcd() -> GoLibrary:
 @needs_go
 def test_goroutines_select_maps_and_random_numbers_follow_the_seed(goroutines):
     def run(seed: int) -> list[tuple[float, str]]:
-        with Cluster(size=3, seed=seed, node={"S1": goroutines}, config=PRODUCTION) as cluster:
+        with Cluster(size=3, seed=seed, node={"S1": goroutines}) as cluster:
             cluster.run_for(1_200)
             return printed(cluster)
 
@@ -58,7 +58,7 @@ def test_goroutines_select_maps_and_random_numbers_follow_the_seed(goroutines):
 @needs_go
 def test_the_clock_runs_at_its_rate_and_a_time_out_skips_to_the_next_message(goroutines):
     def slept_at(*, time_out: bool) -> list[float]:
-        with Cluster(size=3, node={"S1": goroutines}, config=PRODUCTION) as cluster:
+        with Cluster(size=3, node={"S1": goroutines}) as cluster:
             cluster.run_for(900)
             if time_out:
                 cluster.time_out("S1")
@@ -72,7 +72,7 @@ def test_the_clock_runs_at_its_rate_and_a_time_out_skips_to_the_next_message(gor
 @needs_go
 def test_an_endless_loop_is_reported(goroutines, monkeypatch):
     monkeypatch.setattr(goroutines, "timeout_s", 2.0)
-    with Cluster(size=3, node={"S1": goroutines}, config=PRODUCTION) as cluster:
+    with Cluster(size=3, node={"S1": goroutines}) as cluster:
         with pytest.raises(RuleError, match=r"S1: .* must not wait or loop"):
             cluster.run_for(2_000)
         assert printed(cluster)[-1] == (pytest.approx(1_500), "looping")
@@ -93,7 +93,7 @@ def test_without_a_supported_go_it_says_what_to_install(monkeypatch, tmp_path, v
         (tmp_path / "go").write_text(f"#!/bin/sh\necho go{version}\n", encoding="utf-8")
         (tmp_path / "go").chmod(0o755)
     missing = new_etcd()
-    for use in (missing.build, lambda: Cluster(node=missing, config=PRODUCTION)):
+    for use in (missing.build, lambda: Cluster(node=missing)):
         with pytest.raises(RuleError, match=r"apt install golang-etcd.* go-nocgo=1\.26") as raised:
             use()
         assert (version or "not on the PATH") in str(raised.value)

@@ -4,7 +4,7 @@ import pytest
 from helpers.go_raft import build_go_raft
 from helpers.needs import needs_go
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.conformance import check_node
 from raftcore.nodes import Program
 from widgets import to_html
@@ -24,7 +24,7 @@ def test_it_passes_every_scenario(program: Program):
 
 
 def test_its_run_can_be_forked_and_exported(program: Program, tmp_path):
-    with Cluster(size=3, node=program, config=PRODUCTION) as cluster:
+    with Cluster(size=3, node=program) as cluster:
         cluster.client("C1").set("x", "1")
         leader, moment_ms = cluster.leader, cluster.now_ms
         cluster.run_for(10)

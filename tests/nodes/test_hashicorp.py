@@ -3,7 +3,7 @@
 import pytest
 from helpers.needs import needs
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.runner import run_seed
 from raftcore.nodes import AppendEntries, Entry, Hashicorp, Saved
@@ -15,7 +15,7 @@ pytestmark = needs(Hashicorp)
 
 @pytest.mark.parametrize("size", [1, 3])
 def test_writes_survive_a_crash_of_all_servers(size):
-    with Cluster(size=size, node=Hashicorp, config=PRODUCTION) as cluster:
+    with Cluster(size=size, node=Hashicorp) as cluster:
         client = cluster.client("C1")
         client.set("x", "1")
         leader = cluster.leader
@@ -31,7 +31,7 @@ def test_writes_survive_a_crash_of_all_servers(size):
 
 @pytest.mark.parametrize("servers", [["S1", "S2", "S3"], ["S1"], ["S2", "S3"]], ids=" ".join)
 def test_a_follower_catches_up_from_a_snapshot_also_beside_the_built_in_raft(servers):
-    with Cluster(size=3, node=dict.fromkeys(servers, Hashicorp), config=PRODUCTION) as cluster:
+    with Cluster(size=3, node=dict.fromkeys(servers, Hashicorp)) as cluster:
         cluster.time_out("S1")
         cluster.run_for(100)
         assert cluster.leader == "S1"
@@ -56,7 +56,7 @@ def test_a_new_term_is_saved_before_its_entries():
 
 def test_a_run_repeats_and_another_seed_gives_another_one():
     def run(seed: int) -> list[ev.Event]:
-        with Cluster(size=5, seed=seed, node=Hashicorp, config=PRODUCTION) as cluster:
+        with Cluster(size=5, seed=seed, node=Hashicorp) as cluster:
             for _ in range(2):
                 cluster.client("C1").set("x", "1")
                 cluster.crash(cluster.leader)

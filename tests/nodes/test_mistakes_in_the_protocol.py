@@ -8,7 +8,7 @@ from helpers.mentions import Mentions
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster, IncompleteStepError, Rulebook, RuleError
+from raftcore import Cluster, IncompleteStepError, Rulebook, RuleError
 from raftcore.fuzz import hunt
 from raftcore.nodes import Entry, InstallSnapshot, Node, RequestVote, RequestVoteReply, Snapshot
 from raftcore.vocabulary.events import Printed
@@ -103,7 +103,7 @@ def applies_another(node):
     ],
 )
 def test_the_error_names_the_server_its_input_and_what_was_expected(node, problem):
-    cluster = Cluster(size=3, node=node, config=PRODUCTION)
+    cluster = Cluster(size=3, node=node)
     cluster.run_for(500)
     with pytest.raises(RuleError, match=rf"^S2: Mine .*{problem}.* on_command\("):
         cluster.client("C1").set("x", "1")
@@ -113,9 +113,7 @@ def test_the_error_names_the_server_its_input_and_what_was_expected(node, proble
 
 
 def test_what_a_node_printed_before_its_error_is_kept():
-    cluster = Cluster(
-        size=3, node=as_leader(lambda _: print("about to fail") or 1 / 0), config=PRODUCTION
-    )
+    cluster = Cluster(size=3, node=as_leader(lambda _: print("about to fail") or 1 / 0))
     with pytest.raises(RuleError, match="ZeroDivisionError"):
         cluster.client("C1").set("x", "1")
     assert cluster.trace[-1] == Printed(cluster.now_ms, "S2", "about to fail")
@@ -127,7 +125,7 @@ def test_a_reply_that_is_returned_as_in_a_rule_is_not_silently_lost():
             return RequestVoteReply(message.term, self.id, True)
 
     with pytest.raises(RuleError, match=r"RequestVoteReply.*self\.send.*test_mistakes"):
-        Cluster(size=3, node=Mine, config=PRODUCTION).run_for(500)
+        Cluster(size=3, node=Mine).run_for(500)
 
 
 def test_a_class_without_the_methods_says_which_are_missing():
@@ -135,7 +133,7 @@ def test_a_class_without_the_methods_says_which_are_missing():
         pass
 
     with pytest.raises(RuleError, match="Empty does not define on_message, on_start, on_timer"):
-        Cluster(node=Empty, config=PRODUCTION)
+        Cluster(node=Empty)
 
 
 @pytest.mark.slow
@@ -144,9 +142,7 @@ def test_an_endless_loop_that_prints_is_stopped_with_its_line():
         while True:
             print("again")
 
-    cluster = Cluster(
-        size=3, rules=Rulebook(node=as_leader(loop), timeout_s=0.2), config=PRODUCTION
-    )
+    cluster = Cluster(size=3, rules=Rulebook(node=as_leader(loop), timeout_s=0.2))
     with pytest.raises(RuleError, match=r"Mine has not returned for .*test_mistakes"):
         cluster.client("C1").set("x", "1")
     assert len(cluster.trace) < 5_000
@@ -159,7 +155,7 @@ def test_timers_that_let_no_time_pass_end_the_run():
             self.set_timer(name, 0)
 
     with pytest.raises(RuleError, match="Spins causes an endless run"):
-        Cluster(size=1, node=Spins, trace=False, config=PRODUCTION).run_for(1_000)
+        Cluster(size=1, node=Spins, trace=False).run_for(1_000)
 
 
 class GlobalRandom(PlainRaft):
@@ -168,7 +164,7 @@ class GlobalRandom(PlainRaft):
 
 
 def test_a_fork_names_the_step_that_a_node_answers_differently():
-    cluster = Cluster(size=3, node=GlobalRandom, config=PRODUCTION)
+    cluster = Cluster(size=3, node=GlobalRandom)
     cluster.run_for(500)
     sentence = r"S1: GlobalRandom answered `.*after_ms.*` in a replay, where `.* on_start"
     with pytest.raises(RuleError, match=sentence):
@@ -189,7 +185,7 @@ def test_an_exception_names_each_of_the_users_lines_that_led_to_it():
     first = Mine.on_timer.__code__.co_firstlineno
     lines = f"line {first + 7} of .*campaign.*line {first + 4}.*on_timer.*line {first + 1}"
     with pytest.raises(RuleError, match=f"IndexError.*{lines}"):
-        Cluster(size=1, node=Mine, config=PRODUCTION).run_for(1_000)
+        Cluster(size=1, node=Mine).run_for(1_000)
 
 
 @pytest.mark.parametrize(
@@ -202,12 +198,12 @@ def test_an_exception_names_each_of_the_users_lines_that_led_to_it():
 )
 def test_a_method_that_the_lab_cannot_call_is_not_blamed_on_a_line_of_the_lab(node, problem):
     with pytest.raises(RuleError, match=problem) as raised:
-        Cluster(size=1, node=node, config=PRODUCTION).run_for(1_000)
+        Cluster(size=1, node=node).run_for(1_000)
     assert "raftcore" not in str(raised.value)
 
 
 def quiet_hunt(node):
-    return hunt(node=node, seeds=20, cores=1, size=3, config=PRODUCTION, on_progress=lambda _: None)
+    return hunt(node=node, seeds=20, cores=1, size=3, on_progress=lambda _: None)
 
 
 def test_a_hunt_says_that_a_failure_does_not_repeat():

@@ -8,7 +8,7 @@ from helpers import article_raft as mistakes
 from helpers.article_raft import ARTICLE, changed_article
 from helpers.needs import needs_go
 
-from raftcore import PRODUCTION, Cluster, ConfigError, RuleError
+from raftcore import Cluster, ConfigError, RuleError
 from raftcore.cli.main import main
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.script import Script
@@ -35,7 +35,7 @@ def place_of(text: str, file: Path) -> str:
 
 def error_of(node: MitRaft) -> str:
     with (
-        Cluster(size=3, node=node, config=PRODUCTION) as cluster,
+        Cluster(size=3, node=node) as cluster,
         pytest.raises(RuleError) as raised,
     ):
         cluster.run_for(5_000)
@@ -60,7 +60,7 @@ def test_go_vet_finds_nothing(article: MitRaft):
 
 @with_go
 def test_messages_are_readable_and_prints_have_their_moment(article: MitRaft):
-    with Cluster(size=3, node=article, config=PRODUCTION) as cluster:
+    with Cluster(size=3, node=article) as cluster:
         leader = cluster.run_until_elected()
         [printed] = cluster.recording.printed.itertuples()
         assert (printed.server, printed.at_ms) == (leader, cluster.now_ms)
@@ -197,9 +197,7 @@ def test_a_raft_may_poll_and_each_sleep_takes_a_little_more_than_its_time(tmp_pa
 def test_lost_calls_fail_at_different_times_and_annotations_are_printed(tmp_path):
     call = 'ok := rn.peers[peer].Call("Raft."+method, args, reply)'
     timed = f'start := time.Now(); {call}; tester.AnnotateInfo("took", time.Since(start).String())'
-    with Cluster(
-        size=3, node=MitRaft(changed_article(tmp_path, {call: timed})), config=PRODUCTION
-    ) as cluster:
+    with Cluster(size=3, node=MitRaft(changed_article(tmp_path, {call: timed}))) as cluster:
         cluster.partition(["S1"], ["S2"], ["S3"])
         cluster.run_for(5_000)
         waits = {round(float(text.split()[-1][:-1]), 2) for text in cluster.recording.printed.text}
@@ -222,7 +220,7 @@ def test_only_a_changed_persister_gets_a_warning(tmp_path, recwarn):
 
 @with_go
 def test_a_new_leader_without_a_no_op_gets_a_command_before_it_must_apply(article: MitRaft):
-    with Cluster(size=3, node=article, config=PRODUCTION) as cluster:
+    with Cluster(size=3, node=article) as cluster:
         script = Script(cluster, Rulebook.of(None, article), ())
         script.commit()
         script.reboot(*script.servers)
@@ -251,7 +249,7 @@ def test_panics_at_different_lines_are_different_failures(tmp_path):
 @with_go
 def test_a_deadlock_is_named(tmp_path):
     file = changed_article(tmp_path, {ELECTED: 'log.Print("mine"); log.Print(rn.GetState())'})
-    with Cluster(size=3, node=MitRaft(file), config=PRODUCTION) as cluster:
+    with Cluster(size=3, node=MitRaft(file)) as cluster:
         with pytest.raises(RuleError, match="deadlock") as raised:
             cluster.run_for(5_000)
         printed = list(cluster.recording.printed.text)

@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
 from raftcore import (
-    PRODUCTION,
     Cluster,
+    Config,
     ConfigError,
     ControlError,
     Get,
@@ -31,7 +31,7 @@ MIXED = {"S1": PlainRaft, "S2": PlainRaft}
 
 
 def elected(node=PlainRaft, **options) -> Cluster:
-    cluster = Cluster(node=node, **{"size": 3, "config": PRODUCTION} | options)
+    cluster = Cluster(node=node, **{"size": 3, "config": Config()} | options)
     cluster.run_until(lambda view: view.leader)
     return cluster
 
@@ -58,7 +58,7 @@ def test_values_survive_a_power_failure_of_all_servers(size):
 
 @pytest.mark.parametrize("leader", ["S1", "S3"])
 def test_a_snapshot_passes_between_a_node_and_the_built_in_raft(leader):
-    config = replace(PRODUCTION, snapshot_every=5, snapshot_chunk_bytes=7)
+    config = Config(snapshot_every=5, snapshot_chunk_bytes=7)
     cluster = Cluster(size=4, node=MIXED, config=config)
     behind = "S4" if leader == "S1" else "S2"
     cluster.crash(behind)
@@ -74,7 +74,7 @@ def test_a_snapshot_passes_between_a_node_and_the_built_in_raft(leader):
 
 
 def test_the_built_in_leader_confirms_reads_with_followers_that_know_no_rounds():
-    cluster = Cluster(size=3, node=MIXED, config=PRODUCTION)
+    cluster = Cluster(size=3, node=MIXED)
     cluster.time_out("S3")
     cluster.client("C1").set("x", "1")
     assert cluster.client("C1").get("x").value == "1"
@@ -82,7 +82,7 @@ def test_the_built_in_leader_confirms_reads_with_followers_that_know_no_rounds()
 
 
 def test_a_refusal_of_an_earlier_term_confirms_no_round():
-    cluster = Cluster(size=3, node=MIXED, config=PRODUCTION)
+    cluster = Cluster(size=3, node=MIXED)
     cluster.time_out("S3")
     cluster.run_for(300)
     cluster.set_link("S1", "S3", up=False)
@@ -146,7 +146,7 @@ def test_timers_and_time_follow_the_servers_clock():
         def on_timer(self, name):
             print(name, self.now_ms)
 
-    cluster = Cluster(size=1, node=Clock, config=PRODUCTION)
+    cluster = Cluster(size=1, node=Clock)
     cluster.run_for(20)
     cluster.set_clock_rate("S1", 2)
     cluster.run_for(1_000)
@@ -202,7 +202,7 @@ def test_a_node_without_snapshots_gets_one_offer_for_so_many_entries():
         def on_snapshot(self, snapshot):
             print(snapshot.last_included_index)
 
-    cluster = elected(Ignores, size=1, config=replace(PRODUCTION, snapshot_every=5))
+    cluster = elected(Ignores, size=1, config=Config(snapshot_every=5))
     for _ in range(15):
         cluster.client("C1").set("x", "1")
     assert [event.text for event in events(cluster, ev.Printed)] == ["5", "10", "15"]
@@ -269,15 +269,15 @@ def test_what_only_the_built_in_raft_can_do_is_refused_and_the_run_goes_on(act):
 @pytest.mark.parametrize("node", [PlainRaft(), "./raft", ["./raft"], {"C1": PlainRaft}, dict])
 def test_what_is_no_node_is_refused(node):
     with pytest.raises(ConfigError, match=r"raftcore.nodes.Node.*Program"):
-        Cluster(node=node, config=PRODUCTION)
+        Cluster(node=node)
 
 
 def test_a_node_needs_a_server_that_exists_and_has_no_rules():
     rules = Rules(has_lost_majority=lambda _me: False)
     with pytest.raises(ServerNotFound, match="no server 'S4'"):
-        Cluster(size=3, node={"S4": PlainRaft}, config=PRODUCTION)
+        Cluster(size=3, node={"S4": PlainRaft})
     with pytest.raises(ConfigError, match="rules and a node"):
-        Cluster(node=PlainRaft, rules=rules, config=PRODUCTION)
+        Cluster(node=PlainRaft, rules=rules)
     assert elected(MIXED, rules={"S3": rules}).violations == ()
 
 
@@ -342,7 +342,7 @@ def test_a_node_may_send_as_it_starts():
             for peer in self.peers:
                 self.send(peer, AppendEntriesReply(0, self.id, False))
 
-    assert elected(Eager, config=replace(PRODUCTION, sync_ms=0)).leader
+    assert elected(Eager, config=Config(sync_ms=0)).leader
 
 
 def test_extra_fields_arrive_unchanged_and_are_recorded_and_shown(tmp_path):
@@ -356,7 +356,7 @@ def test_extra_fields_arrive_unchanged_and_are_recorded_and_shown(tmp_path):
             arrived.append((type(message), message.extra["to"] == self.id))
             super().on_message(source, message)
 
-    cluster = Cluster(3, node=Numbering, config=PRODUCTION)
+    cluster = Cluster(3, node=Numbering)
     cluster.run_for(1_000)
     assert len(set(arrived)) == 4  # each message of Figure 2
     assert all(is_right for _, is_right in arrived)

@@ -7,7 +7,7 @@ from importlib import import_module
 import pytest
 from helpers.needs import needs_posix
 
-from raftcore import PRODUCTION, Cluster, Recording
+from raftcore import Cluster, Recording
 from raftcore.checks import why_no_leader, why_not_committed
 from raftcore.checks.causes import NO_LEADER, likely_cause
 from raftcore.checks.vacuity import unchecked_invariants
@@ -27,7 +27,7 @@ from tests.helpers.opaque_raft import CommitsAlone, ForgetsItsLog, OpaqueRaft, V
 
 def written(node=OpaqueRaft, size=3) -> Cluster:
     """A cluster in which all servers have applied SET x 1, at index 2."""
-    cluster = Cluster(size=size, node=node, config=PRODUCTION)
+    cluster = Cluster(size=size, node=node)
     cluster.run_until_elected()
     cluster.client("C1").set("x", "1")
     cluster.run_for(200)
@@ -87,7 +87,7 @@ def test_what_is_applied_counts_only_after_the_sync():
 
 
 def test_the_disk_does_not_grow_and_its_faults_reach_the_bytes():
-    cluster = Cluster(size=3, node=OpaqueRaft, config=PRODUCTION)
+    cluster = Cluster(size=3, node=OpaqueRaft)
     cluster.isolate("S1")
     cluster.set_disk("S1", capacity_bytes=400)
     cluster.run_for(10_000)
@@ -162,7 +162,7 @@ def test_a_command_that_no_client_gave_is_found():
         def on_command(self, command):
             super().on_command(["C1", 7, 0, 0.0, ["set", "x", "9"], 1])
 
-    cluster = Cluster(size=1, node=Invents, config=PRODUCTION)
+    cluster = Cluster(size=1, node=Invents)
     cluster.submit("C1", "set x 1")
     cluster.run_for(1_000)
     assert cluster.violations[0].sentence == Mentions("S1 applied SET x 9 … no client")
@@ -186,7 +186,7 @@ def test_a_mistake_in_the_protocol_ends_the_run(mistake, said):
             mistake(self)
 
     with pytest.raises(RuleError) as raised:
-        Cluster(size=3, node=Wrong, config=PRODUCTION).run_for(1_000)
+        Cluster(size=3, node=Wrong).run_for(1_000)
     assert str(raised.value) == Mentions(said)
 
 
@@ -195,7 +195,7 @@ def test_explanations_claim_no_more_than_the_node_shows():
         def count_votes(self):
             pass
 
-    cluster = Cluster(size=3, node=NeverVotes, config=PRODUCTION)
+    cluster = Cluster(size=3, node=NeverVotes)
     cluster.run_for(2_000)
     assert why_no_leader(cluster.view) == Mentions("opaque")
     cause = likely_cause(cluster.trace, Violation(NO_LEADER, cluster.now_ms, "", (), ()))
@@ -208,11 +208,11 @@ def test_explanations_claim_no_more_than_the_node_shows():
     "make, said",
     [
         (
-            lambda: Cluster(size=3, node={"S1": OpaqueRaft}, config=PRODUCTION),
+            lambda: Cluster(size=3, node={"S1": OpaqueRaft}),
             "opaque … every server",
         ),
         (
-            lambda: Cluster(size=3, node=OpaqueRaft, logs={"S1": "1"}, config=PRODUCTION),
+            lambda: Cluster(size=3, node=OpaqueRaft, logs={"S1": "1"}),
             "opaque … logs",
         ),
         pytest.param(
@@ -251,9 +251,7 @@ for line in sys.stdin:
 
 @needs_posix("programs")
 def test_a_program_gets_its_bytes_and_bodies_back_unchanged():
-    with Cluster(
-        size=2, node=Program([sys.executable, "-c", ECHO], is_opaque=True), config=PRODUCTION
-    ) as cluster:
+    with Cluster(size=2, node=Program([sys.executable, "-c", ECHO], is_opaque=True)) as cluster:
         cluster.time_out("S1")
         cluster.run_for(100)
         cluster.crash("S1")

@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster, Config
+from raftcore import Cluster, Config
 from raftcore.nodes import AppendEntriesReply, InstallSnapshot
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import messages as lab
@@ -99,9 +99,7 @@ def test_a_node_may_apply_entries_in_the_step_in_which_it_then_saves_a_snapshot(
                 super().commit_to(0)
             super().on_message(source, message)
 
-    cluster = Cluster(
-        size=3, node={"S3": AppliesLate}, config=replace(PRODUCTION, snapshot_every=5)
-    )
+    cluster = Cluster(size=3, node={"S3": AppliesLate}, config=Config(snapshot_every=5))
     cluster.time_out("S1")
     cluster.client("C1").set("x", "1")
     cluster.run_for(100)

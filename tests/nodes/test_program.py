@@ -17,7 +17,7 @@ from helpers.schemas import is_published
 from helpers.waiting import LIMIT_S, wait_until
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster, ConfigError, RuleError
+from raftcore import Cluster, ConfigError, RuleError
 from raftcore.nodes import Program
 from raftcore.nodes.node import step_node
 from raftcore.nodes.protocol import ELECTION, Output
@@ -64,7 +64,7 @@ def test_a_program_gives_the_trace_of_the_same_node_in_python():
     program = Program(PLAIN_RAFT_PROGRAM)
     traces = []
     for node in (program, PlainRaft):
-        with Cluster(size=3, node=node, config=PRODUCTION) as cluster:
+        with Cluster(size=3, node=node) as cluster:
             cluster.client("C1").set("x", "ü\n" * 200_000)  # more than a pipe holds
             leader = cluster.leader
             cluster.take_snapshot(leader)
@@ -101,7 +101,7 @@ def test_a_program_gives_the_trace_of_the_same_node_in_python():
 @needs_posix("programs")
 def test_a_bad_answer_gets_one_sentence_and_the_run_can_be_viewed(program, problem):
     sent = re.escape('{"type":"timer","now_ms":100.0,"name":"tick"}')
-    with Cluster(size=2, node=program, config=PRODUCTION) as cluster:
+    with Cluster(size=2, node=program) as cluster:
         with pytest.raises(RuleError, match=f"^S1: sh -c .*{problem}.*{sent}") as raised:
             cluster.run_for(200)
         assert "\n" not in str(raised.value)
@@ -113,7 +113,7 @@ def test_a_bad_answer_gets_one_sentence_and_the_run_can_be_viewed(program, probl
 def test_a_program_that_does_not_start_ends_those_that_did(tmp_path):
     nodes = {"S1": Program(["sh", "-c", f"echo $$ > {tmp_path}/id; read l; echo '{STARTED}'; cat"])}
     with pytest.raises(RuleError, match=r"^S2: ./missing can't be started in .*build it first"):
-        Cluster(size=2, node=nodes | {"S2": Program("./missing")}, config=PRODUCTION)
+        Cluster(size=2, node=nodes | {"S2": Program("./missing")})
     assert running([int((tmp_path / "id").read_text())]) == []
 
 
@@ -137,7 +137,7 @@ def test_a_program_that_does_not_start_gets_the_real_cause(
     (tmp_path / "raft").chmod(mode)
     monkeypatch.chdir(tmp_path)
     with pytest.raises(RuleError, match=f"can't be started in .*: .*{cause}") as raised:
-        Cluster(size=1, node=Program(command), config=PRODUCTION)
+        Cluster(size=1, node=Program(command))
     assert "build it first" not in str(raised.value)
 
 
@@ -149,7 +149,7 @@ def test_what_is_no_command_is_refused(command):
 
 @needs_posix("programs")
 def test_a_crash_ends_one_process_and_the_end_of_the_cluster_all():
-    cluster = Cluster(size=3, node=script("cat"), config=PRODUCTION)
+    cluster = Cluster(size=3, node=script("cat"))
     ids = process_ids(cluster)
     cluster.crash("S2")
     assert running(ids) == [ids[0], ids[2]]
@@ -165,7 +165,7 @@ def test_a_crash_ends_one_process_and_the_end_of_the_cluster_all():
 @needs_posix("programs")
 def test_a_program_cleans_up_at_the_end_but_not_in_a_crash(tmp_path, monkeypatch, is_closed):
     monkeypatch.setattr("raftcore.nodes.program.GRACE_S", 60)
-    cluster = Cluster(size=3, node=script(f"touch {tmp_path}/$$"), config=PRODUCTION)
+    cluster = Cluster(size=3, node=script(f"touch {tmp_path}/$$"))
     ids = process_ids(cluster)
     cluster.crash("S2")
     if is_closed:
@@ -181,16 +181,14 @@ def test_a_program_that_ignores_the_end_of_its_input_is_awaited_only_once(tmp_pa
     program = script(f"sleep 20; touch {tmp_path}/awaited")
     for grace_s in (0.01, 60):
         monkeypatch.setattr("raftcore.nodes.program.GRACE_S", grace_s)
-        Cluster(size=1, node=program, config=PRODUCTION).close()
+        Cluster(size=1, node=program).close()
     assert not (tmp_path / "awaited").exists()
 
 
 @needs_posix("programs")
 def test_closing_ends_what_a_program_has_started():
     with Cluster(
-        size=1,
-        node=script(f"sleep {2 * LIMIT_S} & echo $! >&2; echo '{STARTED}'; wait"),
-        config=PRODUCTION,
+        size=1, node=script(f"sleep {2 * LIMIT_S} & echo $! >&2; echo '{STARTED}'; wait")
     ) as cluster:
         cluster.run_for(100)
         assert len(running(process_ids(cluster))) == 2
@@ -216,7 +214,7 @@ def test_programs_end_when_python_is_killed():
 @needs_posix("programs")
 def test_a_scenario_never_starts_a_program():
     with (
-        Cluster(size=1, node=script("cat"), config=PRODUCTION) as cluster,
+        Cluster(size=1, node=script("cat")) as cluster,
         pytest.raises(UnknownRulesError),
     ):
         Cluster.from_scenario(cluster.scenario)

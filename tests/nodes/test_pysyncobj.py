@@ -10,17 +10,16 @@ from importlib import import_module
 import pytest
 from helpers.needs import needs_pysyncobj
 from helpers.paths import ROOT
-from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Role, RuleError
+from raftcore import FIGURE_2, Cluster, Config, Role, RuleError
 from raftcore.nodes import PySyncObj, pysyncobj
 
 pytestmark = needs_pysyncobj
 
 
 def elected(node=PySyncObj, size=3, **options) -> Cluster:
-    cluster = Cluster(size=size, node=node, **{"config": PRODUCTION} | options)
+    cluster = Cluster(size=size, node=node, **options)
     cluster.run_until(lambda view: view.leader)
     return cluster
 
@@ -39,9 +38,7 @@ def test_values_survive_a_crash_of_all_servers(size):
 @pytest.mark.parametrize("leader", ["S1", "S3"])
 def test_it_repairs_logs_together_with_the_built_in_raft(leader):
     logs = {"S1": "1 3 3", "S2": "1 2 2 2", "S3": "1 3 3", "S4": "1 2 2 2", "S5": "1"}
-    cluster = Cluster(
-        size=5, node=dict.fromkeys(["S1", "S2"], PySyncObj), logs=logs, config=PRODUCTION
-    )
+    cluster = Cluster(size=5, node=dict.fromkeys(["S1", "S2"], PySyncObj), logs=logs)
     cluster.time_out(leader)
     cluster.run_for(1_000)
     assert cluster.leader == leader
@@ -51,7 +48,7 @@ def test_it_repairs_logs_together_with_the_built_in_raft(leader):
 
 def test_it_repairs_the_log_of_a_node_that_refuses_without_a_hint():
     logs = {"S1": "1 3 3", "S2": "1 2"}
-    cluster = Cluster(size=2, node={"S1": PySyncObj, "S2": PlainRaft}, logs=logs, config=PRODUCTION)
+    cluster = Cluster(size=2, node={"S1": PySyncObj, "S2": PlainRaft}, logs=logs)
     cluster.time_out("S1")
     cluster.run_for(1_000)
     assert cluster.view.servers["S2"].commit_index == 4
@@ -68,7 +65,7 @@ def test_a_leader_that_is_cut_off_is_a_follower_before_it_is_a_candidate():
 
 
 def test_it_accepts_timeouts_that_the_library_would_refuse():
-    config = replace(PRODUCTION, election_timeout_ms=(100, 100), heartbeat_ms=50)
+    config = Config(election_timeout_ms=(100, 100), heartbeat_ms=50)
     assert elected(size=1, config=config).client("C1").set("x", "1").ok
 
 
@@ -188,9 +185,7 @@ def test_a_reply_of_an_earlier_term_commits_an_entry_without_a_majority(node):
 @BOTH
 def test_a_log_is_not_repaired_if_replies_take_longer_than_a_heartbeat_interval(node):
     logs = dict.fromkeys(["S1", "S2"], "1" + " 3" * 30) | {"S3": "1" + " 2" * 20}
-    cluster = Cluster(
-        3, config=replace(PRODUCTION, heartbeat_ms=20, delay_ms=(1, 30)), logs=logs, node=node
-    )
+    cluster = Cluster(3, config=Config(heartbeat_ms=20, delay_ms=(1, 30)), logs=logs, node=node)
     cluster.time_out("S1")
     cluster.run_for(10_000)
     assert cluster.view.servers["S3"].commit_index == (0 if node else 32)
@@ -208,5 +203,5 @@ def test_without_the_right_version_a_cluster_says_what_to_install(monkeypatch, v
     wanted = f"pysyncobj=={pysyncobj.VERSION}"
 
     with pytest.raises(RuleError, match=f"pip install {wanted}"):
-        Cluster(node=PySyncObj, config=PRODUCTION)
+        Cluster(node=PySyncObj)
     assert f'pysyncobj = ["{wanted}"]' in (ROOT / "pyproject.toml").read_text(encoding="utf-8")

@@ -3,12 +3,12 @@
 import pytest
 from helpers.node_variants import BatchingRaft
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.vocabulary.errors import ConditionNotReached
 
 
 def test_a_step_and_a_wait_end_although_a_sole_server_only_ticks():
-    cluster = Cluster(size=1, node=BatchingRaft, config=PRODUCTION)
+    cluster = Cluster(size=1, node=BatchingRaft)
     cluster.run_for(1_000)
     events = len(cluster.trace)
     assert cluster.step()

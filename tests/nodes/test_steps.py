@@ -9,7 +9,7 @@ from helpers import node_mistakes as mistakes
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Config, Rules
 from raftcore.checks.monitor import check_trace
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.custom_rules.rulebook import Rulebook
@@ -37,7 +37,7 @@ def findings(node, *inputs) -> list[UnsafeStep | Departed]:
     """S1 starts in term 2, with entries of the terms 1, 1 and 2."""
     create = Rulebook.of(None, node).adapter_factory("S1", None)
     log = Entry(1), Entry(1), Entry(2)
-    server = create("S1", SERVERS, PRODUCTION, lambda: 0.5, Rules(), HardState(2, None), None, log)
+    server = create("S1", SERVERS, Config(), lambda: 0.5, Rules(), HardState(2, None), None, log)
     events = list(server.start(0).events)
     for now_ms, given in enumerate(inputs):
         events += server.step(given, now_ms).events
@@ -438,9 +438,7 @@ def test_a_node_that_handles_its_messages_later_raises_no_alarm():
 
 def test_an_unsafe_step_is_the_first_violation_and_names_only_the_server_that_took_it():
     logs = {"S1": "1 3", "S2": "1 2"}
-    cluster = Cluster(
-        size=2, node={"S2": mistakes.IgnoresPrevLogTerm}, logs=logs, config=PRODUCTION
-    )
+    cluster = Cluster(size=2, node={"S2": mistakes.IgnoresPrevLogTerm}, logs=logs)
     cluster.time_out("S1")
     cluster.run_for(200)
     first = cluster.violations[0]
@@ -450,7 +448,7 @@ def test_an_unsafe_step_is_the_first_violation_and_names_only_the_server_that_to
 
 
 def test_a_view_has_the_latest_departure_from_each_rule():
-    cluster = Cluster(size=2, node={"S2": RefusesAll}, config=PRODUCTION)
+    cluster = Cluster(size=2, node={"S2": RefusesAll})
     cluster.time_out("S1")
     cluster.run_for(3_000)
     [kept] = cluster.view.servers["S2"].departures

@@ -29,7 +29,7 @@ from raftcore.recording.event_columns import (
     to_events,
 )
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import AnyEvent
@@ -174,7 +174,7 @@ def test_rest_is_message_pack() -> None:
     """As the page says: structs are maps with their class as `type` where there is a choice, or
     arrays that begin with their tag.
     """
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.client("C1").set("x", "1")
     cluster.set_link("S1", "S2", loss=0.5)
     table = cluster.recording._columns.table()

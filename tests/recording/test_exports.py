@@ -21,7 +21,7 @@ from raftcore.checks.linearizability import Operation, Verdict, check, history
 from raftcore.recording.exports import edn_text
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.commands import Append, Cas, Get, ReadMode, Set
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Invoked
 
 every_run = pytest.mark.parametrize("seed", [0, 1, 2, 3, 4, 5, 6, 8])
@@ -78,7 +78,7 @@ def test_a_process_has_one_pending_call_and_ends_with_an_unknown_outcome(seed, t
 
 
 def test_an_unknown_outcome_makes_a_client_a_new_process(tmp_path):
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.client("C1").set("x", "1")
     cluster.client("C2").set("x", "2")
     for server in cluster.server_ids:
@@ -140,7 +140,7 @@ def test_an_exported_history_can_be_read(seed, tmp_path):
 
 
 def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     client = cluster.client("C1")
     client.append("x", "a")
     client.append("x", "b")
@@ -162,7 +162,7 @@ def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
     "reads, command", [(ReadMode.READ_INDEX, "GET x STALE"), (ReadMode.STALE, "GET x")]
 )
 def test_stale_reads_are_left_out(reads, command, tmp_path):
-    cluster = Cluster(size=3, seed=7, config=replace(PRODUCTION, reads=reads))
+    cluster = Cluster(size=3, seed=7, config=Config(reads=reads))
     cluster.client("C1").set("x", "1")
     far = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.run_for(200)
@@ -208,7 +208,7 @@ def test_a_tilde_is_the_home_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for variable in ("HOME", "USERPROFILE"):
         monkeypatch.setenv(variable, str(tmp_path / "home"))
-    run = Cluster(size=1, config=PRODUCTION).recording
+    run = Cluster(size=1).recording
     run.to_csv("~/csv")
     run.save_tables("~/tables")
     run.save("~/run.parquet")
@@ -222,7 +222,7 @@ def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
         ["=1+1", "+A1", "-1+A1", "@SUM(A1)", " =1", "\t1", "\r1", "-1\n", "'a"],
         ["-1", "+2.5", "a=1", "é", "007", "NA"],
     )
-    cluster = Cluster(size=1, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=1, seed=1)
     for text in formulas + others:
         cluster.client("C1").set(text, text)
         cluster.client("C1").get(text)
@@ -240,7 +240,7 @@ def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "made", [lambda: run_of(3), lambda: Cluster(size=3, config=PRODUCTION)], ids=["full", "empty"]
+    "made", [lambda: run_of(3), lambda: Cluster(size=3)], ids=["full", "empty"]
 )
 def test_each_table_becomes_a_parquet_file(made, tmp_path):
     run = made().recording
@@ -274,7 +274,7 @@ def test_each_table_becomes_a_parquet_file(made, tmp_path):
 
 
 def test_the_tables_of_a_run_that_goes_on_are_of_one_moment(tmp_path, monkeypatch):
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     cluster.run_for(500)
     sent, write = len(cluster.recording.messages), pd.DataFrame.to_parquet
 

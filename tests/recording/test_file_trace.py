@@ -7,9 +7,8 @@ from math import inf
 
 import pyarrow as pa
 import pytest
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster, Config
 from raftcore.recording import file_trace
 from raftcore.recording.event_columns import EventEncoder, to_events
 from raftcore.recording.file_trace import KEPT_CHUNKS, DecodedEvents, FileTrace
@@ -18,7 +17,7 @@ from raftcore.recording.file_trace import KEPT_CHUNKS, DecodedEvents, FileTrace
 @pytest.fixture(scope="module")
 def run() -> Cluster:
     """With messages that are lost, duplicated, and held for many chunks."""
-    cluster = Cluster(size=3, config=replace(PRODUCTION, loss=0.2))
+    cluster = Cluster(size=3, config=Config(loss=0.2))
     cluster.set_link("S1", "S2", duplication=0.5)
     cluster.run_until(lambda view: view.messages)
     cluster.hold_message(held := min(cluster.view.messages))

@@ -10,7 +10,6 @@ import pandas as pd
 import pytest
 from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import every_run, plain, run_of
-from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
 from raftcore.recording import Recording
@@ -126,9 +125,7 @@ def test_votes_count_only_for_candidates() -> None:
         *(ev.VoteCounted(2.0, server, "S3", 1) for server in ("S1", "S2")),
     ]
     table = Recording(
-        InMemorySource(
-            Trace(("S1", "S2", "S3"), events), Scenario(size=3, seed=0, config=PRODUCTION)
-        )
+        InMemorySource(Trace(("S1", "S2", "S3"), events), Scenario(size=3, seed=0))
     ).elections
     assert plain(table[["candidates", "votes"]]) == [("S1", "1")]
 
@@ -262,7 +259,7 @@ def test_the_removal_of_a_conflicting_entry_names_the_leader() -> None:
 
 @pytest.mark.parametrize("name", TABLES)
 def test_tables_of_several_runs_can_be_concatenated(name: str) -> None:
-    clusters = [Cluster(size=size, seed=size, config=PRODUCTION) for size in (1, 3, 5)]
+    clusters = [Cluster(size=size, seed=size) for size in (1, 3, 5)]
     for cluster in clusters:
         cluster.client(f"C{len(cluster.server_ids)}").set("x", "1")
     tables = [getattr(run.recording, name) for run in (*clusters, run_of(3))]
@@ -274,7 +271,7 @@ def test_tables_of_several_runs_can_be_concatenated(name: str) -> None:
 @pytest.mark.parametrize("name", TABLES)
 def test_seed_and_configuration_become_columns(name: str) -> None:
     runs = [
-        Cluster(size=3, seed=seed, config=replace(PRODUCTION, heartbeat_ms=beat)).recording
+        Cluster(size=3, seed=seed, config=Config(heartbeat_ms=beat)).recording
         for seed, beat in ((1, 50), (2, 20))
     ]
     both = pd.concat([getattr(run, name).assign(**run.parameters) for run in runs])
@@ -305,9 +302,7 @@ def test_parameters_include_all_fields_of_the_configuration() -> None:
 
 
 def recorded(*events: ev.Event) -> Recording:
-    return Recording(
-        InMemorySource(Trace(("S1", "S2"), events), Cluster(size=2, config=PRODUCTION).scenario)
-    )
+    return Recording(InMemorySource(Trace(("S1", "S2"), events), Cluster(size=2).scenario))
 
 
 def test_an_entry_that_a_restarted_server_gets_again_is_committed_again() -> None:

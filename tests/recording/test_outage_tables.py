@@ -5,13 +5,12 @@ from itertools import pairwise
 
 import pytest
 from helpers.recorded_runs import SEEDS, every_run, run_of
-from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import SNAPSHOT
 
-DEFAULTS = PRODUCTION
+DEFAULTS = Config()
 
 
 def led_by(size: int = 3, seed: int = 2, config: Config = DEFAULTS) -> Cluster:
@@ -85,7 +84,7 @@ def test_an_outage_lasts_as_long_as_no_leader_can_commit(seed: int) -> None:
 
 
 def test_outages_have_causes() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_until(lambda view: view.leader)
     first = cluster.leader
     cluster.crash(first)
@@ -105,12 +104,12 @@ def test_outages_have_causes() -> None:
     assert outages["to_ms"].isna().tolist() == [False, False, False, True]
 
 
-@pytest.mark.parametrize("stuck", [{"sync_ms": 20_000}, {"sync_ms": 150}])
-def test_nothing_is_committed_while_all_disks_are_stuck(stuck: dict[str, float]) -> None:
-    cluster = led_by()
+@pytest.mark.parametrize("sync_ms, config", [(20_000, DEFAULTS), (150, PRODUCTION)])
+def test_nothing_is_committed_while_all_disks_are_stuck(sync_ms: float, config: Config) -> None:
+    cluster = led_by(config=config)
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
-        cluster.set_disk(server, **stuck)
+        cluster.set_disk(server, sync_ms=sync_ms)
     for number in range(20):
         cluster.submit(f"C{number + 1}", "SET x 1")
         cluster.run_for(1_000)
@@ -162,7 +161,7 @@ def test_a_cut_link_stays_cut_when_the_configuration_changes() -> None:
     cluster.partition({"S1"}, {"S2"}, {"S3"})
     cluster.set_config(heartbeat_ms=20)
     cluster.run_for(500)
-    assert outage_ms(cluster, began_ms) == 500
+    assert outage_ms(cluster, began_ms) == pytest.approx(500)
 
 
 def test_a_leader_with_a_stuck_disk_causes_an_outage() -> None:
@@ -198,7 +197,7 @@ def test_a_repaired_disk_ends_the_outage_at_once() -> None:
 
 
 def test_a_slightly_slow_disk_is_no_outage() -> None:
-    cluster = led_by()
+    cluster = led_by(config=Config(check_quorum=True))
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
         cluster.set_disk(server, sync_ms=100)
@@ -375,7 +374,7 @@ def test_heavy_loss_is_an_outage_although_the_leader_stays(
 
 
 def test_a_majority_that_waits_for_a_snapshot_is_an_outage() -> None:
-    cluster = led_by(config=replace(PRODUCTION, snapshot_chunk_bytes=16))
+    cluster = led_by(config=Config(snapshot_chunk_bytes=16))
     leader = cluster.leader
     behind, other = (name for name in cluster.server_ids if name != leader)
     cluster.crash(behind)

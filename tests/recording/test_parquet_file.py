@@ -18,7 +18,7 @@ from helpers.in_memory_source import InMemorySource
 from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
 
-from raftcore import PRODUCTION, Cluster, diff, recording
+from raftcore import Cluster, diff, recording
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.recording import Recording, incremental, parquet_file
 from raftcore.recording.event_columns import SCHEMA
@@ -60,7 +60,7 @@ def test_a_loaded_scenario_repeats_the_run(tmp_path):
 
 
 def test_a_recording_grows_while_the_run_goes_on(tmp_path):
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     recording = cluster.recording
     for number in range(3):
         cluster.run_for(500)
@@ -79,7 +79,7 @@ def test_pandas_opens_the_file(tmp_path):
 
 
 def test_pandas_reads_columns_with_missing_values_with_their_types(tmp_path):
-    Cluster(size=3, seed=7, config=PRODUCTION).recording.save(tmp_path / "run.parquet")
+    Cluster(size=3, seed=7).recording.save(tmp_path / "run.parquet")
     table = pd.read_parquet(tmp_path / "run.parquet")
     assert {name: str(dtype) for name, dtype in table.dtypes.items() if name != "rest"} == {
         name: column.dtype.replace("str", "category") for name, column in TABLES["events"].items()
@@ -111,7 +111,7 @@ def test_violations_are_saved(tmp_path):
 
 
 def test_an_unchecked_run_is_checked_when_its_violations_are_needed():
-    cluster = Cluster(size=3, seed=7, checks=False, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7, checks=False)
     cluster.run_for(1_000)
     assert cluster.recording.violations.empty
 
@@ -237,7 +237,7 @@ def test_a_name_that_is_no_utf_8_is_refused(good, tmp_path):
 
 
 def test_long_values_survive_a_round_trip(tmp_path):
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     for number in range(3):
         cluster.client("C1").set(f"k{number}", "x" * 300_000)
     cluster.recording.save(tmp_path / "run.parquet")
@@ -275,9 +275,7 @@ def test_a_log_longer_than_all_appended_entries_is_refused(good, tmp_path):
     snapshot = SnapshotInstalled(
         1.0, "S1", last_included_index=10**12, last_included_term=1, kept=False, data=b""
     )
-    run = Recording(
-        InMemorySource(Trace(("S1",), [snapshot]), Cluster(size=1, config=PRODUCTION).scenario)
-    )
+    run = Recording(InMemorySource(Trace(("S1",), [snapshot]), Cluster(size=1).scenario))
     with pytest.raises(ValueError, match=r"1,000,000,000,000 entries.*only 0"):
         _ = run.log
 
@@ -323,7 +321,7 @@ def test_nothing_is_pickled():
 def test_a_file_that_waits_on_the_disk_has_the_same_bytes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     cluster.run_for(1_000)
     cluster.recording.save(tmp_path / "short.parquet")
     monkeypatch.setattr(parquet_file, "SPOOLED_BYTES", 100)

@@ -8,7 +8,7 @@ from helpers.in_memory_source import InMemorySource
 from helpers.paths import ROOT
 from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
-from raftcore import PRODUCTION, Cluster, Config, ReadMode, Role
+from raftcore import Cluster, Config, ReadMode, Role
 from raftcore.recording import Recording
 from raftcore.recording.log_tables import compact_configuration
 from raftcore.recording.table_schemas import TABLES
@@ -41,7 +41,7 @@ SORTED_BY = {
 @pytest.mark.parametrize("name", TABLES)
 def test_an_empty_run_gives_an_empty_table_with_the_same_columns_and_dtypes(name: str) -> None:
     empty, full = (
-        getattr(Cluster(size=3, trace=True, config=PRODUCTION).fork(0).recording, name),
+        getattr(Cluster(size=3, trace=True).fork(0).recording, name),
         getattr(run_of(3).recording, name),
     )
     nothing = getattr(nothing_happened(), name)
@@ -53,7 +53,7 @@ def test_an_empty_run_gives_an_empty_table_with_the_same_columns_and_dtypes(name
 
 
 def nothing_happened() -> Recording:
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     cluster.trace._events.clear()
     return Recording(cluster)
 
@@ -76,7 +76,7 @@ def test_a_new_column_does_not_change_the_stored_table() -> None:
 
 
 def test_tables_grow_while_the_run_goes_on() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     recording = cluster.recording
     lengths = []
     for _ in range(3):
@@ -280,9 +280,7 @@ def test_a_snapshot_removes_only_uncommitted_entries() -> None:
             3.0, "S1", last_included_index=3, last_included_term=2, kept=False, data=b""
         ),
     ]
-    log = Recording(
-        InMemorySource(Trace(("S1",), events), Cluster(size=1, config=PRODUCTION).scenario)
-    ).log
+    log = Recording(InMemorySource(Trace(("S1",), events), Cluster(size=1).scenario)).log
     assert log["committed_at_ms"].notna().tolist() == [True, True, False]
     assert log["removed_at_ms"].notna().tolist() == [False, False, True]
 
@@ -438,7 +436,7 @@ def test_tables_can_be_joined() -> None:
     """Which messages carried what, who led when a command was answered: by columns of the same
     name.
     """
-    cluster = Cluster(size=5, seed=3, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=3)
     cluster.client("C1").set("x", "1")
     recording = cluster.recording
     answered = recording.operations.merge(recording.log, on=["index", "client", "sequence_num"])
@@ -462,7 +460,7 @@ def test_changing_a_table_leaves_the_recording_as_it_is() -> None:
 
 
 def test_a_read_has_a_read_index_but_no_entry() -> None:
-    cluster = Cluster(size=3, seed=3, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=3)
     cluster.client("C1").set("x", "1")
     answer = cluster.client("C1").get("x")
     read = cluster.recording.operations.iloc[-1]

@@ -11,9 +11,8 @@ import pyarrow as pa
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Recording, Scenario
+from raftcore import Cluster, Config, Recording, Scenario
 from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.parquet_file import Header, from_parquet
 from raftcore.recording.sources import FileSource
@@ -33,7 +32,7 @@ JSON = st.recursive(
 
 @cache
 def short_run() -> Cluster:
-    cluster = Cluster(size=3, seed=1, config=replace(PRODUCTION, snapshot_every=3))
+    cluster = Cluster(size=3, seed=1, config=Config(snapshot_every=3))
     cluster.client("C1").set("x", SCRIPT)
     cluster.set_link("S1", "S2", loss=0.5, delay_ms=(1, 2))
     cluster.partition({"S1", "C1"})

@@ -9,7 +9,7 @@ from helpers.raft_network import FIGURE_2_CONFIG
 from helpers.single_server import SYNC_MS, SingleServer, granted
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.server import MAX_INBOX
 from raftcore.statemachine.state_machine import StateMachine
 from raftcore.vocabulary.commands import Get, ReadMode, Set
@@ -44,7 +44,7 @@ def test_messages_beyond_that_limit_are_reported_as_dropped(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("raftcore.server.MAX_INBOX", 5)
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
     paused = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.pause(paused)
@@ -74,7 +74,7 @@ def test_full_leader_refuses_requests(
     act: Callable[[Cluster, str], object], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("raftcore.server.MAX_INBOX", 5)
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
     leader = cluster.leader or ""
     other = next(name for name in cluster.server_ids if name != leader)
@@ -95,7 +95,7 @@ def test_full_leader_refuses_requests(
 
 def test_timer_of_a_full_server_does_not_expire(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raftcore.server.MAX_INBOX", 2)
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.set_disk(follower, sync_ms=2_000)
@@ -206,7 +206,7 @@ def test_recovered_log_counts_as_saved_only_after_a_sync() -> None:
 
 
 def test_restarted_server_keeps_its_term_and_vote() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
     name = next(name for name in cluster.server_ids if name != cluster.leader)
     before = cluster.view.servers[name]
@@ -227,7 +227,7 @@ def test_restarted_server_keeps_its_term_and_vote() -> None:
     "fault", [{"sync_fails": True}, {"capacity_bytes": 0}, {"reads_fail": True}], ids=str
 )
 def test_server_with_a_repaired_disk_restarts_and_catches_up(fault: dict[str, Any]) -> None:
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     cluster.run_for(1_000)
     name = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.set_disk(name, **fault)
@@ -247,7 +247,7 @@ def test_server_with_a_repaired_disk_restarts_and_catches_up(fault: dict[str, An
 
 
 def test_damaged_server_can_be_replaced_as_its_message_says() -> None:
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     cluster.run_for(1_000)
     cluster.client("C1").set("x", "1")
     name = next(name for name in cluster.server_ids if name != cluster.leader)

@@ -15,9 +15,8 @@ from pathlib import Path
 import numpy as np
 import pandas as pd
 import pytest
-from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Rules, Scenario
+from raftcore import FIGURE_2, Cluster, Config, Rules, Scenario
 from raftcore.consensus import election
 from raftcore.study import LocalProcesses, batches, campaign, draws, grid, result_table
 from raftcore.study.campaign import check_numbers
@@ -42,7 +41,7 @@ def first_election(seed: int, size: int = 3) -> Cluster:
 
 
 def elect_over(seed: int, network: tuple[float, float]) -> Cluster:
-    cluster = Cluster(size=3, seed=seed, config=replace(PRODUCTION, delay_ms=network), checks=False)
+    cluster = Cluster(size=3, seed=seed, config=Config(delay_ms=network), checks=False)
     cluster.run_until(lambda view: view.leaders)
     return cluster
 
@@ -65,7 +64,7 @@ def crash_unknown_server(seed: int) -> Cluster:
     if seed == 4:
         raise ValueError("\ud83d")
     if seed == 6:
-        Cluster(size=60, config=PRODUCTION)
+        Cluster(size=60)
     return cluster
 
 

@@ -8,7 +8,7 @@ from helpers.needs import needs_pysyncobj
 from helpers.paths import PLAIN_RAFT_PROGRAM
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster, ConfigError
+from raftcore import Cluster, ConfigError
 from raftcore.nodes import Program, PySyncObj
 from raftcore.study import LocalProcesses, campaign, grid, under_load
 from raftcore.study.raft_paper import crash_leader, repair_logs
@@ -73,7 +73,7 @@ def test_two_nodes_of_one_name_need_names():
 @pytest.mark.parametrize("fails", [False, True])
 def test_a_cluster_is_closed_also_if_its_run_fails(fails, monkeypatch):
     def run(seed):
-        cluster = Cluster(size=1, seed=seed, node=PlainRaft, config=PRODUCTION)
+        cluster = Cluster(size=1, seed=seed, node=PlainRaft)
         if fails and seed:
             raise ValueError
         return cluster

@@ -5,9 +5,9 @@ from functools import partial
 from math import inf
 
 import pytest
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict
 
-from raftcore import PRODUCTION, Cluster, ReadMode, Rules, Submit
+from raftcore import Cluster, Config, ReadMode, Rules, Submit
 from raftcore.study import campaign, grid, measures
 from raftcore.study.raft_paper import downtime
 from raftcore.study.thesis import earliest_timeout, expected_downtime
@@ -65,7 +65,7 @@ def test_throughput_counts_what_was_committed_before_all_servers_restarted():
 
 
 def test_measures_of_a_run_without_anything_to_measure():
-    run = Cluster(3, config=PRODUCTION)
+    run = Cluster(3)
     assert measures.availability(run)["availability"] == 0
     for measure in (measures.commit_latency, measures.client_latency):
         assert set(measure(run).values()) == {None}
@@ -95,7 +95,7 @@ def test_sweep_varies_configuration_workload_and_rules():
 
 
 def test_each_field_of_config_can_be_a_parameter():
-    point = asdict(PRODUCTION)
+    point = asdict(Config())
     with ThreadPoolExecutor(1) as thread:
         table = campaign(
             under_load,
@@ -150,7 +150,7 @@ def test_wrong_options_are_named(wrong):
 
 
 def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered():
-    run = Cluster(3, 1, replace(PRODUCTION, delay_ms=(10, 10), sync_ms=0))
+    run = Cluster(3, 1, Config(delay_ms=(10, 10), sync_ms=0))
     run.client("C1").set("x", "0")
     begin_ms = run.now_ms
     for value in range(10):

@@ -30,9 +30,9 @@ def delays(config: Config) -> list[float]:
 
 
 def test_delays_follow_the_distribution():
-    gaussian = delays(replace(PRODUCTION, **normal(20, 3)))
+    gaussian = delays(Config(**normal(20, 3)))
     assert (fmean(gaussian), stdev(gaussian)) == pytest.approx((20, 3), rel=0.05)
-    assert quantiles(delays(replace(PRODUCTION, **lognormal(10, 0.5))), n=20)[::9] == pytest.approx(
+    assert quantiles(delays(Config(**lognormal(10, 0.5))), n=20)[::9] == pytest.approx(
         [4.4, 10, 22.8], rel=0.1
     )
     assert set(map(round, delays(replace(PRODUCTION, **empirical([2, 2, 2, 9]))))) >= {2, 9}
@@ -42,7 +42,7 @@ def test_delays_follow_the_distribution():
 
 
 def test_quantiles_rise_from_0_to_1_and_survive_a_file():
-    config = replace(PRODUCTION, **normal(5, 3))
+    config = Config(**normal(5, 3))
     assert config.delay_quantiles[0] == 0
     assert config.delay_quantiles[-1] == 1
     assert all(one <= other for one, other in pairwise(config.delay_quantiles))
@@ -63,7 +63,7 @@ def test_an_outlier_does_not_change_the_usual_delay(usual_ms):
 
 
 def test_two_thirds_of_the_replies_are_late_in_mits_network():
-    scenario = Scenario(size=5, seed=1, config=replace(PRODUCTION, **MIT_NETWORK))
+    scenario = Scenario(size=5, seed=1, config=Config(**MIT_NETWORK))
     cluster = Cluster.from_scenario(Scenario.from_json(scenario.to_json()))
     cluster.run_for(10_000)
     sent = [event for event in cluster.trace if isinstance(event, MessageSent)]
@@ -77,7 +77,7 @@ def test_two_thirds_of_the_replies_are_late_in_mits_network():
 
 
 def test_replies_have_a_distribution_of_their_own():
-    config = replace(PRODUCTION, **normal(20, 3), **replies(normal(4, 1)))
+    config = Config(**normal(20, 3), **replies(normal(4, 1)))
     cluster, untraced = (
         Cluster(size=5, seed=1, config=config, trace=trace) for trace in (True, False)
     )
@@ -100,13 +100,13 @@ def test_replies_have_a_distribution_of_their_own():
 @pytest.mark.parametrize("wrong", [(0, 2), (0,), (0.1, 1), (0, 0.5), (0, 0.6, 0.5, 1), ("a", 1), 3])
 def test_wrong_quantiles_are_refused(wrong):
     with pytest.raises(ConfigError, match=r"delay_quantiles=.*from 0 to 1"):
-        replace(PRODUCTION, delay_quantiles=wrong)
+        Config(delay_quantiles=wrong)
 
 
 @pytest.mark.parametrize("wrong", [(5,), (5, 4), (-1, 5), (0, inf), (nan, nan), ("a", 1), 3])
 def test_wrong_delays_of_replies_are_refused(wrong):
     with pytest.raises(ConfigError, match=r"late_replies_ms=.*two or more"):
-        replace(PRODUCTION, late_replies_ms=wrong)
+        Config(late_replies_ms=wrong)
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import pandas as pd
 import pytest
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster
+from raftcore import FIGURE_2, Cluster
 from raftcore.study.measures import availability
 from raftcore.study.partial_connectivity import NO_MAJORITY, lose_links
 from raftcore.study.published import Line, compare
@@ -159,7 +159,7 @@ def test_experiments_name_wrong_arguments(run, wrong):
 
 
 def test_run_without_a_crash_has_no_downtime():
-    run = Cluster(3, trace=False, config=PRODUCTION)
+    run = Cluster(3, trace=False)
     run.act(Crash(5_000, "S1"))  # it is still to come
     with pytest.raises(ControlError, match=r"no server.*crashed"):
         downtime(run)

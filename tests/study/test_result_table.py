@@ -16,7 +16,7 @@ import pyarrow.parquet as pq
 import pytest
 from helpers.interrupt_at_line import at_call, interrupt
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
 from raftcore.study import batches, campaign, grid, result_table
 from raftcore.study.trial import run_batch
@@ -24,7 +24,7 @@ from raftcore.vocabulary.errors import ConfigError, FileError
 
 
 def start(seed: int, **_point: object) -> Cluster:
-    return Cluster(size=1, seed=seed, config=PRODUCTION)
+    return Cluster(size=1, seed=seed)
 
 
 @pytest.fixture

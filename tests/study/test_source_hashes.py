@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from raftcore import PRODUCTION, Crash, Scenario
+from raftcore import Crash, Scenario
 from raftcore.study import grid
 from raftcore.study.source_hashes import hash_sources
 
@@ -73,7 +73,7 @@ def test_values_with_the_same_summary_have_different_hashes():
     one, other = (
         partial(
             print,
-            {"runs": [Scenario(size=3, seed=1, actions=(Crash(1.0, server),), config=PRODUCTION)]},
+            {"runs": [Scenario(size=3, seed=1, actions=(Crash(1.0, server),))]},
         )
         for server in ("S1", "S2")
     )

@@ -9,7 +9,7 @@ from helpers.traces import folded, written_out
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from raftcore import PRODUCTION, Cluster, diff
+from raftcore import Cluster, diff
 from raftcore.trace import trace
 from raftcore.trace.trace import KEYFRAME_EVERY, Trace
 from raftcore.vocabulary.actions import Isolate
@@ -40,7 +40,7 @@ def test_view_at_any_time_is_the_fold_from_the_start(number: int, share: float) 
 
 def test_past_views_start_from_the_nearest_keyframe(monkeypatch: pytest.MonkeyPatch) -> None:
     """So the cost does not depend on the length of the run."""
-    cluster = Cluster(size=5, seed=3, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=3)
     cluster.run_for(20_000)
     assert len(cluster.trace) > 20 * KEYFRAME_EVERY
     cluster.trace.view()
@@ -69,7 +69,7 @@ def test_view_does_not_depend_on_earlier_queries() -> None:
 @pytest.mark.parametrize("at_ms", BAD_TIMES)
 def test_invalid_time_is_refused(at_ms: object) -> None:
     with pytest.raises(ConfigError, match="not a time"):
-        Cluster(config=PRODUCTION).trace.view_at(at_ms)  # type: ignore[arg-type]  # that is the point
+        Cluster().trace.view_at(at_ms)  # type: ignore[arg-type]  # that is the point
 
 
 # ---- forks
@@ -93,7 +93,7 @@ def test_fork_has_the_same_past(seed: int) -> None:
 
 
 def test_fork_is_independent() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
     before = cluster.trace.to_bytes()
     fork = cluster.fork(at_ms=600)
@@ -106,7 +106,7 @@ def test_fork_is_independent() -> None:
 
 
 def test_forks_are_sorted_by_time_then_creation() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(100)
     forks = [cluster.fork(at_ms=at_ms) for at_ms in [50, *[20] * 12]]
     assert cluster.forks == (*forks[1:], forks[0])
@@ -115,7 +115,7 @@ def test_forks_are_sorted_by_time_then_creation() -> None:
 @pytest.mark.slow
 def test_unreferenced_fork_is_forgotten() -> None:
     """Without a callback, in which Python can't raise, so that an interrupt would be lost."""
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     fork = cluster.fork()
     assert [reference.__callback__ for reference in weakref.getweakrefs(fork)] == [None]
     del fork
@@ -125,14 +125,14 @@ def test_unreferenced_fork_is_forgotten() -> None:
 
 @pytest.mark.parametrize("at_ms", [-1, float("nan"), "now", 1_000.5])
 def test_only_the_past_can_be_forked(at_ms: object) -> None:
-    cluster = Cluster(config=PRODUCTION)
+    cluster = Cluster()
     cluster.run_for(1_000)
     with pytest.raises(ConfigError, match="can't fork at"):
         cluster.fork(at_ms)  # type: ignore[arg-type]  # that is the point
 
 
 def test_run_until_refuses_the_past() -> None:
-    cluster = Cluster(config=PRODUCTION)
+    cluster = Cluster()
     cluster.run_to(1_000)
     assert cluster.now_ms == 1_000
     with pytest.raises(ControlError, match=r"1,000 ms; fork\(at_ms=500\)"):
@@ -143,7 +143,7 @@ def test_run_until_refuses_the_past() -> None:
 
 
 def test_first_difference_is_found() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(30_000)  # more events than are compared at once
     fork = cluster.fork()
     assert diff(cluster, fork) is None
@@ -157,7 +157,7 @@ def test_first_difference_is_found() -> None:
 
 
 def test_longer_run_differs_at_the_end_of_the_shorter() -> None:
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_for(1_000)
     fork = cluster.fork()
     fork.run_for(500)
@@ -173,11 +173,11 @@ def test_longer_run_differs_at_the_end_of_the_shorter() -> None:
 @pytest.mark.parametrize("other", [None, 7, "run.parquet"])
 def test_diff_refuses_what_is_not_a_run(other: object) -> None:
     with pytest.raises(ConfigError, match=r"not a run.*cluster.*recording"):
-        diff(Cluster(config=PRODUCTION), other)  # type: ignore[arg-type]  # that is the point
+        diff(Cluster(), other)  # type: ignore[arg-type]  # that is the point
 
 
 def test_views_are_equal_whatever_follows_them() -> None:
-    cluster = Cluster(size=3, seed=3, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=3)
     cluster.client("C1").set("x", "1")
     cluster.run_for(100)
     fork = cluster.fork()

@@ -9,9 +9,8 @@ from helpers.recorded_runs import run_of
 from helpers.traces import folded, written_out
 from hypothesis import given
 from hypothesis import strategies as st
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster, Config
 from raftcore.fuzz.workload import RandomRun
 from raftcore.trace.fold import FOLDS, apply_event, empty_view
 from raftcore.trace.log_view import CHUNK, LogView
@@ -95,7 +94,7 @@ def test_view_shows_the_snapshot_restored_by_a_power_failure(seed: int) -> None:
     """The restarted server read its latest snapshot from the page cache, and its disk may have only
     the one before.
     """
-    cluster = Cluster(size=1, seed=seed, config=replace(PRODUCTION, sync_ms=5))
+    cluster = Cluster(size=1, seed=seed, config=Config(sync_ms=5))
     for value in "ab":
         cluster.client("C1").set(value, value)
         cluster.run_for(20 if value == "a" else 0)
@@ -175,7 +174,7 @@ def leadership(view: ClusterView) -> object:
 
 
 def test_view_contains_messages_in_flight() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     cluster.run_until(lambda view: view.leader is not None)
     gone = {
         event.id
@@ -217,7 +216,7 @@ def test_denied_votes_are_kept_until_the_next_request() -> None:
 
 
 def test_command_is_pending_until_its_result() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     cluster.submit("C1", Set("x", "1"))
     assert cluster.view.pending["C1"].command == Set("x", "1")
     cluster.run_until(lambda view: view.completed)
@@ -229,7 +228,7 @@ def test_command_is_pending_until_its_result() -> None:
 
 
 def test_subscriber_gets_each_event_once() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     reader = cluster.trace.subscribe()
     taken = []
     for _ in range(20):

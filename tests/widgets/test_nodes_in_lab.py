@@ -12,7 +12,7 @@ from helpers.random_runs import random_runs
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.checks.state_invariants import STATE_INVARIANTS
@@ -126,9 +126,7 @@ class NoTimers(PlainRaft):
 @cache
 def eventful(node, mixed=False) -> Cluster:
     """S1 leads, is cut off with an entry and a read, and loses the entry."""
-    cluster = Cluster(
-        size=3, seed=1, node={"S1": node, "S2": node} if mixed else node, config=PRODUCTION
-    )
+    cluster = Cluster(size=3, seed=1, node={"S1": node, "S2": node} if mixed else node)
     with suppress(RuleError):  # a faulty node may end its run, which can still be viewed
         cluster.time_out("S1")
         cluster.run_for(80)
@@ -187,7 +185,7 @@ def test_a_node_is_not_explained_by_the_built_in_raft(node):
 def test_what_a_node_does_not_report_is_unknown():
     texts = all_texts(eventful(Silent))
     assert re.search(r"S1 .*not report.* matchIndex .* S2", texts)
-    waiting = why_no_leader(Cluster(size=3, node=Silent, config=PRODUCTION).view)
+    waiting = why_no_leader(Cluster(size=3, node=Silent).view)
     assert re.search(r"S1, S2 and S3 .*not report.* timer", waiting)
     assert re.search(r"S1 .*not committed entry 3.* not report", texts)
     assert not re.search(
@@ -200,7 +198,7 @@ def test_a_known_election_timeout_is_told():
 
 
 def test_a_split_vote_without_timers_is_explained():
-    cluster = Cluster(size=2, node=NoTimers, config=PRODUCTION)
+    cluster = Cluster(size=2, node=NoTimers)
     cluster.time_out("S1")
     cluster.time_out("S2")
     cluster.run_for(100)
@@ -251,7 +249,7 @@ def test_the_read_modes_say_that_a_node_reads_through_its_log():
 
 
 def test_a_leader_that_never_was_a_candidate_is_not_said_to_have_votes():
-    cluster = Cluster(size=3, node=SkipsTheElection, config=PRODUCTION)
+    cluster = Cluster(size=3, node=SkipsTheElection)
     cluster.time_out("S1")
     cluster.run_for(5)
     assert cluster.violations[0].sentence == Mentions("S1 … leader … term 1 … without … vote")
@@ -262,16 +260,12 @@ def test_the_lab_and_the_page_show_the_error_that_has_ended_a_run():
     with Lab(cluster, playing=False) as lab:
         assert "HasTypo raised ValueError: <typo>" in lab.notice
     assert re.search("An error .*ValueError: &lt;typo&gt;", page_html(cluster))
-    assert "An error ends the run" not in page_html(
-        Cluster(size=3, node=HasTypo, config=PRODUCTION)
-    )
+    assert "An error ends the run" not in page_html(Cluster(size=3, node=HasTypo))
 
 
 def test_the_timeouts_of_a_cluster_with_a_node_are_shown_as_fixed():
     assert LinksPanel().view_state(frame_of(eventful(PlainRaft)))["timing"]["has_fixed_timeouts"]
-    assert not LinksPanel().view_state(frame_of(Cluster(size=3, config=PRODUCTION)))["timing"][
-        "has_fixed_timeouts"
-    ]
+    assert not LinksPanel().view_state(frame_of(Cluster(size=3)))["timing"]["has_fixed_timeouts"]
 
 
 # ---- checks
@@ -283,7 +277,7 @@ def skipped(cluster: Cluster) -> list[str]:
 
 
 def test_a_check_without_its_input_is_not_checked():
-    assert skipped(Cluster(size=3, config=PRODUCTION)) == []
+    assert skipped(Cluster(size=3)) == []
     assert skipped(eventful(PlainRaft)) == ["Monotonic Match", "Private state"]
     assert "not checked: Monotonic Match" in invariants_text(
         frame_of(eventful(Silent)).check_report
@@ -301,13 +295,7 @@ def test_a_hunt_names_what_was_not_checked():
 
 
 def test_old_entries_that_wait_for_a_command_are_not_overdue():
-    cluster = Cluster(
-        size=3,
-        node=PlainRaft,
-        logs=dict.fromkeys(("S1", "S2", "S3"), "1"),
-        term=1,
-        config=PRODUCTION,
-    )
+    cluster = Cluster(size=3, node=PlainRaft, logs=dict.fromkeys(("S1", "S2", "S3"), "1"), term=1)
     cluster.run_for(11_000)
     cluster.submit("C1", "SET x 1", through=cluster.view.leader)
     cluster.run_until(lambda view: view.latest_leader.log.last_index > 1)
@@ -377,7 +365,7 @@ def test_a_loaded_recording_plays_without_its_node(tmp_path):
 
 @cache
 def opaque_run() -> Cluster:
-    cluster = Cluster(3, node=OpaqueRaft, config=PRODUCTION)
+    cluster = Cluster(3, node=OpaqueRaft)
     leader = cluster.run_until_elected()
     cluster.isolate(next(name for name in cluster.server_ids if name != leader))
     cluster.submit("C1", "set x 1")
@@ -418,7 +406,7 @@ def test_what_an_opaque_node_hides_is_not_checked_in_the_panel_and_the_page():
 
 
 def test_every_view_of_the_lab_shows_messages_of_an_opaque_node():
-    cluster = Cluster(3, node=OpaqueRaft, config=PRODUCTION)
+    cluster = Cluster(3, node=OpaqueRaft)
     cluster.run_until(lambda view: len(view.messages) > 1)
     rows = MessagesPanel().view_state(frame_of(cluster))["messages"]
     assert rows[0]["text"] == Mentions("RequestVote … term 1 … last_log_index 0")

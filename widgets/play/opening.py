@@ -5,7 +5,8 @@ from raftcore import Cluster
 LEAD_MS = 20.0
 """Simulated time before the first election timeout.
 
-An election takes up to 80 ms, so a leader appears within 2 s at the default speed.
+An election takes up to 80 ms, so a leader appears within 2 s at the default speed, unless the
+vote is split.
 """
 
 MAX_SKIP_MS = 60_000.0

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, REPLICATE
 from raftcore.vocabulary.commands import Get, ReadMode
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.link_state import Link
@@ -22,7 +23,7 @@ HEARTBEAT = AppendEntries(1, "S1", 0, 0, (), 0)
 
 @pytest.fixture
 def trace() -> TraceBuilder:
-    return TraceBuilder()
+    return TraceBuilder(config=Config(leader_guard=True))  # some situations need a lease
 
 
 def situations(trace: TraceBuilder) -> set[str]:

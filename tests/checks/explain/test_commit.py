@@ -5,9 +5,8 @@ from helpers.explained_runs import ask_s1, led_by_s1
 from helpers.mentions import Mentions
 from helpers.trace_builder import no_op
 from helpers.view_builders import cluster_view, server
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Role
+from raftcore import Cluster, Config, Role
 from raftcore.checks.explain import why_no_leader, why_not_committed
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import Restarted
@@ -82,9 +81,7 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
 
 
 def test_figure_8_an_entry_of_an_earlier_term_is_not_committed_by_counting() -> None:
-    cluster = led_by_s1(
-        config=replace(PRODUCTION, client_sessions=False, max_entries_per_message=1)
-    )
+    cluster = led_by_s1(config=Config(client_sessions=False, max_entries_per_message=1))
     cluster.partition(["S1", "S2"])
     ask_s1(cluster)
     cluster.crash("S1")
@@ -247,7 +244,7 @@ def test_a_crash_loses_the_commit_index() -> None:
 
 
 def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
-    cluster = Cluster(size=1, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=1, seed=1)
     cluster.client("C1").set("x", "1")
     cluster.crash("S1")
     cluster.restart("S1")

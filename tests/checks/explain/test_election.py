@@ -1,8 +1,9 @@
 """why_no_leader: each sentence in a run in which it is true."""
 
-from helpers.explained_runs import led_by_s1, time_out_s1
+from helpers.explained_runs import PLAIN, led_by_s1, time_out_s1
 from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
+from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.checks.explain import why_no_leader
@@ -48,7 +49,7 @@ def test_followers_notice_a_cut_off_leader_later() -> None:
 
 
 def test_timers_still_run() -> None:
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(50)
     ends_ms, first = min((ends_ms, name) for name, ends_ms in deadlines(cluster.view).items())
     assert why_no_leader(cluster.view) == Mentions(
@@ -57,7 +58,7 @@ def test_timers_still_run() -> None:
 
 
 def test_the_election_timer_of_a_learner_is_ignored() -> None:
-    cluster = led_by_s1(3)
+    cluster = led_by_s1(3, PRODUCTION)  # with pre-vote, a timeout does not make a candidate
     cluster.create_server("S4")
     cluster.change_membership(["S1", "S2", "S3"], learners=["S4"])
     cluster.run_for(200)
@@ -182,7 +183,7 @@ def test_a_candidate_whose_log_is_behind() -> None:
 
 
 def test_a_server_lacks_pre_votes() -> None:
-    cluster = led_by_s1(3)
+    cluster = led_by_s1(3, replace(PLAIN, pre_vote=True))
     cluster.isolate("S3")
     cluster.client("C1").set("x", "1")
     cluster.crash("S1")
@@ -197,7 +198,7 @@ def test_a_server_lacks_pre_votes() -> None:
 
 
 def test_a_new_leader_has_no_followers_yet() -> None:
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     time_out_s1(cluster)
     cluster.run_until(lambda view: bool(view.leaders))
     assert why_no_leader(cluster.view) == Mentions(
@@ -241,7 +242,7 @@ def test_refusals_and_missing_answers_differ() -> None:
 
 
 def test_a_server_that_has_just_heard_from_the_leader_refuses() -> None:
-    cluster = led_by_s1(3)
+    cluster = led_by_s1(3, PRODUCTION)
     cluster.crash("S1")
     cluster.time_out("S2")
     cluster.run_for(60)

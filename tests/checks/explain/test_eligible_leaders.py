@@ -6,7 +6,7 @@ import pytest
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks.explain.eligible_leaders import (
     all_healthy,
     eligible_leaders,
@@ -32,7 +32,7 @@ HEALTHY = Link(CONFIG.delay_ms)
     [{"sync_fails": True}, {"loses_writes": True}, {"sync_ms": 2.0}, {"capacity_bytes": 1 << 30}],
 )
 def test_server_with_any_disk_fault_is_not_healthy(fault: dict[str, Any]) -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     cluster.set_disk("S1", **fault)
     assert [is_healthy(server, cluster.config) for server in cluster.view.servers.values()] == [
         False,
@@ -143,13 +143,13 @@ def test_eligible_leaders_have_the_votes_of_a_quorum(
 
 
 def test_network_must_be_fast_and_lose_nothing() -> None:
-    assert has_reliable_network(CONFIG)
-    assert not has_reliable_network(replace(PRODUCTION, loss=0.01))
-    assert not has_reliable_network(replace(PRODUCTION, delay_ms=(10, 100)))
-    assert not has_reliable_network(replace(PRODUCTION, election_timeout_ms=(150, 192))), (
+    assert has_reliable_network(Config())
+    assert not has_reliable_network(Config(loss=0.01))
+    assert not has_reliable_network(Config(delay_ms=(10, 100)))
+    assert not has_reliable_network(Config(election_timeout_ms=(150, 192))), (
         "in a joint configuration, votes may be split for ever"
     )
-    assert has_reliable_network(replace(PRODUCTION, election_timeout_ms=(150, 193)))
+    assert has_reliable_network(Config(election_timeout_ms=(150, 193)))
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,6 @@ from helpers.explained_runs import PLAIN, ask_s1, led_by_s1, time_out_s1
 from helpers.golden import Golden
 from helpers.mentions import Mentions
 from helpers.recorded_runs import SEEDS, run_of
-from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Reason, Rules
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
@@ -63,7 +62,7 @@ def conflicting_logs() -> Cluster:
 
 def slow_client() -> Cluster:
     """A run in which a session expires before its client's next command arrives."""
-    cluster = led_by_s1(3, replace(PRODUCTION, session_timeout_ms=400))
+    cluster = led_by_s1(3, Config(session_timeout_ms=400))
     cluster.client("C1").set("x", "1")
     for server in cluster.server_ids:
         cluster.set_link("C1", server, delay_ms=(900, 900))
@@ -187,7 +186,7 @@ def test_a_request_and_its_answer_are_in_flight() -> None:
 
 
 def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
-    cluster = led_by_s1(3, PRODUCTION)
+    cluster = led_by_s1(3, Config())
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_until(
         lambda view: any(message.target == "C1" for message in view.messages.values())
@@ -231,7 +230,7 @@ def test_a_redirect_is_in_flight() -> None:
 
 
 def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
-    for config, what in ((PLAIN, "the command"), (PRODUCTION, "the session that C1 needs first")):
+    for config, what in ((PLAIN, "the command"), (Config(), "the session that C1 needs first")):
         cluster = led_by_s1(config=config)
         cluster.partition(["S1", "S2"])
         ask_s1(cluster, wait_ms=100)
@@ -242,7 +241,7 @@ def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
 
 
 def test_the_answer_was_lost() -> None:
-    cluster = led_by_s1(3, PRODUCTION)
+    cluster = led_by_s1(3, Config())
     cluster.client("C1").set("x", "1")
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
@@ -264,7 +263,7 @@ def test_a_read_waits_for_a_majority() -> None:
 
 
 def test_a_read_waits_for_an_entry_of_the_leaders_own_term() -> None:
-    cluster = Cluster(size=3, seed=1, config=replace(PRODUCTION, delay_ms=(20, 20)))
+    cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(20, 20)))
     time_out_s1(cluster)
     cluster.run_until(lambda view: bool(view.leaders))
     cluster.set_link("C1", "S1", delay_ms=(0, 0))

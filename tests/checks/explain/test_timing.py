@@ -59,7 +59,7 @@ def test_values_that_violate_the_timing_requirement_are_explained(
 
 
 def test_a_missing_leader_is_explained_with_the_present_timing() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     assert "§5.6" not in why_no_leader(cluster.view)
     cluster.set_config(delay_ms=(10, 100))
     assert why_no_leader(cluster.view).startswith(f"{LATE_VOTES} No server is a candidate yet")

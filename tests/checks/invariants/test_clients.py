@@ -26,8 +26,8 @@ from raftcore.vocabulary.commands import (
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.messages import Entry
 
-DEFAULTS = PRODUCTION
-NO_SESSIONS = replace(PRODUCTION, client_sessions=False)
+DEFAULTS = Config()
+NO_SESSIONS = Config(client_sessions=False)
 
 
 def found(trace: TraceBuilder) -> list[str]:

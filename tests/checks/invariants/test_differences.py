@@ -7,7 +7,7 @@ from helpers.mentions import Mentions
 from helpers.trace_builder import TraceBuilder, no_op, put
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
+from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.checks.format import contrast
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
@@ -34,7 +34,7 @@ ONLY_TERM_AND_COMMAND = storing(client_id="", sequence_num=0, session_id=0, at_m
 
 
 @pytest.mark.parametrize(
-    "config, rules", [(FIGURE_2, ONLY_TERM_AND_COMMAND), (PRODUCTION, storing(at_ms=0.0))]
+    "config, rules", [(FIGURE_2, ONLY_TERM_AND_COMMAND), (Config(), storing(at_ms=0.0))]
 )
 def test_entries_with_the_same_term_and_command_violate_nothing(
     config: Config, rules: Rules
@@ -69,7 +69,7 @@ def test_a_time_that_changes_the_state_machine_is_named() -> None:
         )
         return replication.answer_append_entries(me, replace(request, entries=entries))
 
-    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer), config=PRODUCTION)
+    cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer))
     cluster.client("C1").set("x", "1")
     cluster.run_for(200)
     first = cluster.violations[0]

@@ -14,7 +14,7 @@ from raftcore.vocabulary.commands import Append, Cas, Delete, Get, Set
 from raftcore.vocabulary.events import Completed, Invoked, MessageSent
 from raftcore.vocabulary.reasons import Reason
 
-DEFAULTS = PRODUCTION
+DEFAULTS = Config()
 
 
 def led_cluster(config: Config = DEFAULTS, size: int = 3) -> Cluster:
@@ -54,7 +54,7 @@ def test_every_command_becomes_an_operation_with_its_answer() -> None:
 
 
 def test_an_operation_without_an_answer_never_ends() -> None:
-    cluster = led_cluster(replace(PRODUCTION, client_limit_ms=1_000))
+    cluster = led_cluster(Config(client_limit_ms=1_000))
     for server in ("S1", "S2"):
         cluster.crash(server)
     cluster.submit("C1", "SET x 1")
@@ -67,8 +67,8 @@ def test_an_operation_without_an_answer_never_ends() -> None:
 
 
 def test_stale_reads_are_marked() -> None:
-    asked = led_cluster()
-    configured = led_cluster(replace(PRODUCTION, reads=ReadMode.STALE))
+    asked = led_cluster(Config(leader_guard=True))
+    configured = led_cluster(Config(reads=ReadMode.STALE))
     asked.client("C1").run("GET x STALE")
     asked.client("C1").run("GET x LEASE")
     configured.client("C1").run("GET x")
@@ -82,7 +82,7 @@ def test_stale_reads_are_marked() -> None:
 
 
 def test_entries_of_the_initial_logs_are_operations_without_an_answer() -> None:
-    cluster = Cluster(3, logs={"S1": "1 1", "S2": "1 2", "S3": "1"}, term=2, config=PRODUCTION)
+    cluster = Cluster(3, logs={"S1": "1 1", "S2": "1 2", "S3": "1"}, term=2)
     operations = history(cluster)
     assert [(operation.command, operation.ok) for operation in operations] == [
         (Set("x1", "1"), None),
@@ -173,7 +173,7 @@ def checked_operations(cluster: Cluster) -> list[str]:
 
 
 def test_an_append_with_a_lost_answer_happens_once() -> None:
-    cluster = cluster_with_lost_answers("APPEND x b", replace(PRODUCTION, client_limit_ms=500))
+    cluster = cluster_with_lost_answers("APPEND x b", Config(client_limit_ms=500))
     cluster.run_for(2_000)
     assert checked_operations(cluster) == [
         "C1 SET x a",
@@ -205,7 +205,7 @@ def test_a_retried_compare_and_set_gets_its_first_answer() -> None:
 
 
 def test_without_a_session_a_retried_compare_and_set_has_an_unknown_outcome() -> None:
-    cluster = cluster_with_lost_answers("CAS x a b", replace(PRODUCTION, client_sessions=False))
+    cluster = cluster_with_lost_answers("CAS x a b", Config(client_sessions=False))
     restore_answers(cluster)
     cluster.run_for(1_500)
     assert any(
@@ -222,7 +222,7 @@ def test_without_a_session_a_retried_compare_and_set_has_an_unknown_outcome() ->
 
 def test_an_expired_session_makes_the_outcome_unknown() -> None:
     cluster = cluster_with_lost_answers(
-        "APPEND x b", replace(PRODUCTION, session_timeout_ms=700, client_retry_ms=2_000)
+        "APPEND x b", Config(session_timeout_ms=700, client_retry_ms=2_000)
     )
     restore_answers(cluster)
     for _ in range(12):  # new entries advance the time of the log

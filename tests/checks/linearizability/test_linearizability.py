@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.checks.linearizability import (
     LinearizabilityResult,
     Operation,
@@ -355,7 +355,7 @@ def test_invalid_operations_are_refused_with_their_number() -> None:
 
 def test_a_run_instead_of_its_history_is_refused() -> None:
     with pytest.raises(ConfigError, match=r"Cluster .* check\(history\(cluster\)\)"):
-        check(Cluster(3, config=PRODUCTION))  # type: ignore[arg-type]
+        check(Cluster(3))  # type: ignore[arg-type]
 
 
 # ---- against brute force

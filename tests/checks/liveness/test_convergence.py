@@ -8,7 +8,7 @@ from helpers.recorded_runs import run_of
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION
+from raftcore import Config
 from raftcore._support.persistent_map import Map
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
@@ -49,8 +49,7 @@ TWICE_MS = 12 * 20 + 8 * 2  # twelve messages and eight syncs
 def test_clients_and_sessions_must_wait_for_two_attempts(
     client_ms: int, session_ms: int, sessions: bool, in_time: bool
 ) -> None:
-    config = replace(
-        PRODUCTION,
+    config = Config(
         sync_ms=2,
         client_limit_ms=client_ms,
         session_timeout_ms=session_ms,
@@ -61,7 +60,7 @@ def test_clients_and_sessions_must_wait_for_two_attempts(
 
 def test_no_other_event_changes_whether_a_cluster_has_converged() -> None:
     trace = run_of(1).trace
-    view, reason = empty_view(trace.server_ids, PRODUCTION), None
+    view, reason = empty_view(trace.server_ids, Config()), None
     for event in trace:
         view, before = apply_event(view, event), reason
         reason = check_convergence(view)
@@ -69,7 +68,7 @@ def test_no_other_event_changes_whether_a_cluster_has_converged() -> None:
 
 
 def test_time_limits() -> None:
-    config = replace(PRODUCTION, election_timeout_ms=(100, 200), client_retry_ms=300)
+    config = Config(election_timeout_ms=(100, 200), client_retry_ms=300)
     assert (convergence_limit_ms(config), answer_limit_ms(config, 5)) == (
         1_000 + 30 * 200,
         1_000 + 30 * 200 + 2 * 5 * 300,
@@ -165,7 +164,7 @@ def test_entries_of_an_earlier_term_may_wait_for_the_next_command() -> None:
 
 
 def test_a_follower_may_still_receive_a_snapshot_that_was_larger_than_the_latest_one() -> None:
-    view, config = empty_view(["S1"]), replace(PRODUCTION, snapshot_chunk_bytes=1)
+    view, config = empty_view(["S1"]), Config(snapshot_chunk_bytes=1)
     for size_bytes in (10, 500, 40):
         view = apply_event(view, SnapshotTaken(1.0, "S1", 0, 0, size_bytes))
     assert snapshot_ms(view, config) == 500 * broadcast_ms(config)
@@ -183,9 +182,7 @@ def test_a_follower_that_lacks_many_entries_still_catches_up(
         cluster_view(member("S1", 5), member("S2", 5), member("S3", index)) for index in applied
     )
     assert (
-        still_catches_up(
-            then, now, replace(PRODUCTION, max_entries_per_message=1, max_messages_in_flight=2)
-        )
+        still_catches_up(then, now, Config(max_entries_per_message=1, max_messages_in_flight=2))
         is still
     )
 
@@ -195,7 +192,7 @@ def test_a_client_that_retries_before_a_reply_needs_time_for_all_five_servers(
     retry_ms: int, needed_ms: int
 ) -> None:
     configs = (
-        replace(PRODUCTION, sync_ms=2, client_retry_ms=retry_ms, client_limit_ms=limit_ms)
+        Config(sync_ms=2, client_retry_ms=retry_ms, client_limit_ms=limit_ms)
         for limit_ms in (needed_ms, needed_ms + 1)
     )
     assert [can_answer_in_time(config, 5) for config in configs] == [False, True]
@@ -205,7 +202,7 @@ def test_a_snapshot_of_one_chunk_takes_no_extra_time() -> None:
     assert (
         snapshot_ms(
             cluster_view(server("S1"), largest_snapshot_bytes=99),
-            replace(PRODUCTION, snapshot_chunk_bytes=100),
+            Config(snapshot_chunk_bytes=100),
         )
         == 0
     )
@@ -238,7 +235,7 @@ def test_received_entries_are_progress_if_a_leader_of_then_or_now_had_more(
 
 def test_nobody_catches_up_while_all_members_are_down() -> None:
     down = cluster_view(server("S1", 1, alive=False))
-    assert not still_catches_up(down, down, PRODUCTION)
+    assert not still_catches_up(down, down, Config())
 
 
 @pytest.mark.parametrize(
@@ -264,4 +261,4 @@ def test_an_outcome_that_a_session_stores_must_not_be_unknown(
         Mentions("retry … C1 … refused … session … command 4"),
         ANSWERED,
     )
-    assert check_not_refused(view, outcome, PRODUCTION) == (refused if is_refused else None)
+    assert check_not_refused(view, outcome, Config()) == (refused if is_refused else None)

@@ -20,7 +20,7 @@ from helpers.node_states import (
     snapshot,
 )
 
-from raftcore import PRODUCTION
+from raftcore import Config
 from raftcore.checks.state_invariants.single_server import (
     ANY_ROLE,
     SINGLE_SERVER_INVARIANTS,
@@ -411,7 +411,7 @@ def test_every_wrong_state_differs_from_the_last_one_that_was_checked(
 
 
 def test_there_are_no_votes_in_term_0() -> None:
-    me = NodeState("S1", THREE, PRODUCTION, lambda: 0.5, HardState(0, "S2"))
+    me = NodeState("S1", THREE, Config(), lambda: 0.5, HardState(0, "S2"))
     assert violations(me)["Votes Match Role"] == Mentions("S1 … voted … candidate … term 0")
 
 

@@ -8,7 +8,7 @@ from helpers.mentions import Mentions
 from helpers.node_states import NOW_MS, THREE, compacted, follower, leader, leader_state
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.state_invariants.base import StateInvariant
@@ -233,7 +233,7 @@ def test_planted_bugs_violate_state_invariants_and_raft_does_not(bug: PlantedBug
 
 def cluster_with(spoil: Callable[[NodeState], object]) -> Cluster:
     """A cluster some time after its leader's state was changed between two steps."""
-    cluster = Cluster(3, checks="full", config=PRODUCTION)
+    cluster = Cluster(3, checks="full")
     cluster.run_until(lambda view: view.leader and view.servers[view.leader].commit_index)
     assert not cluster.violations
     assert cluster.leader
@@ -280,7 +280,7 @@ def test_full_checks_do_not_change_a_run_and_are_kept_in_forks_and_code() -> Non
 
 def test_an_unknown_check_level_is_refused() -> None:
     with pytest.raises(ConfigError, match='"full"'):
-        Cluster(3, checks="all", config=PRODUCTION)  # type: ignore[arg-type]
+        Cluster(3, checks="all")  # type: ignore[arg-type]
 
 
 def test_every_state_invariant_has_a_name_and_a_section() -> None:

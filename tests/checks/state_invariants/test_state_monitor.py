@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 from helpers.node_states import NOW_MS, THREE, follower, leader, leader_state
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks.state_invariants.state_monitor import StateMonitor
 from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
@@ -129,7 +129,7 @@ def has_lease(until_ms: float) -> Act:
 
 def exists_since_now(servers: Servers) -> None:
     """S4 is new, and its disk has nothing yet."""
-    servers.states["S4"] = NodeState("S4", NOBODY, PRODUCTION, lambda: 0.5, HardState(1))
+    servers.states["S4"] = NodeState("S4", NOBODY, Config(), lambda: 0.5, HardState(1))
     servers.states["S4"].deadline_ms = NOW_MS + 200
     servers.servers["S4"] = SimpleNamespace(
         alive=True, paused=False, node=SimpleNamespace(state=servers.states["S4"])
@@ -406,7 +406,7 @@ def test_violation_has_its_moment_and_its_place_in_the_trace() -> None:
 
 
 def test_follower_that_loses_entries_is_found_though_its_leader_did_not_change() -> None:
-    cluster = Cluster(3, checks="full", config=PRODUCTION)
+    cluster = Cluster(3, checks="full")
     cluster.run_until(lambda view: all(server.commit_index for server in view.servers.values()))
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster._world.servers[follower].node.state.log.replace_from(1, ())
@@ -419,7 +419,7 @@ def test_follower_that_loses_entries_is_found_though_its_leader_did_not_change()
 
 
 def test_rounding_at_the_end_of_the_longest_run_is_no_violation() -> None:
-    cluster = Cluster(3, seed=1, checks="full", config=PRODUCTION)
+    cluster = Cluster(3, seed=1, checks="full")
     for name in cluster.server_ids:
         cluster.crash(name)
     cluster.run_to(0.9 * LONGEST_MS)

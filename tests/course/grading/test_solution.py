@@ -16,7 +16,7 @@ from raftcore.course.grading.recorded_calls import recorded_calls
 from raftcore.course.grading.solution import Endless, Solution, Ungradable
 from raftcore.custom_rules import guard
 from raftcore.custom_rules.comparison import RuleCall
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import HardState
 
@@ -24,7 +24,7 @@ from raftcore.vocabulary.persistent_state import HardState
 def election_call() -> RecordedCall:
     """A call of start_election, for a follower whose timer has run out."""
     return RecordedCall(
-        NodeState("S1", Configuration(("S1", "S2")), PRODUCTION, lambda: 0.0, HardState()),
+        NodeState("S1", Configuration(("S1", "S2")), Config(), lambda: 0.0, HardState()),
         None,
         {},
         0,

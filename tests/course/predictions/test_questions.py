@@ -9,7 +9,7 @@ import pytest
 from helpers.course_seeds import SEEDS
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster
+from raftcore import FIGURE_2, PRODUCTION, Cluster, Config
 from raftcore.course.predictions import QUESTIONS, Prediction
 from raftcore.course.predictions.answers import Number
 from raftcore.vocabulary.errors import ConfigError, ControlError
@@ -71,7 +71,7 @@ def test_a_question_changes_nothing_in_the_cluster() -> None:
 
 
 def test_a_cluster_in_another_situation_is_refused() -> None:
-    cluster, one_voter = Cluster(5, config=PRODUCTION), Cluster(5, config=PRODUCTION)
+    cluster, one_voter = Cluster(5), Cluster(5)
     cluster.run_for(500)
     one_voter.run_for(500)
     one_voter.change_membership({"S1"})
@@ -81,13 +81,13 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
     with pytest.raises(ControlError, match=r"needs.* a leader"):
         Prediction(
             "How many more servers may crash without stopping commits?",
-            Cluster(5, config=PRODUCTION),
+            Cluster(5),
         )
     for text, unsuitable in {
-        "Which servers become candidates in the next term?": Cluster(1, config=PRODUCTION),
-        "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}, config=PRODUCTION),
+        "Which servers become candidates in the next term?": Cluster(1),
+        "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}),
         "Which election timeouts elect a first leader soonest?": Cluster(
-            config=replace(PRODUCTION, heartbeat_ms=120)
+            config=Config(heartbeat_ms=120)
         ),
         "In which order does this happen to the next command?": one_voter,
     }.items():
@@ -128,7 +128,7 @@ def test_an_old_leader_that_is_cut_off_can_not_win() -> None:
 
 
 def test_a_question_about_what_does_not_happen_is_refused() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     leader = cluster.run_until_elected()
     cluster.run_for(500)
     cluster.isolate(leader)
@@ -170,4 +170,4 @@ def test_an_unknown_question_names_the_closest_one() -> None:
     with pytest.raises(ConfigError, match=r"mean 'Who can win the election\?'"):
         Prediction("Who wins the election?")
     with pytest.raises(ConfigError, match="only one of"):
-        Prediction("Who can win the election?", Cluster(3, config=PRODUCTION), seed=1)
+        Prediction("Who can win the election?", Cluster(3), seed=1)

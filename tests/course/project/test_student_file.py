@@ -11,7 +11,7 @@ import pytest
 from helpers.needs import needs_go
 from solutions import project_part_1
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore._support.lab_files import LABS
 from raftcore.course import grade_project, load_raft
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -41,7 +41,7 @@ def edit(file: Path, old: str, new: str) -> int:
 
 
 def printed_by(node) -> set[str]:
-    with Cluster(size=1, node=node, config=PRODUCTION) as cluster:
+    with Cluster(size=1, node=node) as cluster:
         return set(cluster.recording.printed["text"])
 
 
@@ -72,7 +72,7 @@ def test_workers_get_the_class_as_it_was_loaded(python_file: Path):
 def test_errors_of_python_name_the_line(python_file: Path):
     line = edit(python_file, "self.log = []", "self.log = lgo")
     with pytest.raises(RuleError, match=f"NameError.*line {line} of .*raft.py"):
-        Cluster(node=load_raft(python_file), config=PRODUCTION)
+        Cluster(node=load_raft(python_file))
     edit(python_file, "lgo", "]")
     with pytest.raises(RuleError, match=f"raft.py, line {line}"):
         load_raft(python_file)
@@ -113,7 +113,7 @@ def test_a_built_program_is_deleted_with_its_node(go_file: Path):
 def test_errors_of_go_name_the_line(go_file: Path):
     line = edit(go_file, GO_START, "r.currentTerm = r.log[3].Term")
     with pytest.raises(RuleError, match=rf"`panic: [^`]*with length 0 \(raft.go:{line}\)`"):
-        Cluster(node=load_raft(go_file), config=PRODUCTION)
+        Cluster(node=load_raft(go_file))
     edit(go_file, "r.log[3]", "lgo")
     with pytest.raises(RuleError, match=rf"raft.go:{line}:\d+: undefined: lgo"):
         load_raft(go_file)
@@ -122,7 +122,7 @@ def test_errors_of_go_name_the_line(go_file: Path):
 def test_a_logger_does_not_get_a_handler_for_each_server(python_file: Path) -> None:
     setup = "import logging\nlogging.getLogger('mine').addHandler(logging.NullHandler())\n"
     edit(python_file, "class Raft(", f"{setup}class Raft(")
-    Cluster(size=3, node=load_raft(python_file), config=PRODUCTION).close()
+    Cluster(size=3, node=load_raft(python_file)).close()
     assert len(logging.getLogger("mine").handlers) == 1
 
 

@@ -8,7 +8,7 @@ from helpers.needs import needs_go, needs_posix
 from helpers.paths import PLAIN_RAFT, ROOT
 from helpers.sandboxes import real_sandbox
 
-from raftcore import PRODUCTION, Cluster, RuleError
+from raftcore import Cluster, RuleError
 from raftcore.course.project import grade_part, load_raft
 from raftcore.course.project.parts import Part
 from raftcore.course.project.project_files import STARTERS, find_raft
@@ -51,11 +51,7 @@ def cluster_of(folder: Path, texts: dict[str, str]) -> Cluster:
     raft = find_raft(submitted(folder, texts))
     assert raft
     command = server_command(raft, folder / "built", real_sandbox())
-    return Cluster(
-        3,
-        node=SubmittedProgram(command, raft.main, sandbox_process.SandboxGroup(120)),
-        config=PRODUCTION,
-    )
+    return Cluster(3, node=SubmittedProgram(command, raft.main, sandbox_process.SandboxGroup(120)))
 
 
 def test_the_teacher_is_told_which_scenarios_were_not_reached(tmp_path, monkeypatch):

@@ -9,7 +9,7 @@ from helpers.screen_runs import two_leaders
 from msgspec.structs import replace
 from plotly.graph_objects import Figure
 
-from raftcore import PRODUCTION, Cluster, Config
+from raftcore import Cluster, Config
 from raftcore.modelcheck import Bounds, ModelPath
 from raftcore.recording.recording import Recording
 from raftcore.vocabulary.basic_types import Role
@@ -106,7 +106,7 @@ def test_a_figure_is_transparent_and_the_same_for_a_cluster_its_recording_and_it
 
 @pytest.mark.parametrize("draw", FIGURES, ids=NAMES)
 def test_an_empty_run_has_figures(draw):
-    assert type(draw(Cluster(size=3, config=PRODUCTION))) is Figure
+    assert type(draw(Cluster(size=3))) is Figure
 
 
 @pytest.mark.slow
@@ -118,7 +118,7 @@ def test_a_figure_does_not_grow_with_the_run(draw):
 @cache
 def long_run() -> Cluster:
     """Two commands in flight all the time, for a minute."""
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
     for number in range(1_500):
         cluster.submit(f"C{number % 4 + 1}", f"SET k{number % 5} {number}")
@@ -152,7 +152,7 @@ def test_the_timeline_begins_at_the_beginning_and_its_commit_line_ends_at_the_co
 
 
 def test_a_commit_line_of_the_timeline_reaches_the_crash_and_has_a_ring_at_the_restart():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_000)
     cluster.crash("S2")
     cluster.run_for(1_000)
@@ -193,9 +193,7 @@ def test_the_caption_fits_beside_a_docked_lab():
 
 
 def test_the_series_of_a_whole_run_keeps_the_latest_bands_and_knows_since_when():
-    long_ago = TimelineSeries(
-        ["S1", "S2"], PRODUCTION, Retention(float("inf"), FULL_BANDS, STEP_MS)
-    )
+    long_ago = TimelineSeries(["S1", "S2"], Config(), Retention(float("inf"), FULL_BANDS, STEP_MS))
     long_ago.absorb(RoleChanged(1.0, "S1", Role.LEADER, 1))
     long_ago.absorb(RoleChanged(1_000_000.0, "S1", Role.FOLLOWER, 2))
     assert [band.begin_ms for band in long_ago.servers["S1"].bands] == [0.0, 1.0, 1_000_000.0]
@@ -267,7 +265,7 @@ def test_the_log_grid_strikes_out_a_command_that_was_skipped():
 
 
 def test_a_compacted_log_begins_with_its_snapshot():
-    cluster = Cluster(size=3, seed=1, config=replace(PRODUCTION, snapshot_every=10))
+    cluster = Cluster(size=3, seed=1, config=Config(snapshot_every=10))
     cluster.run_for(1_000)
     for number in range(25):
         cluster.client("C1").set("x", str(number))
@@ -314,7 +312,7 @@ def test_long_keys_and_values_that_differ_in_the_middle_look_different():
 
 @pytest.mark.parametrize("figure", FUNCTIONS)
 @pytest.mark.parametrize(
-    "what", [3, Cluster(3, config=PRODUCTION).view, Cluster], ids=["a number", "a view", "a class"]
+    "what", [3, Cluster(3).view, Cluster], ids=["a number", "a view", "a class"]
 )
 def test_an_argument_that_is_no_run_is_refused(figure: str, what: object) -> None:
     with pytest.raises(ConfigError, match=r"not a run.*cluster.*recording"):

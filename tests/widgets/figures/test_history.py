@@ -21,7 +21,7 @@ def traces(figure: Any) -> dict[str, Any]:
 
 def split_run() -> Cluster:
     """The first leader is isolated and another one is elected, while clients send commands."""
-    cluster = Cluster(size=5, seed=3, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=3)
     cluster.run_until(lambda view: view.leader is not None)
     cluster.client("C1").set("x", "1")
     old = cluster.leader

@@ -11,7 +11,7 @@ import pytest
 from helpers.screen_runs import eight_commands, first_write, nine_servers, two_leaders
 from helpers.waiting import wait_until
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab, LivePlot, figures
 from widgets.jupyter import cell_outputs
@@ -22,7 +22,7 @@ from widgets.play.player import _players
 
 @pytest.fixture
 def cluster() -> Iterator[Cluster]:
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_000)
     write(cluster, "x", "1")
     yield cluster
@@ -87,7 +87,7 @@ def test_it_draws_the_same_as_the_static_figure(cluster: Cluster, part, draw):
 
 
 def test_empty_stores_take_no_room():
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
     with Lab(cluster, playing=False):
         plot = LivePlot(cluster)

@@ -6,7 +6,7 @@ from math import inf
 import pytest
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster, Config
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import (
@@ -42,7 +42,7 @@ CUT = replace(HEALTHY, up=False)
 
 
 def series_of(*events: Event, servers: str = "S1 S2 S3") -> TimelineSeries:
-    series = TimelineSeries(servers.split(), PRODUCTION)
+    series = TimelineSeries(servers.split(), Config())
     for event in events:
         series.absorb(event)
     return series
@@ -118,7 +118,7 @@ def faults_of(*happenings: Callable[[Cluster], None]) -> list[Fault]:
     """The faults in the timeline of three servers, to which these things happen at
     100 ms, 200 ms …
     """
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     for happening in happenings:
         cluster.run_for(100)
         happening(cluster)
@@ -219,7 +219,7 @@ def test_pre_votes_are_no_election():
 
 
 def test_memory_is_bounded_however_long_the_run():
-    series = TimelineSeries(["S1", "S2"], PRODUCTION)
+    series = TimelineSeries(["S1", "S2"], Config())
     for number in range(10_000):
         at_ms = float(number)
         series.absorb(RoleChanged(at_ms, "S1", Role(["follower", "candidate"][number % 2]), number))

@@ -14,9 +14,8 @@ from typing import Any
 
 import pytest
 from helpers.mentions import Mentions
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Rules, Scenario
+from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
 from raftcore.recording.recording import Recording
@@ -38,9 +37,7 @@ NASTY = "<script>alert(1)</script>"
 @cache
 def eventful() -> Cluster:
     """Commands, a crash and a partition; do not change it."""
-    cluster = Cluster(
-        size=5, seed=7, config=replace(PRODUCTION, heartbeat_ms=60, snapshot_every=20)
-    )
+    cluster = Cluster(size=5, seed=7, config=Config(heartbeat_ms=60, snapshot_every=20))
     cluster.run_for(1_000)
     for number in range(30):
         cluster.submit(
@@ -142,7 +139,7 @@ def test_each_message_and_each_drop_is_stored_once():
 
 
 def test_a_message_that_was_held_flies_until_it_is_released():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_until(lambda view: len(view.messages) == 2)
     released, held = sorted(cluster.view.messages)
     sent_ms = cluster.now_ms
@@ -194,7 +191,7 @@ def test_the_replay_data_of_a_long_run_is_bounded_and_says_what_is_left_out(
 
 @pytest.mark.slow
 def test_a_run_of_a_minute_with_default_settings_is_a_small_page():
-    cluster = Cluster(config=PRODUCTION)
+    cluster = Cluster()
     cluster.run_for(60_000)
     assert len(page_html(cluster).encode()) < MIB_3
 
@@ -221,7 +218,7 @@ def test_typed_text_is_escaped_in_the_page():
 
 def test_the_scenario_in_the_page_repeats_the_run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    run = Cluster(seed=1, config=PRODUCTION)
+    run = Cluster(seed=1)
     run.run_until(lambda view: view.leader is not None)  # at a time with many digits
     page = page_html(run)
     code, scenario = re.search(
@@ -235,14 +232,13 @@ def test_the_scenario_in_the_page_repeats_the_run(tmp_path, monkeypatch):
 
 def test_the_facts_name_the_settings_that_are_not_defaults():
     said = list(run_facts(eventful()))
-    extensions = "pre_vote=True, check_quorum=True, leader_guard=True"
-    assert f"heartbeat_ms=60, {extensions}, snapshot_every=20" in said
+    assert "heartbeat_ms=60, snapshot_every=20" in said
     assert "3,900 ms of simulated time" in said
     assert "default configuration" in list(run_facts(Cluster()))
 
 
 def test_an_empty_run_has_a_page():
-    replay_data = unpacked(page_html(Cluster(config=PRODUCTION)))
+    replay_data = unpacked(page_html(Cluster()))
     assert replay_data["end"] == 0
     assert replay_data["messages"]["at"] == []
 
@@ -262,7 +258,7 @@ def test_the_page_has_a_bar_for_each_leadership():
 
 
 def test_a_server_that_joined_later_has_a_lane_and_is_in_no_earlier_state():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_000)
     cluster.add_server()
     cluster.run_for(1_000)
@@ -277,7 +273,7 @@ def test_a_server_that_joined_later_has_a_lane_and_is_in_no_earlier_state():
 
 
 def test_links_with_the_configured_delay_are_healthy():
-    slow = Cluster(size=3, seed=1, config=replace(PRODUCTION, delay_ms=(40.0, 50.0)))
+    slow = Cluster(size=3, seed=1, config=Config(delay_ms=(40.0, 50.0)))
     slow.run_for(500)
     assert shown(build_replay_data(slow))[-1][1]["ring"]["links"] == []
 
@@ -307,7 +303,7 @@ def test_a_page_names_each_violation_and_its_moment():
 
 
 def test_a_page_says_which_invariants_hold_and_which_the_run_has_not_exercised():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(600)
     page = page_html(cluster.recording)
     assert page == Mentions(
@@ -316,15 +312,11 @@ def test_a_page_says_which_invariants_hold_and_which_the_run_has_not_exercised()
     assert "The run has not converged" not in page
     broken = PLANTED_BUGS["9"].reproduce()
     assert "Election Safety" not in re.search("<p>Of 17 invariants .*?</p>", page_html(broken))[0]
-    silent = Cluster(
-        size=3, rules=Rules(start_election=lambda me: me.become_candidate()), config=PRODUCTION
-    )
+    silent = Cluster(size=3, rules=Rules(start_election=lambda me: me.become_candidate()))
     silent.run_for(10_000)
     said = (
         "The run has not converged: for 10,000 ms there was no fault, "
         "but there is no leader with a majority."
     )
     assert said in page_html(silent.recording)
-    assert "<p>The invariants were not checked.</p>" in page_html(
-        Cluster(size=3, checks=False, config=PRODUCTION)
-    )
+    assert "<p>The invariants were not checked.</p>" in page_html(Cluster(size=3, checks=False))

@@ -1,6 +1,8 @@
 """The narration of an exported page."""
 
-from raftcore import PRODUCTION, Cluster
+from helpers.mentions import Mentions
+
+from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.trace.run import Run
 from widgets.page import narration
@@ -19,13 +21,13 @@ def sentences(run: Run) -> list[str]:
 
 
 def test_each_notable_moment_has_a_sentence():
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     cluster.run_until(lambda view: view.leader is not None)
     leader = cluster.leader
     cluster.crash(leader)
     beginning, candidacy, election, crash = sentences(cluster)
     assert beginning.startswith("All servers start as followers.")
-    assert f"{leader} becomes a candidate in term 1." in candidacy
+    assert candidacy == Mentions(f"{leader} … candidate … term 1")
     assert f"{leader} leads term 1." in election
     assert crash.startswith(f"{leader}, the leader of term 1, crashes.")
 
@@ -41,7 +43,7 @@ def test_a_violation_is_told():
 
 
 def test_a_long_story_is_shortened_evenly(monkeypatch):
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     for _ in range(10):
         cluster.crash("S1")
         cluster.run_for(1)

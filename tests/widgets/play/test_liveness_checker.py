@@ -21,7 +21,7 @@ from widgets.play.liveness_checker import LivenessChecker
 from widgets.play.run_checker import RunChecker
 from widgets.views.checks.checks_panel import ChecksPanel
 
-WAIT_MS = convergence_limit_ms(PRODUCTION)
+WAIT_MS = convergence_limit_ms(Config())
 
 
 def vote_for_nobody(me: NodeState, request: RequestVote) -> RequestVoteReply:
@@ -55,7 +55,7 @@ NO_LEADER = (
 def test_a_cluster_without_an_election_is_overdue_after_the_limit_and_not_at_earlier_moments() -> (
     None
 ):
-    cluster = Cluster(3, rules=LEADERLESS, config=PRODUCTION)
+    cluster = Cluster(3, rules=LEADERLESS)
     cluster.run_for(WAIT_MS + 4_000)
     checking = RunChecker(cluster)
     assert sign(cluster, checking=checking) == NO_LEADER
@@ -67,7 +67,7 @@ def test_a_cluster_without_an_election_is_overdue_after_the_limit_and_not_at_ear
 
 
 def test_a_cluster_with_constant_client_traffic_is_not_overdue() -> None:
-    cluster = Cluster(5, seed=2, config=PRODUCTION)
+    cluster = Cluster(5, seed=2)
     checking = RunChecker(cluster)
     behind = 0
     for number in range(180):
@@ -83,7 +83,7 @@ def test_a_cluster_with_constant_client_traffic_is_not_overdue() -> None:
 
 
 def test_an_action_starts_the_time_limit_again() -> None:
-    cluster = Cluster(3, rules=LEADERLESS, config=PRODUCTION)
+    cluster = Cluster(3, rules=LEADERLESS)
     cluster.run_for(WAIT_MS)
     cluster.pause("S1")
     cluster.resume("S1")
@@ -118,7 +118,7 @@ def test_while_a_fault_keeps_every_quorum_apart_nothing_is_overdue(
 
 
 def test_a_follower_that_never_applies_what_its_leader_has_is_named() -> None:
-    cluster = Cluster(3, rules=Rules(advance_commit_index=commit_nothing), config=PRODUCTION)
+    cluster = Cluster(3, rules=Rules(advance_commit_index=commit_nothing))
     cluster.run_for(WAIT_MS + 3_000)
     assert sign(cluster) == Mentions("no fault … S1 … not applied index 1")
 
@@ -151,7 +151,7 @@ def test_with_correct_rules_the_same_cut_links_leave_nothing_overdue() -> None:
 
 
 def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
-    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything), config=PRODUCTION)
+    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
     cluster.run_for(WAIT_MS)
     cluster.submit("C1", "SET x 1")
     cluster.run_for(9_000)
@@ -161,7 +161,7 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
     assert said == Mentions(f"no answer … {WAIT_MS:,.0f} ms … C1 gave up … command 1 … 10,")
     patient = Cluster(
         3,
-        config=replace(PRODUCTION, client_limit_ms=60_000),
+        config=Config(client_limit_ms=60_000),
         rules=Rules(answer_client_request=refuse_everything),
     )
     patient.run_for(WAIT_MS)
@@ -183,7 +183,7 @@ def test_a_client_whose_own_links_are_cut_is_not_overdue() -> None:
 
 
 def test_the_memory_for_a_long_run_is_bounded() -> None:
-    cluster = Cluster(3, rules=LEADERLESS, config=PRODUCTION)
+    cluster = Cluster(3, rules=LEADERLESS)
     checking = RunChecker(cluster)
     for _ in range(12):
         cluster.run_for(WAIT_MS)
@@ -200,8 +200,7 @@ def sign_after_giving_up(cluster: Cluster) -> str:
 
 
 def test_a_client_that_gives_up_before_a_late_reply_is_not_overdue() -> None:
-    config = replace(
-        PRODUCTION,
+    config = Config(
         delay_ms=(1, 2),
         late_replies_ms=(100, 100),
         client_retry_ms=110,
@@ -211,7 +210,7 @@ def test_a_client_that_gives_up_before_a_late_reply_is_not_overdue() -> None:
 
 
 def test_a_client_that_waits_for_no_redirect_is_not_overdue() -> None:
-    config = replace(PRODUCTION, delay_ms=(20, 20), client_retry_ms=35, client_limit_ms=260)
+    config = Config(delay_ms=(20, 20), client_retry_ms=35, client_limit_ms=260)
     assert sign_after_giving_up(Cluster(9, config=config)) == ""
 
 
@@ -229,9 +228,7 @@ def test_a_client_may_give_up_during_a_short_backlog() -> None:
     """The backlog begins after the latest of the earlier moments that the check samples."""
     cluster = Cluster(
         3,
-        config=replace(
-            PRODUCTION, max_entries_per_message=1, max_messages_in_flight=1, client_limit_ms=300
-        ),
+        config=Config(max_entries_per_message=1, max_messages_in_flight=1, client_limit_ms=300),
     )
     cluster.run_for(WAIT_MS + 1_300)
     for number in range(1, 31):
@@ -263,7 +260,7 @@ def with_reordering(cluster: Cluster) -> Cluster:
 
 
 def test_reordering_that_makes_links_too_slow_for_the_timeouts_is_a_fault() -> None:
-    cluster = with_reordering(Cluster(3, seed=1, config=replace(PRODUCTION, delay_ms=(60, 70))))
+    cluster = with_reordering(Cluster(3, seed=1, config=Config(delay_ms=(60, 70))))
     checking = RunChecker(cluster)
     for _ in range(25):
         cluster.run_for(1_000)
@@ -271,7 +268,7 @@ def test_reordering_that_makes_links_too_slow_for_the_timeouts_is_a_fault() -> N
 
 
 def test_reordering_on_fast_links_excuses_nothing() -> None:
-    cluster = with_reordering(Cluster(3, rules=LEADERLESS, config=PRODUCTION))
+    cluster = with_reordering(Cluster(3, rules=LEADERLESS))
     cluster.run_for(WAIT_MS + 1)
     assert sign(cluster) == NO_LEADER
 
@@ -280,7 +277,7 @@ def send_no_heartbeat(me: NodeState, follower: str) -> None:
     pass
 
 
-@pytest.mark.parametrize("config", [PRODUCTION, FIGURE_2], ids=["default", "Figure 2"])
+@pytest.mark.parametrize("config", [PRODUCTION, FIGURE_2], ids=["production", "Figure 2"])
 def test_leaders_that_never_stay_are_overdue(config: Config) -> None:
     cluster = Cluster(3, seed=1, config=config, rules=Rules(start_heartbeat=send_no_heartbeat))
     cluster.run_for(WAIT_MS - 1)
@@ -301,7 +298,7 @@ def test_one_change_of_the_leader_is_not_overdue() -> None:
 def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
     cluster = Cluster(
         3,
-        config=replace(PRODUCTION, client_limit_ms=60_000),
+        config=Config(client_limit_ms=60_000),
         rules=Rules(answer_client_request=refuse_everything),
     )
     cluster.submit("C1", "SET x 1")
@@ -313,7 +310,7 @@ def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
 
 @pytest.mark.parametrize("at_ms", [0, 500, 1_000])
 def test_a_command_that_is_refused_soon_after_the_start_is_overdue(at_ms: float) -> None:
-    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything), config=PRODUCTION)
+    cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
     cluster.run_for(at_ms)
     assert cluster.client("C1").set("x", "1").ok is None
     assert cluster.client("C1").get("x").ok
@@ -348,6 +345,7 @@ def promote_nobody(me: NodeState) -> None:
 def test_a_membership_change_that_never_ends_is_overdue(
     rule: Callable[[NodeState], None], sentence: str, waits: int, with_commands: bool
 ) -> None:
+    # Without the extensions, nothing is overdue while a server runs that is not a member.
     cluster = Cluster(3, rules=Rules(advance_change=rule), config=PRODUCTION)
     cluster.run_for(1_000)
     cluster.change_membership(["S1", "S2", "S3", cluster.create_server(), cluster.create_server()])
@@ -360,6 +358,7 @@ def test_a_membership_change_that_never_ends_is_overdue(
 
 
 def test_an_old_leader_does_not_end_the_change_of_a_new_one() -> None:
+    # Without the extensions, nothing is overdue while a server runs that is not a member.
     cluster = Cluster(5, rules=Rules(advance_change=take_no_step), config=PRODUCTION)
     old = cluster.run_until_elected()
     cluster.run_for(500)
@@ -373,7 +372,7 @@ def test_an_old_leader_does_not_end_the_change_of_a_new_one() -> None:
 
 
 def test_faults_count_without_their_actions_as_in_a_live_cluster() -> None:
-    cluster = Cluster(3, config=PRODUCTION)
+    cluster = Cluster(3)
     for name in cluster.server_ids:
         cluster.crash(name)
     cluster.run_for(2 * WAIT_MS)

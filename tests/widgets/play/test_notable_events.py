@@ -30,7 +30,7 @@ def kinds(run: Run) -> list[str]:
 
 
 def with_leader(size: int = 3) -> Cluster:
-    cluster = Cluster(size=size, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=size, seed=2)
     cluster.run_until(lambda view: view.leader is not None)
     return cluster
 
@@ -88,7 +88,8 @@ def test_a_refusal_that_is_repeated_is_notable_once():
 
 
 def test_a_leader_that_steps_down_is_notable():
-    cluster = with_leader()
+    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster.run_until_elected()
     cluster.isolate(cluster.leader)
     cluster.run_for(1_000)
     assert kinds(cluster).count("election") == 5  # two were won, and one leadership was lost
@@ -104,14 +105,14 @@ def test_a_violation_is_notable_at_its_time(shown):
 
 
 def test_a_recording_has_no_notable_events_after_its_end():
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     run = recorded(cluster)
     cluster.run_for(1_000)
     assert kinds(run) == []
 
 
 def test_a_selection_is_even_and_bounded():
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     for _ in range(50):
         cluster.crash("S1")
         cluster.run_for(1)
@@ -140,7 +141,7 @@ def test_steps_go_through_the_notable_events_in_both_directions():
 
 
 def test_the_next_step_lets_a_cluster_continue_until_something_notable_happens():
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     head = Playhead(cluster)
     for place in range(2):
         head.next_notable()

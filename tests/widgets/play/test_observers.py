@@ -8,7 +8,7 @@ import pytest
 from helpers.frame_list import FrameList
 from helpers.waiting import LIMIT_S, wait_until
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from widgets import Lab
 from widgets.play.frame import Frame
@@ -19,7 +19,7 @@ from widgets.views.stores.kv_table import KvTable
 
 @pytest.fixture
 def cluster() -> Cluster:
-    return Cluster(size=3, seed=2, config=PRODUCTION)
+    return Cluster(size=3, seed=2)
 
 
 def test_a_view_that_is_reopened_shows_what_it_missed_although_the_run_is_paused(cluster: Cluster):
@@ -59,7 +59,7 @@ def test_a_lab_closes_although_a_rule_does_not_return():
             pass
 
     rules = Rulebook(everywhere=Rules(answer_request_vote=endless), timeout_s=0.2)
-    lab = Lab(Cluster(3, 2, rules=rules, config=PRODUCTION), playing=False)
+    lab = Lab(Cluster(3, 2, rules=rules), playing=False)
     lab.speed = 10
     lab.play()
     assert called.wait(LIMIT_S)

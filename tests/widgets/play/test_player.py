@@ -10,7 +10,7 @@ from helpers.frame_list import FrameList
 from helpers.mentions import Mentions
 from helpers.waiting import wait_until
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.errors import ConfigError, ControlError, ServerNotFound
 from widgets import Lab
@@ -27,7 +27,7 @@ from widgets.views.ring.ring import Ring
 
 @pytest.fixture
 def cluster() -> Cluster:
-    return Cluster(size=3, seed=2, config=PRODUCTION)
+    return Cluster(size=3, seed=2)
 
 
 def test_a_lab_plays_without_a_browser(cluster: Cluster):
@@ -132,7 +132,7 @@ def test_an_error_of_a_rule_pauses_the_lab_and_becomes_the_notice():
     def mine(me, request):
         raise ValueError("a student's mistake")
 
-    cluster = Cluster(size=3, seed=2, rules=Rules(answer_request_vote=mine), config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2, rules=Rules(answer_request_vote=mine))
     with Lab(cluster) as lab:
         lab.speed = 10
         wait_until(lambda: "a student's mistake" in lab.notice)
@@ -148,7 +148,7 @@ def test_after_a_rule_returned_none_the_run_can_be_viewed_and_forked_but_not_con
     def mine(me, request):
         me.vote_for(request.candidate_id)
 
-    cluster = Cluster(size=3, seed=2, rules=Rules(answer_request_vote=mine), config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2, rules=Rules(answer_request_vote=mine))
     with Lab(cluster) as lab:
         lab.speed = 10
         wait_until(lambda: bool(lab.notice))
@@ -188,7 +188,7 @@ def test_a_snapshot_escapes_keys_and_values(cluster: Cluster):
 def test_a_cluster_without_a_trace_is_refused_and_another_lab_plays_on(cluster: Cluster):
     with Lab(cluster) as lab:
         with pytest.raises(ControlError):
-            Lab(Cluster(trace=False, config=PRODUCTION))
+            Lab(Cluster(trace=False))
         assert lab.playing
 
 
@@ -201,7 +201,7 @@ def test_a_closed_lab_ignores_commands(cluster: Cluster):
 
 @pytest.mark.slow
 def test_a_closed_lab_keeps_neither_cluster_nor_trace_alive():
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     lab, alone = Lab(cluster), Ring(cluster)
     lab.speed = 10
     wait_until(lambda: lab.cluster.leader is not None)

@@ -15,7 +15,7 @@ from helpers.frame_list import FrameList
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.waiting import LIMIT_S, wait_until
 
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.explain import why_no_leader
 from raftcore.trace.run import Run
@@ -36,7 +36,7 @@ MOMENTS = 60
 
 @pytest.fixture
 def cluster() -> Cluster:
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_500)
     return cluster
 
@@ -219,7 +219,7 @@ def test_a_rule_may_pause_the_lab_that_executes_it():
         held[0].pause()
         return Rules().answer_request_vote(me, request)
 
-    held.append(Lab(Cluster(3, 2, rules=Rules(answer_request_vote=mine), config=PRODUCTION)))
+    held.append(Lab(Cluster(3, 2, rules=Rules(answer_request_vote=mine))))
     with held[0] as lab:
         lab.speed = 10
         wait_until(lambda: not lab.playing)
@@ -395,12 +395,12 @@ def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
 def test_an_interrupted_cell_leaves_no_player(make: Callable[[Cluster], Lab | Ring]) -> None:
     """Nobody has the lab, so its thread would play the run until the kernel ends."""
     made: list[Lab | Ring] = []
-    lines = lines_of(lambda: made.append(make(Cluster(size=3, config=PRODUCTION))))
+    lines = lines_of(lambda: made.append(make(Cluster(size=3))))
     made.pop().close()
     before = set(_players)
     for share in (0.5, 0.8, 0.95):
         with pytest.raises(KeyboardInterrupt), at_line(int(share * lines), interrupt):
-            make(Cluster(size=3, config=PRODUCTION))
+            make(Cluster(size=3))
         assert set(_players) <= before
 
 

@@ -154,7 +154,7 @@ def test_a_joint_configuration_and_a_transfer_are_named():
 
 
 def test_nothing_is_alarming_from_the_start_to_the_first_commits_and_after_a_crash():
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     seen = set()
     for _ in range(2):
         while cluster.now_ms < 2_000 and (
@@ -167,7 +167,7 @@ def test_nothing_is_alarming_from_the_start_to_the_first_commits_and_after_a_cra
 
 
 def test_an_isolated_leader_is_reported_before_any_timeout():
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     cluster.run_until(lambda view: view.leader and all(it.leader for it in view.servers.values()))
     cluster.isolate(cluster.leader)
     assert cluster_status(cluster.view).text == Mentions("no other server … can't commit")

@@ -4,9 +4,8 @@ import time
 
 from helpers.mentions import Mentions
 from helpers.waiting import wait_until
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Rules
+from raftcore import Cluster, Config, Rules
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.linearizability import Verdict
 from raftcore.checks.state_invariants import STATE_INVARIANTS
@@ -72,18 +71,18 @@ def drawn(cluster: Cluster) -> dict:
 
 
 def test_state_invariants_are_listed_after_the_invariants():
-    cluster = Cluster(3, checks="full", config=PRODUCTION)
+    cluster = Cluster(3, checks="full")
     cluster.run_for(500)
     invariants = drawn(cluster)["invariants"]
     assert [invariant["name"] for invariant in invariants] == [
         one.name for one in (*INVARIANTS, *STATE_INVARIANTS)
     ]
     assert {invariant["state"] for invariant in invariants} == {"holds", "idle"}
-    assert len(drawn(Cluster(3, config=PRODUCTION))["invariants"]) == len(INVARIANTS)
+    assert len(drawn(Cluster(3))["invariants"]) == len(INVARIANTS)
 
 
 def test_every_invariant_has_a_name_a_description_and_a_verdict():
-    invariants = drawn(Cluster(size=3, config=PRODUCTION))["invariants"]
+    invariants = drawn(Cluster(size=3))["invariants"]
     assert [invariant["name"] for invariant in invariants] == [
         invariant.name for invariant in INVARIANTS
     ]
@@ -95,7 +94,7 @@ def test_every_invariant_has_a_name_a_description_and_a_verdict():
 
 
 def test_an_invariant_is_not_exercised_before_its_premise_occurs():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(200)
     elected = cluster.situations["leader elected"]
@@ -123,7 +122,7 @@ def test_an_invariant_is_not_exercised_before_its_premise_occurs():
 
 
 def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
-    cluster = Cluster(size=3, seed=3, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=3)
     cluster.client("C1").set("x", "1")
     states = [invariant["state"] for invariant in drawn(cluster)["invariants"]]
     assert set(states) == {"holds", "idle"}
@@ -131,7 +130,7 @@ def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
 
 
 def test_linearizability_is_not_exercised_without_reads():
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     assert drawn(cluster)["history"]["state"] == "idle"
     cluster.client("C1").set("x", "1")
     assert (drawn(cluster)["history"]["name"], drawn(cluster)["history"]["state"]) == (
@@ -228,7 +227,7 @@ def test_a_recording_is_checked_too():
 
 
 def test_a_cluster_without_checks_shows_no_invariants():
-    cluster = Cluster(size=3, checks=False, config=PRODUCTION)
+    cluster = Cluster(size=3, checks=False)
     cluster.run_for(500)
     assert drawn(cluster)["invariants"] == []
 
@@ -237,7 +236,7 @@ def test_a_cluster_without_checks_shows_no_invariants():
 
 
 def asked_by_clients() -> Cluster:
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     cluster.client("C1").set("x", "1")
     cluster.client("C2").get("x")
     cluster.submit("C1", "SET x 2")
@@ -280,9 +279,7 @@ def test_an_unchanged_history_is_checked_once():
 
 
 def applied_twice() -> Cluster:
-    cluster = Cluster(
-        size=3, seed=5, config=replace(PRODUCTION, client_sessions=False, client_retry_ms=100)
-    )
+    cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
     cluster.run_until(lambda view: view.leader is not None)
     cluster.set_link(cluster.leader, "C1", up=False)
     cluster.submit("C1", "APPEND x a")
@@ -378,7 +375,7 @@ def test_a_run_with_an_old_violation_can_be_played():
 
 def test_a_long_history_is_checked_at_the_pause_and_not_at_each_past_moment(monkeypatch):
     monkeypatch.setattr(checking_module, "MAX_PAST_OPERATIONS", 1)
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     for number in range(2):
         cluster.client("C1").set("x", str(number))
     now, judge = len(cluster.trace), RunChecker(cluster).report_at

@@ -7,9 +7,8 @@ import re
 import pytest
 from helpers.mentions import Mentions
 from helpers.screen_runs import SCREEN_RUNS
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster, Config
 from raftcore.vocabulary.events import Restarted
 from widgets import CommitPlot
 from widgets.figures import commit_index
@@ -42,7 +41,7 @@ def restarted_with(cluster: Cluster, server: str, at_ms: float) -> int:
 
 
 def partitioned() -> Cluster:
-    cluster = Cluster(seed=2, config=PRODUCTION)
+    cluster = Cluster(seed=2)
     cluster.client("C1").set("x", "1")
     cluster.run_for(200)
     cluster.isolate(next(name for name in cluster.server_ids if name != cluster.leader))
@@ -54,7 +53,7 @@ def partitioned() -> Cluster:
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
-    cluster = Cluster(seed=seed, config=replace(PRODUCTION, snapshot_every=4))
+    cluster = Cluster(seed=seed, config=Config(snapshot_every=4))
     cluster.start_workload()
     cluster.start_nemesis(every_ms=SPAN_MS / 10)
     cluster.run_for(SPAN_MS)
@@ -98,7 +97,7 @@ def test_two_leaders_and_the_partition_have_the_same_bars_in_lab_picture_and_fig
 
 
 def test_servers_that_agree_share_a_line():
-    cluster = Cluster(seed=2, config=PRODUCTION)
+    cluster = Cluster(seed=2)
     cluster.run_for(100)
     assert len(set(re.findall('<path d="(.*?)"', plotted(cluster).static_svg(cluster.view)))) == 1
 
@@ -121,7 +120,7 @@ def test_a_restart_is_a_mark_and_the_line_resumes_with_what_the_server_learns(do
 
 
 def test_in_the_static_picture_close_faults_each_have_a_label_or_a_symbol():
-    cluster = Cluster(seed=2, config=PRODUCTION)
+    cluster = Cluster(seed=2)
     cluster.run_for(4_000)
     cluster.partition(["S1", "S4"], ["S2", "S3", "S5"])
     cluster.run_for(200)
@@ -140,7 +139,7 @@ def test_in_the_past_the_labels_are_those_of_that_moment():
 
 
 def test_only_the_seconds_around_the_moment_are_sent():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     for _ in range(60):
         cluster.client("C1").set("x", "1")
         cluster.run_for(500)
@@ -169,7 +168,7 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
 def test_in_a_long_run_the_lines_are_right_on_both_sides_of_the_moment(
     first_ms: float, then_ms: float
 ):
-    cluster = Cluster(size=1, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=1, seed=1)
     while cluster.now_ms < 130_000:
         cluster.client("C1").set("x", "1")
         cluster.run_for(1_000)

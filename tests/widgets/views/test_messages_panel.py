@@ -3,9 +3,8 @@
 from dataclasses import dataclass
 
 import pytest
-from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster, Config
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import RequestVote
 from widgets.play.commands import parse_command
@@ -31,7 +30,7 @@ class Held:
 
 @pytest.fixture
 def held() -> Held:
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_until(
         lambda view: any(isinstance(sent.message, RequestVote) for sent in view.messages.values())
     )
@@ -76,7 +75,11 @@ def test_all_messages_are_held_and_delivered_also_those_without_a_row(held: Held
 
 
 def test_all_messages_can_be_held_between_two_that_arrive_at_one_moment():
-    cluster = Cluster(size=5, seed=1, config=replace(PRODUCTION, delay_ms=(10, 10)))
+    cluster = Cluster(size=5, seed=1, config=Config(delay_ms=(10, 10)))
+    cluster.run_until_elected()
+    cluster.run_for(100)
+    cluster.run_until(lambda view: not view.messages)
+    cluster.run_until(lambda view: view.messages)
     cluster.run_until(lambda _: isinstance(cluster.trace[-1], MessageDelivered))
     later = {it.id for it in cluster.view.messages.values() if it.deliver_at_ms > cluster.now_ms}
     assert later < set(cluster.view.messages)
@@ -96,7 +99,7 @@ def test_a_held_message_stops_where_it_is_held_and_others_arrive_in_the_future(h
 
 
 def test_the_space_time_window_does_not_grow_with_the_run():
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     sizes = []
     for _ in range(4):
         cluster.run_for(2_000)
@@ -110,7 +113,7 @@ def test_the_space_time_window_does_not_grow_with_the_run():
 
 
 def test_a_past_moment_shows_what_happened_next():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_000)
     state = SpaceTimePanel().view_state(
         Frame(view=cluster.trace.view_at(500), trace=cluster.trace, end_ms=1_000)
@@ -121,7 +124,7 @@ def test_a_past_moment_shows_what_happened_next():
 
 
 def test_the_space_time_window_of_a_young_run_begins_at_0():
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     cluster.run_for(400)
     state = SpaceTimePanel().view_state(Frame(view=cluster.view, trace=cluster.trace))
 

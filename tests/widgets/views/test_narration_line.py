@@ -5,7 +5,7 @@ from itertools import groupby
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import FIGURE_2, PRODUCTION, Cluster
+from raftcore import FIGURE_2, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.staging import by_hand
 from widgets import Lab, StatusLine
@@ -21,7 +21,7 @@ from widgets.views.narration.narration import NarrationLine
 @pytest.fixture
 def led() -> Cluster:
     """Paused a while after the election, during heartbeats."""
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     cluster.run_until(lambda view: view.leader is not None)
     cluster.run_for(300)
     return cluster
@@ -52,7 +52,7 @@ def told_while_playing(cluster: Cluster, span_ms: int) -> list[str]:
 
 
 def test_play_does_not_go_back_to_an_older_event():
-    cluster = Cluster(size=3, seed=2, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=2)
     cluster.run_until_elected()
     cluster.run_for(60)
     stepped = cluster.fork(at_ms=cluster.trace[len(cluster.trace) - 1].at_ms)
@@ -108,7 +108,7 @@ def test_the_steps_go_to_notable_events_and_are_disabled_at_the_beginning(led: C
         assert f"{led.leader} leads term" in line.state["text"]
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
-        assert f"{led.leader} becomes a candidate" in line.state["text"]
+        assert line.state["text"] == Mentions(f"{led.leader} … candidate")
         handle_command(player, {"type": "PreviousNotable"})
         player.publish()
         assert (line.state["text"], line.state["has_previous"], line.state["has_next"]) == (

@@ -9,12 +9,12 @@ from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server, split_brain
 from msgspec.structs import replace
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
 from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ProgressView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Role
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDropped, TransferStarted
@@ -129,7 +129,10 @@ def test_a_leader_has_its_lease_its_followers_progress_and_its_transfer():
         lease_until_ms=1_100.0,
         transfer=transfer,
     )
-    servers = drawn(leader, server("S2", 2), server("S3", 2), server("S4", 2))
+    view = cluster_view(
+        leader, server("S2", 2), server("S3", 2), server("S4", 2), config=PRODUCTION
+    )
+    servers = {one["id"]: one for one in draw_ring(view)["servers"]}
 
     assert servers["S1"]["lease"] == [990.0, 1_100.0]
     assert servers["S1"]["transfer"] == "S2"
@@ -153,7 +156,7 @@ def test_a_leader_that_reaches_no_majority_lacks_it():
 
 
 def test_a_held_message_says_since_when():
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.run_until(lambda view: view.messages)
     [number, *_] = cluster.view.messages
     cluster.hold_message(number)
@@ -219,7 +222,7 @@ def test_pre_votes_snapshots_and_transfers_have_a_kind_and_a_label():
 
 
 def test_a_created_server_appears_on_the_ring():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.create_server()
 
     assert [one["id"] for one in Ring(cluster).state["servers"]] == ["S1", "S2", "S3", "S4"]
@@ -230,7 +233,7 @@ def test_a_created_server_appears_on_the_ring():
 
 @pytest.fixture
 def led() -> Cluster:
-    cluster = Cluster(size=3, seed=5, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=5)
     cluster.run_until(
         lambda view: view.leader is not None and view.servers[view.leader].commit_index > 0
     )
@@ -328,8 +331,9 @@ def test_election_timers_are_set_together(led: Cluster):
 
 
 def test_a_delayed_message_is_drawn_with_its_new_arrival():
-    cluster = Cluster(3, seed=5, config=PRODUCTION)
+    cluster = Cluster(3, seed=5)
     cluster.run_for(900)
+    cluster.run_until(lambda view: view.messages)
     number, message = max(cluster.view.messages.items())
     with Lab(cluster, playing=False) as lab:
         [ring] = [view for view in lab._player.playhead.main.observers if isinstance(view, Ring)]
@@ -364,7 +368,7 @@ def test_each_control_is_explained_with_its_source():
 
 
 def test_membership_transfers_and_disk_faults_have_a_text():
-    cluster = Cluster(size=3, seed=3, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=3)
     cluster.run_for(600)
     cluster.client("C1").set("x", "1")
     cluster.add_server()
@@ -394,7 +398,7 @@ def test_a_flipped_bit_is_marked_until_the_disk_is_read_or_rewritten():
             "faults"
         ]
 
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
     cluster.client("C1").set("x", "1")
     cluster.flip_bit("S2")

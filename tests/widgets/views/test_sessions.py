@@ -7,7 +7,7 @@ from helpers.view_builders import cluster_view, server
 
 from raftcore import PRODUCTION, Cluster
 from raftcore._support.persistent_map import Map
-from raftcore.trace.view import SessionView
+from raftcore.trace.view import ServerView, SessionView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.events import ReadServed, ReadStarted
@@ -54,7 +54,7 @@ def test_reads_say_what_they_wait_for_or_why_they_were_answered():
 
 
 def test_a_pending_read_counts_the_answers_to_its_heartbeat():
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
     cluster.submit("C1", "GET x", through=cluster.leader)
     counted = []
@@ -81,9 +81,13 @@ def test_a_pending_read_counts_both_groups_of_a_joint_configuration():
     assert "2 of 3 and 2 of 2 servers" in line
 
 
+def lease_of(one: ServerView) -> dict | None:
+    return Sessions().view_state(Frame(view=cluster_view(one, config=PRODUCTION)))["lease"]
+
+
 def test_the_lease_shrinks_and_is_never_negative():
-    half = drawn(leading(quorum_heard_ms=950.0, lease_until_ms=1_050.0))["lease"]
-    over = drawn(leading(quorum_heard_ms=800.0, lease_until_ms=900.0))["lease"]
+    half = lease_of(leading(quorum_heard_ms=950.0, lease_until_ms=1_050.0))
+    over = lease_of(leading(quorum_heard_ms=800.0, lease_until_ms=900.0))
     assert (half["left_ms"], half["share"]) == (50.0, 0.5)
     assert (over["left_ms"], over["share"]) == (0.0, 0.0)
-    assert drawn(server("S1"))["lease"] is None
+    assert lease_of(server("S1")) is None

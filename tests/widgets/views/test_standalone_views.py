@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from widgets import Lab, LogGrid, Ring
 from widgets.jupyter import cell_outputs
 from widgets.play.player import Player, _players
@@ -17,7 +17,7 @@ from widgets.views.playback.playback_bar import PlaybackBar
 
 
 def led(seed: int) -> Cluster:
-    cluster = Cluster(size=3, seed=seed, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=seed)
     cluster.run_for(1_000)
     return cluster
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from widgets import Lab
 from widgets.play.player import Player
 from widgets.views.status.status_line import StatusLine
@@ -10,7 +10,7 @@ from widgets.views.status.status_line import StatusLine
 
 @pytest.mark.slow
 def test_it_names_its_run_while_two_are_shown() -> None:
-    cluster = Cluster(size=3, config=PRODUCTION)
+    cluster = Cluster(size=3)
     cluster.run_for(1_000)
     with Lab(cluster, playing=False) as lab:
         line = StatusLine(cluster)

@@ -4,13 +4,13 @@ from collections.abc import Callable
 
 from raftcore._support.reprs import summary
 from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.statemachine.store import as_text
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.values import as_text
 
 
 @gives_directions

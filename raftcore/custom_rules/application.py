@@ -18,11 +18,12 @@ from raftcore.custom_rules.names import name_rule
 from raftcore.custom_rules.parameters import Parameters
 from raftcore.custom_rules.timeout import limited
 from raftcore.statemachine.command_text import RESERVED_VERBS
-from raftcore.statemachine.store import MissingKeyError, Store, as_text
+from raftcore.statemachine.store import MissingKeyError, Store
 from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
 from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
+from raftcore.vocabulary.values import as_text
 
 Function: TypeAlias = Callable[..., Any]
 

@@ -11,8 +11,8 @@ from typing import Any, get_type_hints
 import msgspec
 
 from raftcore._support.reprs import short_repr
-from raftcore.statemachine.store import decode_value
 from raftcore.vocabulary.errors import CommandError, ConfigError
+from raftcore.vocabulary.values import decode_value
 
 _POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 

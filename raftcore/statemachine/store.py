@@ -4,19 +4,13 @@ Nothing here changes the key-value store. Writes are collected, so that a comman
 """
 
 from collections.abc import Iterator, Mapping, MutableMapping
-from math import isfinite
 from typing import Any
-
-import msgspec
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.basic_types import Index
-from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES, Changes, size_bytes
-from raftcore.vocabulary.errors import UNREADABLE, CommandError
-from raftcore.vocabulary.scalars import as_bool, as_float, as_int
-
-MAX_DEPTH = 50
-"""How deeply lists and dicts may be nested. Python's own limit depends on the caller's stack."""
+from raftcore.vocabulary.commands import MAX_KEY_BYTES, Changes, size_bytes
+from raftcore.vocabulary.errors import CommandError
+from raftcore.vocabulary.values import as_json_value, decode_value, encode_value, text_key
 
 
 class Store(MutableMapping[str, Any]):
@@ -54,7 +48,7 @@ class Store(MutableMapping[str, Any]):
     def __setitem__(self, key: str, value: Any) -> None:
         if key not in self._stored:
             _check_key(key)
-        _as_json_value(value)  # raises now, so that the error names the line of the assignment
+        as_json_value(value)  # raises now, so that the error names the line of the assignment
         self._values[key] = value
         self._removed.discard(key)
 
@@ -104,7 +98,7 @@ class Store(MutableMapping[str, Any]):
                 continue
             # reading "1.50" or "[1, 2]" must not rewrite it
             if before is None or text != encode_value(decode_value(before)):
-                changes.append((_text_key(key), text))
+                changes.append((text_key(key), text))
         return tuple(sorted(changes))
 
 
@@ -112,70 +106,6 @@ class MissingKeyError(KeyError):
     """The store itself lacks a key, as opposed to a dict in it."""
 
 
-def decode_value(text: str) -> Any:
-    """The value of JSON text. Any other text is its own value."""
-    try:
-        return msgspec.json.decode(text)
-    except UNREADABLE:
-        return text
-
-
-def encode_value(value: object) -> str:
-    """The text from which `decode_value` reads this value. Raises CommandError.
-
-    >>> encode_value("Oslo"), encode_value(1), encode_value("1"), encode_value([1, "a"])
-    ('Oslo', '1', '"1"', '[1,"a"]')
-    """
-    if type(value) is int:  # a shortcut for the most frequent value
-        return str(value)
-    if isinstance(value, str) and decode_value(value) != value:
-        return as_text(msgspec.json.encode(str.__str__(value)).decode())
-    return as_text(value)
-
-
-def as_text(value: object) -> str:
-    """Text as it is, and any other value as JSON. Raises CommandError."""
-    plain = _as_json_value(value)
-    text = plain if isinstance(plain, str) else msgspec.json.encode(plain).decode()
-    if size_bytes(text) > MAX_VALUE_BYTES:
-        raise CommandError(
-            f"a value is {size_bytes(text):,} bytes long; the limit is {MAX_VALUE_BYTES:,}"
-        )
-    return text
-
-
-def _as_json_value(value: object, depth: int = 0) -> object:
-    """The value with Python's own types. Raises CommandError if JSON can't represent it."""
-    if value is None or type(value) in (int, str, bool):
-        return value
-    if depth > MAX_DEPTH:
-        raise CommandError(f"a value contains itself, or is nested more than {MAX_DEPTH} deep")
-    if isinstance(value, str):
-        return str.__str__(value)
-    if isinstance(value, list | tuple):
-        return [_as_json_value(item, depth + 1) for item in value]
-    if isinstance(value, Mapping):
-        return {_text_key(key): _as_json_value(item, depth + 1) for key, item in value.items()}
-    if isinstance(value, float):
-        if not isfinite(value):
-            raise CommandError(f"the number {value} can't be stored; use a finite number or None")
-        return float(value)
-    if type(value).__module__ == "numpy":
-        for convert in (as_bool, as_int, as_float):
-            if (scalar := convert(value)) is not None:
-                return _as_json_value(scalar)
-    raise CommandError(
-        f"a value of type {type(value).__name__} can't be stored or sent; use text, numbers, "
-        "booleans, None, lists and dicts"
-    )
-
-
-def _text_key(key: object) -> str:
-    if not isinstance(key, str):
-        raise CommandError(f"the key {short_repr(key)} is not text; convert it with str()")
-    return str.__str__(key)
-
-
 def _check_key(key: object) -> None:
-    if not 0 < size_bytes(_text_key(key)) <= MAX_KEY_BYTES:
+    if not 0 < size_bytes(text_key(key)) <= MAX_KEY_BYTES:
         raise CommandError(f"the key {short_repr(key)} must be 1 to {MAX_KEY_BYTES} bytes long")

@@ -7,9 +7,10 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from raftcore.statemachine.store import MAX_DEPTH, Store, decode_value, encode_value
+from raftcore.statemachine.store import Store
 from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES
 from raftcore.vocabulary.errors import CommandError
+from raftcore.vocabulary.values import MAX_DEPTH, decode_value, encode_value
 
 FLOATS = st.floats(allow_nan=False, allow_infinity=False)
 VALUES = st.recursive(

@@ -108,12 +108,18 @@ def has_disruptive_server(view: ClusterView, config: Config) -> bool:
     majority has answered.
     """
     members = view.configuration.members
-    removed = any(server.alive and server.id not in members for server in view.servers.values())
+    outsiders = (server for server in view.servers.values() if server.id not in members)
+    removed = any(server.alive and not _has_never_joined(server) for server in outsiders)
     is_guarded = (
         config.leader_guard
         and config.heartbeat_ms + broadcast_ms(config) < config.election_timeout_ms[0]
     )
     return removed and not config.pre_vote and not is_guarded
+
+
+def _has_never_joined(server: ServerView) -> bool:
+    """Whether it knows only the initial configuration, which lacks it. It starts no election."""
+    return server.configuration_index == 0 and server.id not in server.configuration.members
 
 
 def with_fastest_clock(view: ClusterView, config: Config) -> Config | None:

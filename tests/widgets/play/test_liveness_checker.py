@@ -345,8 +345,7 @@ def promote_nobody(me: NodeState) -> None:
 def test_a_membership_change_that_never_ends_is_overdue(
     rule: Callable[[NodeState], None], sentence: str, waits: int, with_commands: bool
 ) -> None:
-    # Without the extensions, nothing is overdue while a server runs that is not a member.
-    cluster = Cluster(3, rules=Rules(advance_change=rule), config=PRODUCTION)
+    cluster = Cluster(3, rules=Rules(advance_change=rule))
     cluster.run_for(1_000)
     cluster.change_membership(["S1", "S2", "S3", cluster.create_server(), cluster.create_server()])
     while cluster.now_ms < waits * WAIT_MS:
@@ -358,8 +357,7 @@ def test_a_membership_change_that_never_ends_is_overdue(
 
 
 def test_an_old_leader_does_not_end_the_change_of_a_new_one() -> None:
-    # Without the extensions, nothing is overdue while a server runs that is not a member.
-    cluster = Cluster(5, rules=Rules(advance_change=take_no_step), config=PRODUCTION)
+    cluster = Cluster(5, rules=Rules(advance_change=take_no_step))
     old = cluster.run_until_elected()
     cluster.run_for(500)
     cluster.add_server()

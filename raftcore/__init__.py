@@ -1,10 +1,10 @@
 """An in-process Raft cluster with loopback transport and a replicated key-value store.
 
-Begin with `Cluster`, and show it with `widgets.Lab`. This module also has the messages, the
-commands of clients, the actions of a scenario, and the errors. Its packages form these groups:
+Begin with `Cluster`, and show it with `widgets.Lab`. This module also has the settings, the errors
+and the messages of Figure 2. Its packages form these groups:
 
 - Raft (core): vocabulary, consensus, storage, statemachine, server
-- Simulation and data (core): cluster, trace, recording, recipes, staging
+- Simulation and data (core): cluster, actions, trace, recording, recipes, staging
 - Checking (core): checks, fuzz, bugs, custom_rules
 - Your own Raft (optional): nodes, conformance
 - Course (optional): course
@@ -25,50 +25,9 @@ from typing import TYPE_CHECKING
 
 from raftcore._support.lazy_names import lazy_names
 from raftcore._version import __version__ as __version__
-from raftcore.vocabulary.actions import (
-    ChangeMembership,
-    Crash,
-    CreateServer,
-    DelayMessage,
-    DropMessage,
-    DuplicateMessage,
-    FlipBit,
-    Heal,
-    HoldMessage,
-    Isolate,
-    Partition,
-    Pause,
-    ReleaseMessage,
-    Restart,
-    Resume,
-    SetClockRate,
-    SetConfig,
-    SetDisk,
-    SetLink,
-    SetTimers,
-    StartNemesis,
-    StartWorkload,
-    StopNemesis,
-    StopWorkload,
-    Submit,
-    SwapRules,
-    TakeSnapshot,
-    TimeOut,
-    TransferLeadership,
-)
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.commands import (
-    Append,
-    Call,
-    Cas,
-    Delete,
-    Get,
-    ReadMode,
-    Result,
-    Set,
-)
+from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
-from raftcore.vocabulary.directions import with_directions
 from raftcore.vocabulary.errors import (
     ConditionNotReached,
     ConfigError,
@@ -81,23 +40,13 @@ from raftcore.vocabulary.errors import (
     ServerNotFound,
     UnknownOutcomeError,
 )
-from raftcore.vocabulary.extension_messages import (
-    InstallSnapshot,
-    InstallSnapshotReply,
-    PreVote,
-    PreVoteReply,
-    TimeoutNow,
-)
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
-    ClientReply,
-    ClientRequest,
     Entry,
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.scenario import Scenario
 
 if TYPE_CHECKING:
@@ -110,7 +59,7 @@ if TYPE_CHECKING:
     from raftcore.statemachine.store import Store
     from raftcore.trace.diff import diff
 else:  # a live server needs no simulated cluster, and a cluster no pandas
-    _import_name = lazy_names(
+    __getattr__ = lazy_names(
         __name__,
         {
             "Cluster": "raftcore.cluster.cluster",
@@ -123,79 +72,34 @@ else:  # a live server needs no simulated cluster, and a cluster no pandas
             "diff": "raftcore.trace.diff",
         },
     )
-    __getattr__ = with_directions(__name__, _import_name)
 
 __all__ = [
     "FIGURE_2",
     "PRODUCTION",
     "RECIPES",
-    "Append",
     "AppendEntries",
     "AppendEntriesReply",
-    "Call",
-    "Cas",
-    "ChangeMembership",
-    "ClientReply",
-    "ClientRequest",
     "Cluster",
     "ConditionNotReached",
     "Config",
     "ConfigError",
     "ControlError",
-    "Crash",
-    "CreateServer",
-    "DelayMessage",
-    "Delete",
-    "DropMessage",
-    "DuplicateMessage",
     "Entry",
     "FileError",
-    "FlipBit",
-    "Get",
-    "Heal",
-    "HoldMessage",
     "IncompleteStepError",
-    "InstallSnapshot",
-    "InstallSnapshotReply",
-    "Isolate",
-    "Partition",
-    "Pause",
-    "PreVote",
-    "PreVoteReply",
     "RaftLabError",
     "ReadMode",
-    "Reason",
     "Recording",
     "Refused",
-    "ReleaseMessage",
     "RequestVote",
     "RequestVoteReply",
-    "Restart",
-    "Result",
-    "Resume",
     "Role",
     "RuleError",
     "Rulebook",
     "Rules",
     "Scenario",
     "ServerNotFound",
-    "Set",
-    "SetClockRate",
-    "SetConfig",
-    "SetDisk",
-    "SetLink",
-    "SetTimers",
-    "StartNemesis",
-    "StartWorkload",
-    "StopNemesis",
-    "StopWorkload",
     "Store",
-    "Submit",
-    "SwapRules",
-    "TakeSnapshot",
-    "TimeOut",
-    "TimeoutNow",
-    "TransferLeadership",
     "UnknownOutcomeError",
     "by_hand",
     "diff",

@@ -6,7 +6,6 @@ Widgets read cluster views and trace events, and send actions. They never touch 
 from typing import TYPE_CHECKING
 
 from raftcore._support.lazy_names import lazy_names
-from raftcore.vocabulary.directions import with_directions
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
 from widgets.page.html_export import to_html
@@ -27,8 +26,7 @@ from widgets.views.stores.kv_table import KvTable
 if TYPE_CHECKING:
     from widgets.model_explorer import ModelExplorer
 else:  # a lab opens without the model checker
-    _import_name = lazy_names(__name__, {"ModelExplorer": "widgets.model_explorer"})
-    __getattr__ = with_directions(__name__, _import_name)
+    __getattr__ = lazy_names(__name__, {"ModelExplorer": "widgets.model_explorer"})
 
 register_pictures()
 

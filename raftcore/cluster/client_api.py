@@ -6,14 +6,12 @@ from raftcore._support.reprs import summary
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
-from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.values import as_text
 
 
-@gives_directions
 class Client:
     """A client of the key-value store. Get one from `cluster.client()`.
 

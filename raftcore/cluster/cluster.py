@@ -6,7 +6,7 @@ A lab's thread and a notebook cell may use the same cluster: one lock, held for 
 at a time, puts their actions in order.
 
 `Cluster` has what notebooks need. The lab and the fuzzer also use the engine below it,
-`cluster.simulation`, and the functions at the end of this file.
+`cluster._simulation`, and the functions at the end of this file.
 """
 
 import re
@@ -50,7 +50,6 @@ from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term, i
 from raftcore.vocabulary.commands import Command, Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
-from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.errors import (
     ClientNotFound,
     ConfigError,
@@ -75,7 +74,6 @@ NO_LOGS: Mapping[ServerId, str] = {}
 AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 
 
-@gives_directions
 class Cluster(ActionMethods):
     """A Raft cluster with a replicated key-value store, in simulated time.
 
@@ -121,7 +119,7 @@ class Cluster(ActionMethods):
         'Oslo'
     """
 
-    _lock = property(attrgetter("simulation.lock"))
+    _lock = property(attrgetter("_simulation.lock"))
 
     @checks_keywords
     def __init__(
@@ -152,8 +150,7 @@ class Cluster(ActionMethods):
         )
         self._trace = new_trace(trace, scenario)
         self.checks: CheckLevel = checks
-        self.simulation = Simulation(scenario, self._rules, self._trace, checks)
-        """The engine that executes this run. It is not part of the stable interface."""
+        self._simulation = Simulation(scenario, self._rules, self._trace, checks)
         self.origin: ForkPoint | None = None
         """Where this run was forked from another one; None if it is not a fork."""
         self._replayed: Cluster | None = None
@@ -164,7 +161,7 @@ class Cluster(ActionMethods):
 
     @property
     def _world(self) -> SimWorld:
-        return self.simulation.world
+        return self._simulation.world
 
     def __repr__(self) -> str:
         return summary(self, "leader", servers=len(self.server_ids), now_ms=round(self.now_ms, 1))
@@ -223,7 +220,7 @@ class Cluster(ActionMethods):
             logs=scenario.logs,
             term=scenario.term,
         )
-        cluster.simulation.repeat(
+        cluster._simulation.repeat(
             [
                 RequestedAction(action.at_ms, action)
                 for action in map(check_action, scenario.actions)
@@ -237,7 +234,7 @@ class Cluster(ActionMethods):
         This also happens at the end of a `with` block, on garbage collection and when Python exits.
         """
         with self._lock:
-            self.simulation.step_guard.close()
+            self._simulation.step_guard.close()
             self._world.close()
 
     def __enter__(self) -> Self:
@@ -287,7 +284,7 @@ class Cluster(ActionMethods):
         try:
             # a rule's error may have ended the run at this moment
             with suppress(RuleError):
-                cluster.simulation.repeat(taken)
+                cluster._simulation.repeat(taken)
                 cluster.run_to(shared.at_ms)
         except ControlError as error:
             raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
@@ -404,7 +401,7 @@ class Cluster(ActionMethods):
             ControlError: The cluster was created with `checks=False` or `trace=False`.
         """
         with self._lock:
-            return tuple(self.simulation.checks.update_monitor().violations)
+            return tuple(self._simulation.checks.update_monitor().violations)
 
     @property
     def rule_difference(self) -> Violation | None:
@@ -412,7 +409,7 @@ class Cluster(ActionMethods):
 
         To compare your rules with Raft's own, pass `Rulebook(everywhere=mine, reference=Rules())`.
         """
-        return self.simulation.checks.rule_difference
+        return self._simulation.checks.rule_difference
 
     @property
     def situations(self) -> dict[str, int]:
@@ -422,7 +419,7 @@ class Cluster(ActionMethods):
             ControlError: The cluster was created with `checks=False` or `trace=False`.
         """
         with self._lock:
-            return dict(self.simulation.checks.update_monitor().coverage.first_seen)
+            return dict(self._simulation.checks.update_monitor().coverage.first_seen)
 
     @property
     def leader(self) -> ServerId | None:
@@ -441,7 +438,7 @@ class Cluster(ActionMethods):
         with self._lock:
             return replace(
                 self._world.scenario,
-                actions=self._world.rules.as_taken(self.simulation.taken_actions),
+                actions=self._world.rules.as_taken(self._simulation.taken_actions),
             )
 
     def files(self, server: ServerId) -> dict[str, bytes]:
@@ -467,10 +464,10 @@ class Cluster(ActionMethods):
         with self._lock:
             if self._recording is None:
                 find_violations = (
-                    (lambda: self.violations) if self.simulation.checks.is_enabled else None
+                    (lambda: self.violations) if self._simulation.checks.is_enabled else None
                 )
                 self._recording = Recording(
-                    self, find_violations=find_violations, paused=self.simulation.lock
+                    self, find_violations=find_violations, paused=self._simulation.lock
                 )
             return self._recording
 
@@ -488,7 +485,7 @@ class Cluster(ActionMethods):
     def as_test(self) -> str:
         """Return a pytest test that repeats this run and asserts its leader, log and answers."""
         with self._lock:
-            self.simulation.complete_moment()  # a test can't stop between two events of one moment
+            self._simulation.complete_moment()  # a test can't stop between two events of one moment
             return as_test(
                 self.scenario,
                 self.now_ms,
@@ -519,7 +516,7 @@ class Cluster(ActionMethods):
                 f"can't run for {duration_ms:g} ms: the run is at {self.now_ms:,g} ms and can't "
                 f"go past {LONGEST_MS:g} ms"
             )
-        self.simulation.run_to(self.now_ms + duration_ms)
+        self._simulation.run_to(self.now_ms + duration_ms)
 
     def run_to(self, at_ms: float) -> None:
         """Run the cluster up to and including a point in time.
@@ -536,7 +533,7 @@ class Cluster(ActionMethods):
                 f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates a run "
                 "that continues from there"
             )
-        self.simulation.run_to(at_ms)
+        self._simulation.run_to(at_ms)
         if self._replayed and self.origin and self.origin.at_ms == at_ms:
             self._complete_fork(self._replayed)
 
@@ -549,7 +546,7 @@ class Cluster(ActionMethods):
 
     def _check_past(self, parent: "Cluster") -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
-        commands = self._world.commands.differing_from(parent.simulation.world.commands)
+        commands = self._world.commands.differing_from(parent._simulation.world.commands)
         if commands:  # other custom code may have given them different entries
             raise RuleError(different_past_message(self._world.custom_rules | commands))
         custom = self._world.custom_rules | self._rules.application_code()
@@ -563,7 +560,7 @@ class Cluster(ActionMethods):
 
     def step(self) -> bool:
         """Run until the next event, and return False if nothing is left to happen."""
-        return self.simulation.step()
+        return self._simulation.step()
 
     @checks_keywords
     def run_until(
@@ -592,7 +589,7 @@ class Cluster(ActionMethods):
                 f"{short_repr(condition)} is not a condition; pass a function of the view: "
                 "lambda view: view.leader is not None"
             )
-        self.simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
+        self._simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
 
     @checks_keywords
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
@@ -614,7 +611,7 @@ class Cluster(ActionMethods):
             >>> cluster.run_until_elected() == cluster.leader
             True
         """
-        return self.simulation.run_until_elected(check_time("wait for", limit_ms))
+        return self._simulation.run_until_elected(check_time("wait for", limit_ms))
 
     # ---- actions
 
@@ -636,11 +633,11 @@ class Cluster(ActionMethods):
             ConfigError: A value is invalid.
             CommandError: The command is invalid or too large.
         """
-        return self.simulation.act(action)
+        return self._simulation.act(action)
 
     def _act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
-        return self.simulation.act_now(action)
+        return self._simulation.act_now(action)
 
     def partition(self, *groups: Iterable[Address]) -> None:
         """Split the network, so that messages pass only within each group.
@@ -827,14 +824,14 @@ class Cluster(ActionMethods):
         Raises:
             ClientNotFound: The name does not have this form.
         """
-        with self._lock, Uninterrupted(), self.simulation.step_guard:
+        with self._lock, Uninterrupted(), self._simulation.step_guard:
             self._world.client(name)
         return Client(name, self.submit, self._finish)
 
     def _finish(self, submitted: SubmittedCommand) -> Completed:
         if isinstance(submitted.command, Get):
-            self.simulation.warn_without_leases(submitted.command.mode or self.config.reads)
-        return self.simulation.finish(submitted)
+            self._simulation.warn_without_leases(submitted.command.mode or self.config.reads)
+        return self._simulation.finish(submitted)
 
 
 def begin_fork(
@@ -856,7 +853,7 @@ def begin_fork(
         raise ConfigError(
             f"can't fork at {at_ms:,g} ms: the run has only reached {cluster.now_ms:,g} ms"
         )
-    simulation = cluster.simulation
+    simulation = cluster._simulation
     if reference is None:
         reference = simulation.initial_rules.reference
     with simulation.lock:  # another thread may act, and swap the rules
@@ -867,7 +864,7 @@ def begin_fork(
     fork = cluster.from_scenario(
         simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
     )
-    fork.simulation.begin_replay(simulation, savepoints, inherited)
+    fork._simulation.begin_replay(simulation, savepoints, inherited)
     fork.origin = ForkPoint(cluster, at_ms, len(inherited))
     cluster._add_fork(fork)  # noqa: SLF001  private to this module
     return fork
@@ -875,7 +872,7 @@ def begin_fork(
 
 def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:
     """The run up to a moment, for a URL; by default the present. Raises ControlError."""
-    simulation = cluster.simulation
+    simulation = cluster._simulation
     with simulation.lock:
         if at_ms is None or at_ms >= cluster.now_ms:
             simulation.complete_moment()  # a link can't stop between two events of one moment
@@ -887,3 +884,8 @@ def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:
     """Repeat a run only for the calls of its custom code, which may raise as it did before."""
     with suppress(Exception), Cluster.from_scenario(scenario, rules, checks=False) as cluster:
         cluster.run_to(until_ms)
+
+
+def simulation_of(cluster: Cluster) -> Simulation:
+    """A cluster's engine, for the lab, hunts and studies. Users don't see it among its members."""
+    return cluster._simulation  # noqa: SLF001  the only access from outside the class

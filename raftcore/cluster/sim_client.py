@@ -24,7 +24,6 @@ from raftcore.vocabulary.commands import (
     value_bytes,
 )
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.errors import UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, Event, Invoked, Queued
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
@@ -39,7 +38,6 @@ MAX_DOUBLINGS = 2
 """How often the waits for a large command double."""
 
 
-@gives_directions
 class SubmittedCommand:
     """A command that was submitted to a client.
 

@@ -1,7 +1,8 @@
 """The Raft algorithm, without a clock, a network, a disk or threads.
 
 `election` and `replication` have the rules of Figure 2, and `extensions` has the rest. Your own
-rules may call them. docs/develop/reading_the_code.md is a guide.
+rules may call them, and find the messages of the extensions and of clients here.
+docs/develop/reading_the_code.md is a guide.
 """
 
 from raftcore.consensus import election, replication
@@ -20,18 +21,37 @@ from raftcore.consensus.node import RaftNode
 from raftcore.consensus.node_io import Ready
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
+from raftcore.vocabulary.commands import Result
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
+from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.quorum import has_majority, is_quorum, quorum_index
+from raftcore.vocabulary.reasons import Reason
 
 __all__ = [
     "CANDIDATE",
     "FOLLOWER",
     "LEADER",
+    "ClientReply",
+    "ClientRequest",
+    "InstallSnapshot",
+    "InstallSnapshotReply",
     "NodeState",
+    "PreVote",
+    "PreVoteReply",
     "RaftNode",
     "Ready",
+    "Reason",
+    "Result",
     "Snapshot",
     "SnapshotTransfer",
+    "TimeoutNow",
     "await_round",
     "election",
     "has_majority",

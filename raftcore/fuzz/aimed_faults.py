@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from random import Random
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
 from raftcore.vocabulary.basic_types import ServerId
@@ -86,7 +86,7 @@ class AimedFaults(SplitBrainNemesis):
         if self._mix.timeouts:
             with suppress(ControlError):
                 cluster.time_out(names[0])
-        return cluster.simulation.run_until_won(self.election_wait_ms)
+        return simulation_of(cluster).run_until_won(self.election_wait_ms)
 
     def let_server_fall_behind(self) -> None:
         """Isolate a random server during a few writes, and then reconnect it."""

@@ -10,6 +10,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from raftcore.cluster.cluster import simulation_of
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.aimed_faults import AimedFaults
@@ -102,5 +103,5 @@ class GuidedRun(RandomRun):
 
     def _await_leader(self) -> None:
         with suppress(ConditionNotReached):
-            self.cluster.simulation.run_until_won(self.election_wait_ms)
+            simulation_of(self.cluster).run_until_won(self.election_wait_ms)
             self.cluster.run_for(self.random.choice([0, 4]) * self.round_ms)

@@ -20,7 +20,7 @@ from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import RuleFailure, Violation
-from raftcore.cluster.cluster import AnyRules, Cluster, repeat_run
+from raftcore.cluster.cluster import AnyRules, Cluster, repeat_run, simulation_of
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
 from raftcore.custom_rules.application import AnyCommands, AnyInvariants
 from raftcore.custom_rules.determinism import (
@@ -107,7 +107,7 @@ class Counterexample(Struct, frozen=True):
                 cluster.run_to(action.at_ms)
                 cluster.act(action)
             cluster.run_to(self.violation.at_ms)
-        cluster.simulation.replayed_failure = self.diagnosis
+        simulation_of(cluster).replayed_failure = self.diagnosis
         return cluster
 
     @property

@@ -39,8 +39,13 @@ from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, is_client_name
 from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
-from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
-from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, UnknownOutcomeError
+from raftcore.vocabulary.errors import (
+    NO_LIVE_COMMANDS,
+    CommandError,
+    ConfigError,
+    ControlError,
+    UnknownOutcomeError,
+)
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, Envelope

@@ -35,8 +35,7 @@ from raftcore.live.wire import (
 )
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, is_server_name
 from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, Call, Get, OpenSession
-from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
-from raftcore.vocabulary.errors import CommandError
+from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, CommandError
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import ClientRequest, Rpc
 from raftcore.vocabulary.validation import check_command, names_in_action

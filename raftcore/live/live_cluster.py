@@ -36,8 +36,7 @@ from raftcore.server import Server
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.directions import NO_LIVE_COMMANDS
-from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.link_state import Link

@@ -10,7 +10,6 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.directions import NO_MODEL_COMMANDS
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.scalars import as_bool, as_int
@@ -23,6 +22,8 @@ Pre-vote, check-quorum and the leader guard depend on time, which a model does n
 """
 
 BOUND_NAMES = ("terms", "commands", "heartbeats", "crashes", "losses", "duplications")
+
+NO_MODEL_COMMANDS = "a model does not run your own commands and invariants; test them with hunt"
 
 
 class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):

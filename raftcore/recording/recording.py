@@ -39,7 +39,6 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_path
@@ -55,7 +54,6 @@ def _document_columns(getter: _Getter) -> _Getter:
     return getter
 
 
-@gives_directions
 class Recording:
     """The data of a run: its trace, its scenario, and tables as pandas DataFrames.
 

@@ -14,7 +14,7 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.consensus import replication
 from raftcore.consensus.extensions import reads
 from raftcore.consensus.rule_table import Rules
@@ -129,7 +129,7 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
     """
     config, rules = method
     cluster = Cluster(5, seed, config, rules, checks=False)
-    leader = cluster.simulation.run_until_won()
+    leader = simulation_of(cluster).run_until_won()
     cluster.run_for(LEASE_MS)
     random = Random(seed)
     begin_ms = cluster.now_ms

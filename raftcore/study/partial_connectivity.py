@@ -10,7 +10,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.errors import ConfigError
@@ -75,7 +75,7 @@ def lose_links(
             for server in cluster.server_ids
         }
     )
-    cluster.simulation.run_until_won()
+    simulation_of(cluster).run_until_won()
     for one, other in what.links:
         cluster.cut(one, other)
     for server in what.servers:

@@ -6,7 +6,7 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.consensus import election
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
@@ -79,7 +79,7 @@ def elect_leader(
     shortest, _ = check_range("timeout_ms", timeout_ms, minimum=SHORTEST_TIMEOUT_MS)
     config = replace(NETWORK, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
     cluster = Cluster(size=5, seed=seed, config=config, rules=rules, trace=False, node=node)
-    cluster.simulation.run_until_won(limit_ms=1e7)
+    simulation_of(cluster).run_until_won(limit_ms=1e7)
     return cluster
 
 

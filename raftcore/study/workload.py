@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec.structs import asdict
 
-from raftcore.cluster.cluster import AnyRules, Cluster
+from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.scalars import check_positive
@@ -51,7 +51,7 @@ def under_load(
     settings = Config(**asdict(PRODUCTION) | config)
     cluster = Cluster(size, seed, settings, rules, trace=trace, node=node)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
-    cluster.simulation.run_until_won()
+    simulation_of(cluster).run_until_won()
     cluster.start_workload(clients=clients, rate=commands_per_s, read_share=read_share)
     cluster.run_for(run_ms)
     return cluster

@@ -21,7 +21,6 @@ from raftcore.vocabulary.basic_types import (
 )
 from raftcore.vocabulary.commands import Command, ReadMode
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.directions import gives_directions
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import (
@@ -97,7 +96,6 @@ class SnapshotView(Struct, frozen=True):
     synced: bool = False
 
 
-@gives_directions
 class ServerView(Struct, frozen=True, kw_only=True):
     """One server. After a crash, the log is as it was, and volatile state has its initial values.
 
@@ -238,7 +236,6 @@ class OperationView(Struct, frozen=True):
         return sequence_num < 0 or sequence_num == self.sequence_num
 
 
-@gives_directions
 class ClusterView(Struct, frozen=True, kw_only=True):
     """The whole cluster at `at_ms`, in simulated milliseconds.
 

@@ -10,6 +10,10 @@ UNREADABLE = (DecodeError, UnicodeError, RecursionError)
 raise DecodeError.
 """
 
+NO_LIVE_COMMANDS = (
+    "your own commands and invariants run only in simulated time; pass them to Cluster"
+)
+
 
 class RaftLabError(Exception):
     """The base class of all errors for invalid input."""

@@ -9,7 +9,6 @@ from typing import Any, ParamSpec, TypeVar
 from msgspec import StructMeta
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.directions import keyword_directions
 from raftcore.vocabulary.errors import ConfigError
 
 T = TypeVar("T")
@@ -50,7 +49,7 @@ def checks_keywords(function: Callable[P, T]) -> Callable[P, T]:
 def _refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> None:
     for word in given:
         if word not in known:
-            advice = keyword_directions(name, word) or _suggestion(word, known)
+            advice = _suggestion(word, known)
             raise ConfigError(f"{name} does not accept {short_repr(word)}; {advice}")
 
 

@@ -153,7 +153,8 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
         )
     if type(action) not in ACTION_TYPES:
         raise ConfigError(
-            f"{short_repr(action)} is not an action; give one such as raftcore.Crash(at_ms, 'S1')"
+            f"{short_repr(action)} is not an action; "
+            "give one such as raftcore.actions.Crash(at_ms, 'S1')"
         )
     check = _CHECKS.get(type(action))
     changes = check(action) if check else {}

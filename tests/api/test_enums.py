@@ -7,7 +7,8 @@ import pytest
 from helpers.needs import needs_posix
 from helpers.public_modules import PUBLIC
 
-from raftcore import Cluster, Config, ConfigError, ReadMode, Reason, Role
+from raftcore import Cluster, Config, ConfigError, ReadMode, Role
+from raftcore.consensus import Reason
 
 
 @needs_posix("raftcore.live")

@@ -5,9 +5,10 @@ from pathlib import Path
 import pytest
 from helpers.needs import needs_pysyncobj
 
-from raftcore import Cas, Cluster, Recording, Scenario, Set
+from raftcore import Cluster, Recording, Scenario
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.nodes import Node, PySyncObj
+from raftcore.vocabulary.commands import Cas, Set
 from raftcore.vocabulary.errors import RaftLabError, UnknownOutcomeError
 
 

@@ -378,7 +378,7 @@ def test_the_elected_server_is_the_leader_on_the_next_line(size: int) -> None:
 
 def test_run_until_elected_passes_over_a_winner_that_nobody_follows() -> None:
     cluster = Cluster(5, seed=4)
-    winner = cluster.simulation.run_until_won()
+    winner = cluster._simulation.run_until_won()
     assert cluster.leader is None
     cluster.isolate(winner)
     assert cluster.run_until_elected() == cluster.leader != winner
@@ -386,7 +386,7 @@ def test_run_until_elected_passes_over_a_winner_that_nobody_follows() -> None:
 
 def test_run_until_elected_completes_an_election_that_was_just_won() -> None:
     cluster = Cluster(5, seed=4)
-    winner = cluster.simulation.run_until_won()
+    winner = cluster._simulation.run_until_won()
     assert cluster.run_until_elected() == cluster.leader == winner
     with pytest.raises(ConditionNotReached, match=f"{winner} was the leader already"):
         cluster.run_until_elected(1_000)

@@ -5,7 +5,8 @@ from typing import Any
 import pytest
 from helpers.raft_network import terms_of
 
-from raftcore import Cluster, Reason, Role
+from raftcore import Cluster, Role
+from raftcore.consensus import Reason
 from raftcore.recipes import RECIPES
 from raftcore.staging import by_hand
 from raftcore.vocabulary.events import (

@@ -55,7 +55,7 @@ def random_run(seed: int) -> Cluster:
     run.run_faults(rounds=30)
     run.cluster.start_workload(rate=40, read_share=0)
     run.cluster.start_nemesis()
-    while len(run.cluster.simulation.savepoints) < 3:
+    while len(run.cluster._simulation.savepoints) < 3:
         run.cluster.run_for(200)
     run.cluster.run_for(200)
     return run.cluster
@@ -68,7 +68,7 @@ def assert_equal_runs(one: Cluster, other: Cluster) -> None:
     assert one.situations == other.situations
     assert one.scenario == other.scenario
     assert one.totals == other.totals
-    assert one.simulation.requested_actions == other.simulation.requested_actions
+    assert one._simulation.requested_actions == other._simulation.requested_actions
     assert list(map(one.files, one.server_ids)) == list(map(other.files, other.server_ids))
 
 
@@ -76,7 +76,7 @@ def checked_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -
     """A fork from a savepoint, compared with a replay after it and its parent have continued."""
     cluster.trace.view()  # so that there are keyframes to inherit
     fork = begin_fork(cluster, at_ms, without)
-    with patch.object(cluster.simulation, "savepoints", []):
+    with patch.object(cluster._simulation, "savepoints", []):
         replay = begin_fork(cluster, at_ms, without)
     assert fork.now_ms > replay.now_ms == 0
     cluster.run_for(100)
@@ -97,7 +97,7 @@ def replayed(cluster: Cluster) -> Cluster:
 @pytest.mark.parametrize("seed", SEEDS)
 def test_forks_of_forks_of_random_runs_equal_replays(seed: int):
     cluster = random_run(seed)
-    first_ms = cluster.simulation.savepoints[0].world.now_ms
+    first_ms = cluster._simulation.savepoints[0].world.now_ms
     random = Random(seed)
     fork = cluster
     for _ in range(2):
@@ -146,7 +146,7 @@ def attributes(objects: dict[int, object]) -> Counter[tuple[type, str]]:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_copy_has_every_field_and_shares_nothing_mutable(seed: int):
-    run = random_run(seed).simulation
+    run = random_run(seed)._simulation
     monitor = run.checks.update_monitor()
     original = reachable(run.world, monitor)
     copied = reachable(savepoints.copy_world(run.world, Trace(())), copy_state(monitor))
@@ -181,7 +181,7 @@ def test_actions_at_the_instant_of_a_savepoint_are_taken_once():
     cluster = busy(config=Config(delay_ms=(0, 0), sync_ms=0))
     for number in range(30):
         cluster.submit(f"SET x {number}")
-    assert cluster.simulation.savepoints[-1].world.now_ms == 1_000
+    assert cluster._simulation.savepoints[-1].world.now_ms == 1_000
     cluster.run_for(1)
     checked_fork(cluster, 1_000, without={1})
     checked_fork(checked_fork(cluster, 1_001), 1_001)
@@ -272,7 +272,7 @@ def test_a_fork_shares_the_past_but_does_not_keep_the_future(checks: Any):
     assert fork.trace.inherited == len(fork.trace)
     assert all(mine is theirs for mine, theirs in zip(fork.trace, cluster.trace, strict=False))
     assert fork.trace.view_after(KEYFRAME_EVERY) is cluster.trace.view_after(KEYFRAME_EVERY)
-    parts = [weakref.ref(part) for part in (cluster, cluster.trace, cluster.simulation.world)]
+    parts = [weakref.ref(part) for part in (cluster, cluster.trace, cluster._simulation.world)]
     last = cluster.trace[-1]
     del cluster
     gc.collect()
@@ -284,7 +284,7 @@ def test_old_savepoints_are_thinned_evenly(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(simulation, "MAX_SAVEPOINTS", 10)
     cluster = busy()
     cluster.run_for(10_000)
-    positions = [savepoint.position for savepoint in cluster.simulation.savepoints]
+    positions = [savepoint.position for savepoint in cluster._simulation.savepoints]
     assert len(positions) == 10
     assert max(end - start for start, end in pairwise([0, *positions])) < len(cluster.trace) / 4
 
@@ -293,7 +293,7 @@ def test_copies_of_large_disks_do_not_pile_up():
     cluster = busy()
     cluster.submit(f"SET large {'x' * 100_000}")
     cluster.run_for(3_000)
-    worlds = [savepoint.world for savepoint in cluster.simulation.savepoints]
+    worlds = [savepoint.world for savepoint in cluster._simulation.savepoints]
     copied_bytes = sum(disk.used_bytes for world in worlds for disk in world.disks.values())
     assert copied_bytes < 300 * len(cluster.trace)
     checked_fork(cluster, cluster.now_ms)

@@ -6,11 +6,8 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from raftcore import (
-    Cluster,
-    Scenario,
-    StartWorkload,
-)
+from raftcore import Cluster, Scenario
+from raftcore.actions import StartWorkload
 from raftcore.cluster.codegen import as_code
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.statemachine.command_text import format_command

@@ -4,20 +4,11 @@ import re
 
 import pytest
 
-from raftcore import (
-    Cluster,
-    Config,
-    ConfigError,
-    ControlError,
-    Get,
-    ReadMode,
-    Recording,
-    Set,
-    StartWorkload,
-    Submit,
-)
+from raftcore import Cluster, Config, ConfigError, ControlError, ReadMode, Recording
+from raftcore.actions import StartWorkload, Submit
 from raftcore.cluster.cluster import begin_fork
 from raftcore.vocabulary.actions import FAULT_KINDS
+from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.events import Acted
 
 

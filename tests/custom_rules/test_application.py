@@ -7,7 +7,6 @@ import pytest
 from helpers.needs import needs_pysyncobj
 
 from raftcore import (
-    Call,
     Cluster,
     Config,
     ConfigError,
@@ -20,6 +19,7 @@ from raftcore import (
 )
 from raftcore.checks.monitor import check_trace
 from raftcore.nodes import Etcd, PySyncObj
+from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.errors import CommandError, UnknownRulesError
 from raftcore.vocabulary.events import Applied, Called, SnapshotInstalled
 from tests.helpers.mentions import Mentions

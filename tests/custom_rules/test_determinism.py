@@ -8,7 +8,8 @@ from itertools import count
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import FIGURE_2, Cluster, Reason, Rules
+from raftcore import FIGURE_2, Cluster, Rules
+from raftcore.consensus import Reason
 from raftcore.consensus.election import answer_request_vote, refuse_vote, start_election
 from raftcore.fuzz import hunt, silent
 from raftcore.modelcheck import Bounds, explore

@@ -5,7 +5,8 @@ from typing import Any
 
 import pytest
 
-from raftcore import Rules, Submit
+from raftcore import Rules
+from raftcore.actions import Submit
 from raftcore.custom_rules.determinism import NONDETERMINISTIC
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, silent

@@ -7,10 +7,10 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Reason, Rules
+from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.consensus import election
+from raftcore.consensus import Reason, election
 from raftcore.consensus.extensions import membership
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook

@@ -6,10 +6,10 @@ import pytest
 from helpers.broken_rules import first_violation, trace_violations, vote_twice
 from msgspec.structs import replace
 
-from raftcore import FIGURE_2, Reason, Rules
+from raftcore import FIGURE_2, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.monitor import Monitor
-from raftcore.consensus import election, replication
+from raftcore.consensus import Reason, election, replication
 from raftcore.consensus.node_io import Ready
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.fault_mix import FaultMix

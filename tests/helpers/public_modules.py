@@ -1,6 +1,7 @@
 """The modules of the public interface, as docs/develop/packages.md lists them."""
 
 PACKAGES = (
+    "actions",
     "consensus",
     "checks",
     "fuzz",

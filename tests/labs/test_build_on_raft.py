@@ -8,8 +8,9 @@ import pytest
 from helpers.notebooks import experiment, names_after
 from helpers.paths import ROOT
 
-from raftcore import Cluster, TimeOut
+from raftcore import Cluster
 from raftcore._support.lab_files import LABS
+from raftcore.actions import TimeOut
 from raftcore.vocabulary.events import Called
 
 LAB = "16_build_on_raft.ipynb"

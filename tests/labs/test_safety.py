@@ -4,7 +4,8 @@ from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of
 from helpers.raft_network import terms_of
 
-from raftcore import Cluster, Reason
+from raftcore import Cluster
+from raftcore.consensus import Reason
 from raftcore.vocabulary.events import VoteDenied, VoteGranted
 from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
 from widgets.text.cluster_status import chances

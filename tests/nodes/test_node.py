@@ -13,7 +13,6 @@ from raftcore import (
     Config,
     ConfigError,
     ControlError,
-    Get,
     ReadMode,
     Recording,
     Role,
@@ -23,6 +22,7 @@ from raftcore import (
 )
 from raftcore.nodes import AppendEntriesReply, InstallSnapshotReply, Snapshot
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.errors import UnknownRulesError
 from widgets.text.messages import message_text
 from widgets.views.messages.folding import content_of

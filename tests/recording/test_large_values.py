@@ -2,9 +2,10 @@
 
 import pyarrow.parquet as pq
 
-from raftcore import Cluster, Set
+from raftcore import Cluster
 from raftcore.recording import Recording
 from raftcore.recording.parquet_file import ROW_GROUP_BYTES
+from raftcore.vocabulary.commands import Set
 
 
 def test_row_groups_are_limited_by_their_size(tmp_path):

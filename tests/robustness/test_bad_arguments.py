@@ -52,7 +52,7 @@ QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda c: why_pending(c.view, "x" * 10_000), "is not a pending operation"),
     (lambda _: why_no_leader(5), "is not a view"),
     (lambda _: Cluster(size=3, checks="all"), "must be True, False"),
-    (lambda c: c.simulation.act_now("crash"), "'crash' is not an action"),
+    (lambda c: c._simulation.act_now("crash"), "'crash' is not an action"),
     (lambda _: Rulebook(everywhere=4), "everywhere=4 must be one table"),
     (lambda _: Rulebook(reference={"S1": Rules()}), "reference={'S1': Rules.* must be one table"),
     (lambda _: figures.history_figure(3), "is not a run"),

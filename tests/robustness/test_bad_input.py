@@ -366,7 +366,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "no action": (
         lambda c: c.act("crash S1"),
         ConfigError,
-        "'crash S1' is not an action; give one such as raftcore.Crash",
+        "'crash S1' is not an action; give one such as raftcore.actions.Crash",
     ),
     "an action at nan": (lambda c: c.act(act.Heal(nan)), ConfigError, "can't act at nan ms"),
     "an action at a word": (lambda c: c.act(act.Heal("now")), ConfigError, "can't act at 'now' ms"),

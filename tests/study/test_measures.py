@@ -7,7 +7,8 @@ from math import inf
 import pytest
 from msgspec.structs import asdict
 
-from raftcore import Cluster, Config, ReadMode, Rules, Submit
+from raftcore import Cluster, Config, ReadMode, Rules
+from raftcore.actions import Submit
 from raftcore.study import campaign, grid, measures
 from raftcore.study.raft_paper import downtime
 from raftcore.study.thesis import earliest_timeout, expected_downtime

@@ -8,7 +8,8 @@ from typing import Any
 import numpy as np
 import pytest
 
-from raftcore import Crash, Scenario
+from raftcore import Scenario
+from raftcore.actions import Crash
 from raftcore.study import grid
 from raftcore.study.source_hashes import hash_sources
 

@@ -4,8 +4,10 @@ from itertools import count
 
 import pytest
 
-from raftcore import Call, Cluster, Recording, Refused, StartWorkload
+from raftcore import Cluster, Recording, Refused
+from raftcore.actions import StartWorkload
 from raftcore.trace.run import Run
+from raftcore.vocabulary.commands import Call
 from widgets import CommandBar, Lab, LivePlot
 from widgets.models.stores import StoreKeys
 from widgets.page.html_export import invariants_text

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import simulation_of
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
@@ -36,7 +37,7 @@ class Introduction:
         self._head = head
         self._branch = head.main.branch
         self._cluster = cluster
-        self._action_count = len(cluster.simulation.requested_actions)
+        self._action_count = len(simulation_of(cluster).requested_actions)
         self.story = StoryProgress("Introduction", steps, "introduction")
 
     @property
@@ -61,7 +62,7 @@ class Introduction:
         return (
             head.main.branch is not self._branch
             or not head.accepts_actions(head.main)
-            or len(self._cluster.simulation.requested_actions) != self._action_count
+            or len(simulation_of(self._cluster).requested_actions) != self._action_count
             or (
                 self._next_step is None and self._cluster.view.leader not in self.story.step.servers
             )
@@ -77,7 +78,7 @@ class Introduction:
         self.story = replace(self.story, index=self.story.index + 1)
         if self.story.index == WRITE_STEP:
             self._branch.execute(_write(following.servers[0]))
-            self._action_count = len(self._cluster.simulation.requested_actions)
+            self._action_count = len(simulation_of(self._cluster).requested_actions)
 
 
 def rehearse(cluster: Cluster) -> tuple[Step, ...]:

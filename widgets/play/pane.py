@@ -8,6 +8,7 @@ from typing import cast
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore.cluster.cluster import simulation_of
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import AnyEvent
@@ -167,7 +168,7 @@ class Pane:
             run=branch.number,
             seed=branch.seed,
             custom_commands=branch.custom_commands,
-            command_set=branch.cluster.simulation.world.commands if branch.cluster else None,
+            command_set=simulation_of(branch.cluster).world.commands if branch.cluster else None,
             trace=branch.run.trace,
             notable_events=branch.notable_events,
             end_ms=moment.end_ms,

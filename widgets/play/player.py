@@ -31,6 +31,7 @@ from itertools import count
 from weakref import ref
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import simulation_of
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
@@ -97,7 +98,7 @@ def _warn_if_hidden(shown_by: "ref[Player]", run: ref[Cluster]) -> None:
     cluster = run()
     if player is None or player.closed or cluster is None or players_showing([cluster]):
         return
-    cluster.simulation.before_change = lambda: None
+    simulation_of(cluster).before_change = lambda: None
     player.notice = HIDDEN_RUN  # JupyterLab hides the warnings of a button's callback in its log
     player.wake()
     warn_of_hidden_run()
@@ -571,7 +572,7 @@ class Player:
     def _watch_clusters(self) -> None:
         """Warn if code changes one of the runs shown after another has taken its place."""
         for cluster in self.clusters:
-            cluster.simulation.before_change = partial(_warn_if_hidden, ref(self), ref(cluster))
+            simulation_of(cluster).before_change = partial(_warn_if_hidden, ref(self), ref(cluster))
 
     # ---- frames
 

@@ -12,6 +12,7 @@ from itertools import count, pairwise
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
+from raftcore.cluster.cluster import simulation_of
 from raftcore.trace.diff import Difference
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
@@ -222,7 +223,7 @@ class Playhead:
                 fork.cluster,
                 fork.origin,
                 fork.at_ms,
-                inherited=len(fork.cluster.simulation.requested_actions),
+                inherited=len(simulation_of(fork.cluster).requested_actions),
             )
             branch.inherit(fork.origin)
             self.branches.append(branch)
@@ -243,7 +244,7 @@ class Playhead:
             parent,
             fork.at_ms,
             title,
-            len(fork.cluster.simulation.requested_actions),
+            len(simulation_of(fork.cluster).requested_actions),
         )
         branch.is_undo = True
         branch.inherit(origin)
@@ -281,7 +282,7 @@ class Playhead:
                 next(self._numbers),
                 cluster,
                 title=name,
-                inherited=len(cluster.simulation.requested_actions),
+                inherited=len(simulation_of(cluster).requested_actions),
             )
             branch.recipe = name
             self.branches.append(branch)

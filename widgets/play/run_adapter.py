@@ -16,7 +16,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import begin_fork, shared_run_of
+from raftcore.cluster.cluster import begin_fork, shared_run_of, simulation_of
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.cluster.simulation import RequestedAction
@@ -107,12 +107,12 @@ class RunAdapter:
     @property
     def ending_error(self) -> str:
         """The error that has ended the run; "" if none has. A file does not keep it."""
-        return self._source.simulation.ending_error if self._source else ""
+        return simulation_of(self._source).ending_error if self._source else ""
 
     @property
     def failure(self) -> Diagnosis | None:
         """The failure of a test or a hunt that the run repeats. A file does not keep it."""
-        return self._source.simulation.replayed_failure if self._source else None
+        return simulation_of(self._source).replayed_failure if self._source else None
 
     def read_new_events(self) -> None:
         """Show what has happened in a live cluster up to now."""
@@ -124,7 +124,11 @@ class RunAdapter:
     @property
     def requested_actions(self) -> Sequence[RequestedAction]:
         """All actions in the order given, including scheduled ones, which a file lacks."""
-        return self._source.simulation.requested_actions if self._source else self._recorded_actions
+        return (
+            simulation_of(self._source).requested_actions
+            if self._source
+            else self._recorded_actions
+        )
 
     @cached_property
     def _recorded_actions(self) -> Sequence[RequestedAction]:
@@ -208,7 +212,9 @@ class ClusterAdapter(RunAdapter):
             case AddServer():
                 cluster.create_server()
             case SetMembership():
-                cluster.simulation.act_now(changed_membership(cluster.view.configuration, command))
+                simulation_of(cluster).act_now(
+                    changed_membership(cluster.view.configuration, command)
+                )
             case SubmitText():
                 client = free_client(cluster.view, command.client)
                 cluster.submit(client, command.text, through=command.through)
@@ -218,9 +224,9 @@ class ClusterAdapter(RunAdapter):
                     if action.at_ms:
                         cluster.act(replace(action, at_ms=now_ms + action.at_ms))
                     else:
-                        cluster.simulation.act_now(action)
+                        simulation_of(cluster).act_now(action)
             case StartWorkload() if command.requests is UNSET:
-                cluster.simulation.act_now(self._with_latest_requests(command))
+                simulation_of(cluster).act_now(self._with_latest_requests(command))
             case HoldMessages():
                 cluster.run_for(0)  # after a step, some may still arrive at this very moment
                 view = cluster.view
@@ -230,7 +236,7 @@ class ClusterAdapter(RunAdapter):
                 for message in sorted(cluster.view.held_ms):
                     cluster.release_message(message)
             case _:
-                cluster.simulation.act_now(command)
+                simulation_of(cluster).act_now(command)
 
     def _with_latest_requests(self, load: StartWorkload) -> StartWorkload:
         """The lab's control sets only the rate, so the requests of the previous load are kept."""

@@ -4,7 +4,8 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore import Cluster, Crash
+from raftcore import Cluster
+from raftcore.actions import Crash
 from raftcore.course import (
     CHALLENGES,
     EXERCISES,

@@ -121,7 +121,7 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
         ConfigError: An argument is not valid, or an operation ends before it begins.
 
     Examples:
-        >>> from raftcore import Get, Set
+        >>> from raftcore.vocabulary.commands import Get, Set
         >>> write = Operation("C1", Set("colour", "red"), began=1, ended=2, ok=True)
         >>> read = Operation("C2", Get("colour"), began=3, ended=4, ok=True, value=None)
         >>> check([write, read]).verdict.value

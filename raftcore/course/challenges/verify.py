@@ -3,7 +3,7 @@
 The events in a file are therefore ignored.
 """
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
@@ -61,7 +61,7 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
     end_ms = min(
         run.now_ms if place is None else scenario.actions[place].at_ms, start.at_ms + LIMIT_MS
     )
-    rulebook = started.simulation.world.rules  # a scenario has only the names of the functions
+    rulebook = simulation_of(started).world.rules  # a scenario has only the names of the functions
     commands = {server or EVERY_SERVER: verbs for server, verbs in rulebook.commands.items()}
     try:
         replayed = Cluster.from_scenario(

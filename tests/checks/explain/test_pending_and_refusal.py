@@ -10,8 +10,9 @@ from helpers.golden import Golden
 from helpers.mentions import Mentions
 from helpers.recorded_runs import SEEDS, run_of
 
-from raftcore import PRODUCTION, Cluster, Config, ReadMode, Reason, Rules
+from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.consensus import Reason
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.state import NodeState
 from raftcore.trace.view import ClusterView, OperationView

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import Cluster, Crash
+from raftcore import Cluster
+from raftcore.actions import Crash
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.recipes import RECIPES

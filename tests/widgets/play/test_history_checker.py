@@ -6,9 +6,10 @@ import pytest
 from helpers.playheads import forked
 from msgspec.structs import replace
 
-from raftcore import Cluster, Get, Set
+from raftcore import Cluster
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import Operation
+from raftcore.vocabulary.commands import Get, Set
 from widgets.play import history_checker
 from widgets.play.history_checker import HistoryChecker
 from widgets.play.playhead import Playhead

@@ -65,7 +65,7 @@ UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
 
 GIVEN = """
-from raftcore import InstallSnapshotReply
+from raftcore.consensus import InstallSnapshotReply
 from raftcore.consensus import (
     Snapshot,
     SnapshotTransfer,

@@ -33,7 +33,7 @@ ROUND = (
 )
 
 GIVEN = """
-from raftcore import ClientReply, Reason
+from raftcore.consensus import ClientReply, Reason
 from raftcore.consensus import await_round
 
 

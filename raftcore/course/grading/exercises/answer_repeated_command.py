@@ -37,7 +37,7 @@ NEW = (
 )
 
 GIVEN = """
-from raftcore import Reason, Result
+from raftcore.consensus import Reason, Result
 
 
 def answer_repeated_command(session, entry):

@@ -107,7 +107,7 @@ class _LatestWrite(Struct):
     answered_index: Index = 0
     """The commit index at the latest answer; 0 once a follower has reached it."""
 
-    def commit_behind(self, answer: events.MessageSent) -> NotableEvent | None:
+    def commit_that_caused(self, answer: events.MessageSent) -> NotableEvent | None:
         """The commit that caused this answer: one by the same server at the same time."""
         if self.commit and self.leader == answer.source and self.commit.at_ms == answer.at_ms:
             return self.commit
@@ -256,7 +256,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         if reply.reason is Reason.NOT_LEADER and reply.leader_id:
             self._found["refusal"].append(NotableEvent(position, sent.at_ms, "refusal"))
         context = self._context
-        commit = context.write.commit_behind(sent)
+        commit = context.write.commit_that_caused(sent)
         is_listed = commit in self._found["commit"][-1:]
         if commit and reply.is_answer and not is_listed:
             self._found["commit"].append(commit)

@@ -42,6 +42,7 @@ class Executions:
         """What the first server to apply each index did. All others must do the same."""
         self._executed: dict[CommandId, Execution] = {}
         self._is_consistent = True
+        """False once servers disagree, an entry is unknown, or a command takes effect twice."""
 
     def absorb(self, event: Event) -> tuple[Entry, Execution] | None:
         """Read the next event. If it is the execution of a command, return that with its entry."""

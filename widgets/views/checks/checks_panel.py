@@ -106,7 +106,10 @@ def invariant_row(
 
 
 def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
-    """The rules for the steps of nodes, as one row."""
+    """The rules for the steps of nodes, as one row.
+
+    `broken` includes the rules that are violated only after the moment shown.
+    """
     about = f"Each step of a node obeys these rules: {', '.join(SafetyRule)}."
     broken_rules = broken & {*SafetyRule, *checked.observed_rules}
     state: VerdictName = "broken" if broken_rules else "holds"

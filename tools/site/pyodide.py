@@ -1,5 +1,6 @@
 """Python for the browser: the runtime from npm, and wheels for it from PyPI."""
 
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -13,18 +14,16 @@ RUNTIME = ROOT / "node_modules" / "pyodide"
 TARGET = ("--python-version", "3.14", "--platform", "pyemscripten_2026_0_wasm32")
 
 
-def wheel(name: str) -> Path:
-    """The wheel of a package for Pyodide, in the version of constraints.txt."""
+def wheels(*names: str) -> list[Path]:
+    """The wheels of these packages for Pyodide, in the versions of constraints.txt."""
+    kept = WORK / "wheels"
     with TemporaryDirectory() as folder:
         _pip(
             *("download", "--no-deps", "--only-binary", ":all:", *TARGET, "--dest", folder),
-            *("--constraint", str(ROOT / "constraints.txt"), name),
+            *("--constraint", str(ROOT / "constraints.txt"), *names),
         )
-        [file] = Path(folder).iterdir()
-        kept = WORK / "wheels" / file.name
-        kept.parent.mkdir(parents=True, exist_ok=True)
-        kept.write_bytes(file.read_bytes())
-    return kept
+        shutil.copytree(folder, kept, dirs_exist_ok=True)
+        return sorted(kept / file.name for file in Path(folder).iterdir())
 
 
 def _pip(*words: str) -> None:

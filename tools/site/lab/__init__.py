@@ -26,7 +26,7 @@ from zipfile import ZipFile
 
 from raftcore.course.challenges.catalogue import BY_LAB
 from tools.site.paths import ROOT, WORK
-from tools.site.pyodide import RUNTIME, wheel
+from tools.site.pyodide import RUNTIME, wheels
 
 HERE = Path(__file__).parent
 PACKAGES = (
@@ -97,8 +97,8 @@ def _bundle(name: str, **constants: object) -> str:
 
 def _sources() -> Iterator[tuple[str, bytes]]:
     """All files that the page's Python has beside the standard library, with their paths."""
-    for package in PACKAGES:
-        with ZipFile(wheel(package)) as files:
+    for wheel in wheels(*PACKAGES):
+        with ZipFile(wheel) as files:
             for name in files.namelist():
                 is_code = name.endswith((".py", ".so")) and "/tests/" not in name
                 if is_code or re.search(r"\.dist-info/(METADATA|.*LICENSE)", name):

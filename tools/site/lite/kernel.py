@@ -12,7 +12,7 @@ from zipfile import ZipFile
 
 from raftcore import __version__
 from tools.site.paths import ROOT
-from tools.site.pyodide import RUNTIME, wheel
+from tools.site.pyodide import RUNTIME, wheels
 
 HERE = Path(__file__).parent
 SITE_PACKAGES = "/lib/python3.14/site-packages"
@@ -82,7 +82,7 @@ def _collect(packages: Path, micropip_version: str) -> None:
     # It asks for a kind of clock that a browser does not have. The lab gives it its own anyway.
     (packages / "pysyncobj" / "monotonic.py").write_text("from time import monotonic\n")
     own = Path(sys.prefix, "share/jupyter/labextensions/@jupyterlite/pyodide-kernel-extension")
-    for file in (wheel("msgspec"), wheel(f"micropip=={micropip_version}"), *own.rglob("*.whl")):
+    for file in (*wheels("msgspec", f"micropip=={micropip_version}"), *own.rglob("*.whl")):
         if not file.name.startswith("widgetsnbextension"):
             shutil.unpack_archive(file, packages, "zip")
 

@@ -13,7 +13,11 @@ TOOLS := .venv/.ready-tools
 BENCH := .venv/.ready-bench
 EXTRAS := .venv/.ready-extras
 NODE_TOOLS := node_modules/.ready
-GET   := $(HERE)/python -m pip --disable-pip-version-check -qq install --constraint constraints.txt --editable
+UV    := build/uv/bin/uv
+
+# .ci/run sets INSTALL, to use uv.
+INSTALL ?= $(HERE)/python -m pip --disable-pip-version-check -qq install
+GET := $(INSTALL) --constraint constraints.txt --editable
 
 # Only people who change the JavaScript need Node.js: its bundles are committed.
 NPM := $(shell command -v npm)
@@ -152,10 +156,10 @@ dist: $(TOOLS)
 	@$(HERE)/python -m tools.dist dist
 
 # JupyterLite extends JupyterLab, so it is not installed in .venv.
-build/site-env/.ready: pyproject.toml constraints.txt
+build/site-env/.ready: pyproject.toml constraints.txt build/uv/.ready
 	@echo 'Installing the tools that build the site, once …'
-	@'$(PYTHON)' -m venv build/site-env
-	@build/site-env/bin/python -m pip --disable-pip-version-check -qq install --constraint constraints.txt --editable '.[site,pysyncobj]'
+	@$(UV) venv --quiet --clear --python build/uv/bin/python build/site-env
+	@$(UV) pip install --quiet --python build/site-env --constraint constraints.txt --editable '.[site,pysyncobj]' pip
 	@touch $@
 
 site: build/site-env/.ready $(NODE_TOOLS)
@@ -187,9 +191,9 @@ LOWEST_TESTS := 'tests/labs/test_notebooks.py::test_a_lab_runs[00_tour.ipynb]' t
     tests/cli/test_launched_jupyterlab.py
 
 test-lowest: build/uv/.ready
-	@build/uv/bin/uv venv --quiet --clear --python build/uv/bin/python build/lowest
-	@build/uv/bin/uv pip install --quiet --python build/lowest --resolution lowest-direct --only-binary :all: --requirements pyproject.toml
-	@build/uv/bin/uv pip install --quiet --python build/lowest --editable . pip pytest pytest-xdist hypothesis
+	@$(UV) venv --quiet --clear --python build/uv/bin/python build/lowest
+	@$(UV) pip install --quiet --python build/lowest --resolution lowest-direct --only-binary :all: --requirements pyproject.toml
+	@$(UV) pip install --quiet --python build/lowest --editable . pip pytest pytest-xdist hypothesis
 	@build/lowest/bin/python -m pytest -q $(LOWEST_TESTS)
 
 PYTHONS := 3.11 3.12 3.13 3.14
@@ -199,7 +203,7 @@ SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarc
 wheel-check: build/uv/.ready
 	@for python in $(PYTHONS); do for system in $(SYSTEMS); do \
 	    echo "Python $$python on $$system"; \
-	    build/uv/bin/uv pip compile --quiet pyproject.toml --extra test --extra dev --extra scale --constraint constraints.txt --only-binary :all: \
+	    $(UV) pip compile --quiet pyproject.toml --extra test --extra dev --extra scale --constraint constraints.txt --only-binary :all: \
 	        --python build/uv/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
 	done; done
 	@echo 'Every dependency of make lab and make test has wheels for all of these.'

@@ -14,8 +14,8 @@ from playwright.sync_api import Locator, Page, expect
 from browser.notebook_page import put
 
 LAB = (
-    "from raftcore import PRODUCTION, Cluster\nfrom widgets import Lab\n"
-    "cluster = Cluster(size=5, seed=7, config=PRODUCTION)\n"
+    "from raftcore import Cluster\nfrom widgets import Lab\n"
+    "cluster = Cluster(size=5, seed=7)\n"
     "lab = Lab(cluster)\nlab.speed = 1 / 3\nlab"
 )
 LIMIT_MS = 30_000

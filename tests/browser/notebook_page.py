@@ -77,6 +77,9 @@ CHANGE_THEME = """(theme) => {
     }
 }"""
 
+READ_FAST = "from widgets.play import introduction\nintroduction.READING_MS_PER_LETTER = 5"
+"""After this cell, the introduction takes two seconds instead of half a minute."""
+
 FORGET = """
 from widgets.jupyter.cell_outputs import all_outputs
 from widgets.jupyter.dock_pane import dock_pane

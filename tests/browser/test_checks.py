@@ -34,10 +34,10 @@ lab
 """
 
 CUT_OFF = """
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from widgets import Lab
 
-cluster = Cluster(size=5, seed=1, config=PRODUCTION)
+cluster = Cluster(size=5, seed=1)
 cluster.run_until(lambda view: view.leader is not None)
 leader = cluster.leader
 cluster.client("C1").set("x", "1")
@@ -50,13 +50,13 @@ lab
 
 
 NOBODY_LEADS = """
-from raftcore import PRODUCTION, Cluster, Rules
+from raftcore import Cluster, Rules
 from raftcore.consensus import election
 from raftcore.vocabulary.reasons import Reason
 from widgets import Lab
 
 rules = Rules(answer_request_vote=lambda me, ask: election.refuse_vote(me, Reason.ALREADY_VOTED))
-cluster = Cluster(size=3, rules=rules, config=PRODUCTION)
+cluster = Cluster(size=3, rules=rules)
 cluster.run_for(10_000)
 lab = Lab(cluster, playing=False)
 lab

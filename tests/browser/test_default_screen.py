@@ -1,14 +1,13 @@
-"""What a new user sees on a laptop: `make lab`, the tour's first cell, and no scrolling."""
+"""What a new user sees on a laptop: the tour's first cell, and no scrolling."""
 
-from collections.abc import Iterator
 from functools import partial
 
 import pytest
-from playwright.sync_api import Browser, Page, expect
+from helpers.notebooks import code_cells
+from playwright.sync_api import Page, expect
 
-from browser.jupyter_server import WINDOW, Jupyter
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, server, wait_until
-from browser.notebook_page import OPEN_SIDE_BAR, SHARED, open_as_make_lab, run_cell
+from browser.notebook_page import OPEN_SIDE_BAR, READ_FAST
 
 SMALLEST = {"width": 1280, "height": 585}
 """The page on a screen of 1920 x 1080 that is scaled to 150 %."""
@@ -31,16 +30,6 @@ CONTROLS = [
 IS_WHOLE = """(node) =>
     node.scrollWidth <= node.clientWidth && node.scrollHeight <= node.clientHeight + 2"""
 FONT_PX = "(node) => parseFloat(getComputedStyle(node).fontSize)"
-
-
-@pytest.fixture
-def laptop(browser: Browser, jupyter: Jupyter) -> Iterator[Page]:
-    context = browser.new_context(base_url=jupyter.url, viewport=WINDOW)
-    page = context.new_page()
-    open_as_make_lab(page, jupyter)
-    yield page
-    context.close()
-    jupyter.end_kernels(but=SHARED)
 
 
 def expect_in_sight(page: Page, parts: list[str]) -> None:
@@ -69,37 +58,37 @@ def dock(notebook: Page, code: str) -> None:
     opened(notebook, f"{IMPORTS}{code}\nlab.dock()")
 
 
-def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(laptop: Page):
-    expect(laptop.locator("#filebrowser")).to_be_hidden()
-    run_cell(laptop, "introduction=True")
-    caption = laptop.locator(".rl-caption p[data-current]")
+def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(notebook: Page):
+    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
+    opened(notebook, READ_FAST, code_cells("00_tour.ipynb")[0])
+    caption = notebook.locator(".rl-caption p[data-current]")
     expect(caption).to_contain_text("Your turn", timeout=4 * LIMIT_MS)
-    expect_in_sight(laptop, [*RUN, ".rl-caption"])
-    expect_no_scrolling(laptop)
-    expect(laptop.locator(".rl-kv [data-key=mykey]")).to_have_text(["myvalue"] * 5)
-    expect(laptop.get_by_role("img", name="commit index")).to_contain_text("at 3")
+    expect_in_sight(notebook, [*RUN, ".rl-caption"])
+    expect_no_scrolling(notebook)
+    expect(notebook.locator(".rl-kv [data-key=mykey]")).to_have_text(["myvalue"] * 5)
+    expect(notebook.get_by_role("img", name="commit index")).to_contain_text("at 3")
 
-    server(laptop, "S2").click()
+    server(notebook, "S2").click()
     expect(caption).to_be_hidden(timeout=LIMIT_MS)
-    expect_in_sight(laptop, [*RUN, *CONTROLS])
-    button(laptop, "crash").click()
-    expect(laptop.get_by_role("img", name="commit index")).to_contain_text(
+    expect_in_sight(notebook, [*RUN, *CONTROLS])
+    button(notebook, "crash").click()
+    expect(notebook.get_by_role("img", name="commit index")).to_contain_text(
         "S2 crashed", timeout=LIMIT_MS
     )
 
-    expect(laptop.locator(".rl-panel:visible")).to_have_count(0)
-    expect(laptop.locator(":is(.rl-sentence, .rl-state):visible")).to_have_count(1)
+    expect(notebook.locator(".rl-panel:visible")).to_have_count(0)
+    expect(notebook.locator(":is(.rl-sentence, .rl-state):visible")).to_have_count(1)
 
-    button(laptop, "undo").click()
-    expect(laptop.locator(".rl-forks [data-run]")).to_have_count(2, timeout=LIMIT_MS)
-    expect_no_scrolling(laptop)
+    button(notebook, "undo").click()
+    expect(notebook.locator(".rl-forks [data-run]")).to_have_count(2, timeout=LIMIT_MS)
+    expect_no_scrolling(notebook)
 
-    laptop.set_viewport_size(SMALLEST)
-    expect_in_sight(laptop, [*RUN, *CONTROLS])
-    expect_no_scrolling(laptop)
+    notebook.set_viewport_size(SMALLEST)
+    expect_in_sight(notebook, [*RUN, *CONTROLS])
+    expect_no_scrolling(notebook)
 
-    laptop.evaluate(OPEN_SIDE_BAR)
-    expect_in_sight(laptop, [RING, ".rl-playback"])
+    notebook.evaluate(OPEN_SIDE_BAR)
+    expect_in_sight(notebook, [RING, ".rl-playback"])
 
 
 @pytest.mark.parametrize(

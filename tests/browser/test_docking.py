@@ -15,8 +15,8 @@ from browser.notebook_page import NOTEBOOK, RUN_ALL, SHARED, open_notebook, run_
 SIDECAR = "@jupyter-widgets/jupyterlab-sidecar"
 AS_SAVED = f"() => {NOTEBOOK}.content.model.toString()"
 DOCKED = (
-    "from raftcore import PRODUCTION, Cluster\nfrom widgets import Lab\n"
-    "cluster = Cluster(size=5, seed=7, config=PRODUCTION)\n"
+    "from raftcore import Cluster\nfrom widgets import Lab\n"
+    "cluster = Cluster(size=5, seed=7)\n"
     "lab = Lab(cluster).dock()"
 )
 TAB = ".lm-TabBar-tab:has-text('Raft lab')"

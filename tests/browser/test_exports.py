@@ -18,8 +18,8 @@ from widgets.views.static_output import NO_KERNEL_TEXT
 LIMIT_MS = 60_000
 CELLS = (
     (
-        "from raftcore import PRODUCTION, Cluster\nfrom widgets import Lab, figures\n"
-        "c = Cluster(size=3, seed=7, config=PRODUCTION)\nlab = Lab(c, playing=False); lab"
+        "from raftcore import Cluster\nfrom widgets import Lab, figures\n"
+        "c = Cluster(size=3, seed=7)\nlab = Lab(c, playing=False); lab"
     ),
     (
         "c.run_for(2_000); c.client('C1').set('x', '</script><b>'); lab.close(); "
@@ -83,7 +83,8 @@ def test_each_figure_is_drawn_without_a_network_by_the_renderer_that_the_documen
 def test_a_static_picture_has_the_background_of_the_dark_theme(
     executed: NotebookNode, browser: Browser, tmp_path: Path
 ) -> None:
-    exported(executed, tmp_path / "book.html", "dark")
+    only_the_lab = new_notebook(cells=executed.cells[:1], metadata=executed.metadata)
+    exported(only_the_lab, tmp_path / "book.html", "dark")
     with browser.new_context(offline=True) as context:
         page = context.new_page()
         page.goto((tmp_path / "book.html").as_uri(), wait_until="commit")
@@ -115,8 +116,6 @@ def test_the_saved_state_has_the_model_of_each_displayed_widget(executed: Notebo
 def test_a_notebook_without_widget_state_shows_the_static_picture_and_an_explanation(
     executed: NotebookNode, tmp_path: Path
 ) -> None:
-    book = executed.copy()
-    book.metadata = {name: value for name, value in executed.metadata.items() if name != "widgets"}
-    html = exported(NotebookNode(book), tmp_path / "book.html")
+    html = exported(new_notebook(cells=executed.cells[:1]), tmp_path / "book.html")
     assert NO_KERNEL_TEXT in html
     assert "Lab(children=" not in html

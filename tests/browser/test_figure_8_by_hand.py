@@ -42,7 +42,7 @@ def restart(page: Page, name: str) -> None:
 
 
 def deliver_now(page: Page, message: str) -> Locator:
-    return page.locator(".rl-lab").get_by_role("button", name=f"Deliver: {message}")
+    return page.locator(".rl-messages").get_by_role("button", name=f"Deliver: {message}")
 
 
 def deliver(page: Page, source: str, target: str, kind: str) -> None:

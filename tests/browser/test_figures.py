@@ -5,9 +5,9 @@ from playwright.sync_api import Page, expect
 from browser.notebook_page import put
 
 LIMIT_MS = 60_000
-RUN = """from raftcore import PRODUCTION, Cluster
+RUN = """from raftcore import Cluster
 from widgets import figures
-cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+cluster = Cluster(size=3, seed=7)
 cluster.run_for(2_000)
 run = cluster.recording"""
 

@@ -23,8 +23,8 @@ from browser.lab_page import (
 from browser.notebook_page import SHARED, put
 
 ALONE = (
-    "from raftcore import PRODUCTION, Cluster\nfrom widgets.views.ring.ring import Ring\n"
-    "Ring(Cluster(size=5, seed=7, config=PRODUCTION))"
+    "from raftcore import Cluster\nfrom widgets.views.ring.ring import Ring\n"
+    "Ring(Cluster(size=5, seed=7))"
 )
 
 
@@ -154,8 +154,7 @@ def test_moving_messages_are_drawn_and_are_nodes_once_time_stands_still(lab: Pag
     step_until(lab, lab.locator(".rl-ring .still .flight:visible"))
 
 
-def test_two_leaders_at_once_are_reported(notebook: Page):
-    lab = opened(notebook, LAB.replace(", config=PRODUCTION", ""))
+def test_two_leaders_at_once_are_reported(lab: Page):
     first = leader(lab)
     server(lab, first).click()
     button(lab, "isolate").click()
@@ -209,25 +208,20 @@ def test_keys_act_or_say_why_not(lab: Page):
     wait_until(lab, lambda: clock_ms(lab) > stopped)
 
 
-def test_the_lab_plays_while_another_cell_computes(notebook: Page):
-    opened(
-        notebook,
-        LAB,
-        (
-            "until_ms = cluster.now_ms + 300\nwhile cluster.now_ms < until_ms: sum(range(100))\n"
-            "print('time has passed')"
-        ),
-    )
+COMPUTE = """until_ms = cluster.now_ms + 100
+while cluster.now_ms < until_ms:
+    sum(range(100))
+print("time has passed")"""
 
+
+def test_a_lab_plays_while_cells_compute_until_it_is_replaced_or_closed(notebook: Page):
+    opened(notebook, "labs = []", LAB, "labs.append(lab)", COMPUTE)
     expect(notebook.get_by_text("time has passed", exact=True)).to_be_visible()
 
-
-def test_a_lab_stops_when_its_cell_runs_again_or_its_output_is_closed(notebook: Page):
-    opened(notebook, "labs = []", LAB, "labs.append(lab)")
     notebook.locator(".jp-CodeCell .cm-content").nth(1).click()
     notebook.keyboard.press("Control+Enter")
     expect(notebook.locator(".jp-CodeCell").nth(1).locator(".jp-InputArea-prompt")).to_have_text(
-        "[4]:", timeout=LIMIT_MS
+        "[5]:", timeout=LIMIT_MS
     )
     expect(notebook.locator(".rl-lab")).to_have_count(1)
 
@@ -235,8 +229,7 @@ def test_a_lab_stops_when_its_cell_runs_again_or_its_output_is_closed(notebook: 
 
     notebook.evaluate("() => window.jupyterapp.commands.execute('notebook:clear-all-cell-outputs')")
     expect(notebook.locator(".rl-lab")).to_have_count(0)
-    notebook.wait_for_timeout(1000)
-    assert printed(notebook, "lab.playing") == "False"
+    wait_until(notebook, lambda: printed(notebook, "lab.playing") == "False")
 
 
 def test_a_notebook_without_a_kernel_shows_static_pictures(notebook: Page, jupyter):

@@ -5,13 +5,13 @@ from itertools import pairwise
 from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, opened, wait_until
-from browser.notebook_page import DARK, run_all, use_theme
+from browser.notebook_page import DARK, put, run_all, use_theme
 
-DOCKED = """from raftcore import PRODUCTION, Cluster
+PAUSED = """from raftcore import Cluster
 from widgets import Lab, LivePlot
-cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+cluster = Cluster(size=3, seed=1)
 cluster.run_for(2_000)
-lab = Lab(cluster, playing=False).dock()"""
+lab = Lab(cluster, playing=False)"""
 # Any other figure in the notebook may bring its own copy of plotly.js.
 LOAD_ANOTHER_PLOTLY = """async () => {
     const packed = await fetch(`data:application/gzip;base64,${window.rlPackedPlotly}`);
@@ -43,7 +43,7 @@ def time_shown(plot: Locator) -> list[float]:
 
 
 def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page):
-    page = opened(notebook, DOCKED, "LivePlot(cluster)")
+    page = opened(notebook, f"{PAUSED}.dock()", "LivePlot(cluster)")
     plot = page.locator(".rl-live-plot")
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
     tops = plot.evaluate(TITLE_TOPS)
@@ -79,9 +79,9 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
 def test_a_plot_takes_the_size_of_its_view_also_in_a_tab_that_was_hidden(notebook: Page):
     tabs = """from ipywidgets import Label, Tab
 Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])"""
-    page = opened(notebook, DOCKED, tabs)
-    page.get_by_role("tab", name="the plot").click()
-    plot = page.locator(".rl-live-plot")
+    put(notebook, PAUSED, tabs)
+    notebook.get_by_role("tab", name="the plot").click()
+    plot = notebook.locator(".rl-live-plot")
     expect(plot).to_contain_text("no-op", timeout=3 * LIMIT_MS)
     plot.evaluate("(view) => Object.assign(view.style, { width: '300px', height: '250px' })")
     picture = plot.locator(".main-svg").first
@@ -92,20 +92,21 @@ Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])""
 
 
 def test_our_styles_reach_plotlys_text_hover_box_and_buttons(notebook: Page):
-    page = opened(notebook, DOCKED, 'LivePlot(cluster, lambda view: {"sent": len(view.messages)})')
-    plot = page.locator(".rl-live-plot")
+    put(notebook, PAUSED, 'LivePlot(cluster, lambda view: {"sent": len(view.messages)})')
+    plot = notebook.locator(".rl-live-plot")
     expect(plot.locator(".xtick text").first).to_be_visible(timeout=3 * LIMIT_MS)
     plot.evaluate("(view) => view.style.setProperty('--rl-ink', 'rgb(1, 2, 3)')")
     plot.evaluate("(view) => view.style.setProperty('--rl-panel', 'rgb(4, 5, 6)')")
 
     expect(plot.locator(".xtick text").first).to_have_css("fill", "rgb(1, 2, 3)")
     expect(plot.locator(".rl-live-plot-moment")).to_have_css("right", "120px")
-    wait_until(page, lambda: fills_of_hover_box(plot) == ["rgb(4, 5, 6)"])
+    wait_until(notebook, lambda: fills_of_hover_box(plot) == ["rgb(4, 5, 6)"])
 
 
 def test_the_times_of_a_narrow_plot_do_not_overlap(notebook: Page):
     narrow = "cluster.run_for(2_200)\nLivePlot(cluster, 'commit_index', layout={'width': '260px'})"
-    labels = opened(notebook, DOCKED, narrow).locator(".rl-live-plot .xtick text")
+    put(notebook, PAUSED, narrow)
+    labels = notebook.locator(".rl-live-plot .xtick text")
     labels.first.wait_for(timeout=3 * LIMIT_MS)
 
     def are_apart() -> bool:

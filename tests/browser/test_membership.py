@@ -5,7 +5,14 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from browser.lab_page import LAB, LIMIT_MS, button, leader, opened, server
+from browser.lab_page import LIMIT_MS, button, leader, opened, server
+
+# Leases need leader stickiness, which also keeps a removed server from disturbing the others.
+LAB = """from raftcore import PRODUCTION, Cluster
+from widgets import Lab
+lab = Lab(Cluster(size=5, seed=7, config=PRODUCTION))
+lab.speed = 1 / 3
+lab"""
 
 
 @pytest.fixture

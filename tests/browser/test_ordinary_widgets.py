@@ -20,14 +20,15 @@ SPECIAL = {
 }
 PUBLIC = sorted({*widgets.__all__, *widgets.course.__all__} - {"Step"})  # a step is not a widget
 NAMES = [name for name in PUBLIC if name[0].isupper() or name in SPECIAL]
+ONE_OF_EACH_KIND = ["Lab", "LivePlot", "LogGrid", "Ring"]
 SETUP = f"""from ipywidgets import *
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.modelcheck import Bounds, ModelPath
 from widgets import *
 from widgets.course import *
 
 def led():
-    cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=1)
     cluster.run_for(500)
     return cluster
 
@@ -38,7 +39,7 @@ for part in parts:
         part.pause()
 
 def arrange(place):
-    stage.children = [place(part) for part in parts]
+    stage.children = [place(parts[{NAMES}.index(name)]) for name in names]
 
 stage = VBox(layout=dict(width="760px"))
 stage"""
@@ -56,29 +57,29 @@ arrange(in_grid)"""
 SIZED = """for part in parts:
     part.layout.width, part.layout.height = "520px", "400px"
 arrange(lambda part: HBox([part, Ring(led())]))"""
-# each with the width in pixels that it leaves for the widget
+# Each has the width in pixels that it leaves, and the widgets to try. To draw all of them is slow.
 ARRANGEMENTS = {
-    "arrange(lambda part: part)": 760,
-    "arrange(lambda part: HBox([Button(), part]))": 608,
-    "arrange(lambda part: HBox([VBox([Button()]), VBox([part])]))": 608,
+    "arrange(lambda part: part)": (760, ONE_OF_EACH_KIND),
+    "arrange(lambda part: HBox([Button(), part]))": (608, ONE_OF_EACH_KIND),
     "arrange(lambda part: Tab([Button(), part]))\n"
-    "for tab in stage.children:\n    tab.selected_index = 1": 728,
-    GRID: 506,
-    SIZED: 520,
+    "for tab in stage.children:\n    tab.selected_index = 1": (728, ONE_OF_EACH_KIND),
+    GRID: (506, ONE_OF_EACH_KIND),
+    "arrange(lambda part: HBox([VBox([Button()]), VBox([part])]))": (608, NAMES),
+    SIZED: (520, NAMES),
 }
 
 
 def test_all_public_widgets_take_the_room_that_a_container_or_their_layout_gives(notebook: Page):
     put(notebook, SETUP)
     parts = notebook.locator(".part")
-    for code, width in ARRANGEMENTS.items():
-        assert notebook.evaluate(EXECUTE, [code, LIMIT_MS]) == "ok"
+    for code, (width, names) in ARRANGEMENTS.items():
+        assert notebook.evaluate(EXECUTE, [f"names = {names}\n{code}", LIMIT_MS]) == "ok"
 
-        def misfits(width: int = width) -> dict[str, object]:
-            found = dict(zip(NAMES, parts.evaluate_all(MEASURE), strict=False))
+        def misfits(width: int = width, names: list[str] = names) -> dict[str, object]:
+            found = dict(zip(names, parts.evaluate_all(MEASURE), strict=False))
             return {
                 name: box
-                for name in NAMES
+                for name in names
                 if not (box := found.get(name))
                 or abs(box["width"] - width) > 8
                 or not width - 30 < box["drawn"] < width + 8

@@ -11,7 +11,7 @@ from helpers.node_mistakes import KeepsVote
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from browser.jupyter_server import WINDOW
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.conformance import check_node
 from widgets import to_html
@@ -48,10 +48,10 @@ def open_page(
     assert [url.rpartition("/")[2] for url in urls] == ["run.html"]
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def failover() -> Cluster:
     """A leader crashes at 2,000 ms; a command before, and one after."""
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_500)
     cluster.submit("C1", "SET colour <b>green</b>")
     cluster.run_for(500)
@@ -300,7 +300,7 @@ def test_the_scenario_can_be_copied_and_the_theme_changed(open_page, failover):
 
 
 def test_a_run_of_100_000_events_opens_and_can_be_navigated(open_page):
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     while len(cluster.trace) < 100_000:
         cluster.submit("C1", "SET x 1")
         cluster.run_for(1_000)
@@ -346,7 +346,7 @@ def test_on_a_phone_servers_do_not_overlap_and_nothing_scrolls_sideways(open_pag
 
 
 def test_a_commit_index_at_the_end_of_a_snapshot_is_marked(open_page):
-    cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=3, seed=7)
     cluster.client("C1").set("city", "Paris")
     cluster.run_for(200)
     for name in cluster.server_ids:
@@ -358,7 +358,7 @@ def test_a_commit_index_at_the_end_of_a_snapshot_is_marked(open_page):
 
 
 def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
-    cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+    cluster = Cluster(size=5, seed=7)
     for key in (*(f"account:{number}" for number in range(12)), "total"):
         cluster.client("C1").set(key, "first")
     cluster.run_for(200)

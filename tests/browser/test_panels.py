@@ -9,10 +9,10 @@ from browser.lab_page import LAB, button, clock_ms, leader, open_tab, opened, wa
 from browser.notebook_page import put
 
 LIMIT_MS = 30_000
-RUN = """from raftcore import PRODUCTION, Cluster
+RUN = """from raftcore import Cluster
 from raftcore.vocabulary.commands import Get, ReadMode
 from widgets import Lab
-cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+cluster = Cluster(size=5, seed=7)
 cluster.run_for(1000)
 cluster.client("C1").set("x", "1")
 cluster.run_for(200)

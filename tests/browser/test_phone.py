@@ -8,9 +8,9 @@ from playwright.sync_api import Page, expect
 from browser.lab_page import LIMIT_MS, button, leader, open_tab, opened, server
 from browser.notebook_page import DARK, use_theme
 
-LAB = """from raftcore import PRODUCTION, Cluster
+LAB = """from raftcore import Cluster
 from widgets import Lab
-cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+cluster = Cluster(size=5, seed=7)
 cluster.run_until(lambda view: view.leader is not None)
 Lab(cluster, playing=False)"""
 TOO_WIDE = (
@@ -21,13 +21,13 @@ TOO_WIDE = (
 
 @pytest.fixture
 def phone(notebook: Page) -> Page:
-    use_theme(notebook, DARK)
     notebook.set_viewport_size({"width": 420, "height": 900})
     notebook.evaluate("() => window.jupyterapp.shell.collapseLeft()")
     return opened(notebook, LAB)
 
 
 def test_the_lab_works_on_a_phone(phone: Page) -> None:
+    use_theme(phone, DARK)
     first = leader(phone)
     server(phone, first).tap()
     button(phone, "crash").tap()

@@ -4,7 +4,15 @@ import re
 
 from playwright.sync_api import Locator, Page, expect
 
-from browser.lab_page import LAB, LIMIT_MS, button, leader, opened, printed, server, wait_until
+from browser.lab_page import LIMIT_MS, button, leader, opened, printed, server, wait_until
+
+SLOW = """from raftcore import Cluster
+from widgets import Lab
+cluster = Cluster(size=5, seed=7)
+cluster.run_until_elected()
+lab = Lab(cluster)
+lab.speed = 1 / 20  # the split vote must last to be seen
+lab"""
 
 
 def choice(page: Page, name: str) -> Locator:
@@ -12,7 +20,7 @@ def choice(page: Page, name: str) -> Locator:
 
 
 def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebook: Page):
-    lab = opened(notebook, LAB.replace("1 / 3", "1 / 20"))  # the split vote must last to be seen
+    lab = opened(notebook, SLOW)
     first = leader(lab)
     button(lab, "more-controls").click()
     button(lab, "recipes").click()

@@ -3,7 +3,9 @@ notebook is copied.
 """
 
 import re
+from collections.abc import Iterator
 
+import pytest
 from helpers.waiting import wait_until as wait_for_kernel
 from jupyter_client import BlockingKernelClient
 from playwright.sync_api import Page, expect
@@ -78,21 +80,7 @@ def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_plac
     assert [part.bounding_box() for part in parts] == before
     lab.keyboard.press("Space")
 
-    opened(notebook, DOCKED)
-    assert leader(notebook)
-    notebook.evaluate(f"() => {NOTEBOOK}.sessionContext.session.kernel.restart()")
-    opened(notebook, DOCKED)  # in place of the old one
-    expect(notebook.locator(".lm-TabBar-tab", has_text="Raft lab")).to_have_count(
-        1, timeout=LIMIT_MS
-    )
-    assert leader(notebook)
-    # JupyterLab's requests during a restart
-    browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]
-
-
-def test_after_a_kernel_restart_only_one_of_the_views_in_sight_says_so(
-    notebook: Page, browser_errors: list[str]
-):
+    # Of several views in sight, only one says so.
     opened(
         notebook,
         DOCKED,
@@ -106,7 +94,11 @@ def test_after_a_kernel_restart_only_one_of_the_views_in_sight_says_so(
         1, timeout=LIMIT_MS
     )
     notebook.wait_for_function(CONNECTED, timeout=LIMIT_MS)
-    opened(notebook, DOCKED)  # the new kernel can close this pane, but not the old one
+    opened(notebook, DOCKED)  # in place of the old one
+    expect(notebook.locator(".lm-TabBar-tab", has_text="Raft lab")).to_have_count(
+        1, timeout=LIMIT_MS
+    )
+    assert leader(notebook)
     # JupyterLab's requests during a restart
     browser_errors[:] = [error for error in browser_errors if "Canceled future" not in error]
 
@@ -213,14 +205,23 @@ def dock_in_turn(notebook: Page, jupyter: Jupyter) -> None:
     expect(notebook.locator(".jupyterlab-sidecar")).to_have_count(0, timeout=LIMIT_MS)
 
 
-def test_the_lab_of_a_copied_notebook_stops_while_its_tab_is_closed(
-    notebook: Page, jupyter: Jupyter, browser_errors: list[str]
-):
+@pytest.fixture
+def copy(notebook: Page, jupyter: Jupyter, browser_errors: list[str]) -> Iterator[str]:
+    """The name of a copy of the notebook, which has a paused lab."""
     opened(notebook, LAB)
     leader(notebook)
     button(notebook, "pause").click()
     notebook.evaluate(SAVE)
-    copy = jupyter.ask("api/contents", "POST", {"copy_from": SHARED})["path"]
+    name = jupyter.ask("api/contents", "POST", {"copy_from": SHARED})["path"]
+    yield name
+    notebook.evaluate(CLOSE, name)  # else all later tests would run its cells, and fail
+    browser_errors.clear()  # JupyterLab reports the requests that closing has interrupted
+    jupyter.end_kernels(but=SHARED)
+
+
+def test_the_lab_of_a_copied_notebook_stops_while_its_tab_is_closed(
+    notebook: Page, copy: str, jupyter: Jupyter, browser_errors: list[str]
+):
     notebook.evaluate(OPEN_BESIDE, copy)
     first, second = notebook.locator(".jp-NotebookPanel").all()
     # it has a kernel of its own
@@ -243,6 +244,3 @@ def test_the_lab_of_a_copied_notebook_stops_while_its_tab_is_closed(
     wait_until(notebook, lambda: clock_ms(second) > before)
 
     dock_in_turn(notebook, jupyter)
-    notebook.evaluate(CLOSE, copy)
-    browser_errors.clear()  # JupyterLab reports the requests that closing has interrupted
-    jupyter.end_kernels(but=SHARED)

@@ -16,10 +16,10 @@ def write(*numbers):
         cluster.run_for(500)  # until the followers have applied it too
 """
 LAB = f"""
-from raftcore import PRODUCTION, Cluster
+from raftcore import Cluster
 from widgets import Lab
 {WRITE}
-cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+cluster = Cluster(size=5, seed=7)
 cluster.run_until(lambda view: view.leader)
 write(*range(30))
 lab = Lab(cluster).dock()
@@ -27,19 +27,6 @@ lab.pause()
 """
 WIDGETS = Path(__file__).parents[2] / "widgets"
 INVALIDATIONS = "disabled-by-default-devtools.timeline.invalidationTracking"
-
-# Two states arrive before the next animation frame.
-DRAWN_STATES = """async (source) => {
-    const { followState } = await import(`data:text/javascript,${encodeURIComponent(source)}`);
-    const drawn = [];
-    let state = 0;
-    let onChange;
-    const model = { get: () => "", on: (_, listener) => { onChange = listener; } };
-    followState(model, () => drawn.push(state));
-    for (state of [1, 2]) onChange();
-    await new Promise(requestAnimationFrame);
-    return drawn;
-}"""
 
 
 def write_and_wait(page: Page, number: int) -> None:
@@ -67,7 +54,3 @@ def test_a_frame_does_not_restyle_the_elements_around_the_lab(notebook: Page, br
     ]
     assert restyled  # the trace works; which cells it names depends on the number of frames
     assert [name for name in restyled if "jupyterlab-sidecar" in name] == []
-
-
-def test_a_browser_that_is_behind_draws_only_the_latest_state(notebook: Page):
-    assert notebook.evaluate(DRAWN_STATES, read_assets("js/kernel_model.js")) == [2]

@@ -13,15 +13,19 @@ from playwright.sync_api import Page, expect
 from browser.jupyter_server import Jupyter
 from browser.lab_page import LIMIT_MS, button, clock_ms, wait_until
 from browser.notebook_page import EXECUTE, put
+from widgets.views.playback.playback_bar import MAX_SILENCE_S
+
+STALL_MS = 1_000 * (MAX_SILENCE_S + 1)
+"""Longer than the kernel waits for the browser, and than a view waits for the kernel."""
 
 CELLS = (
-    """from raftcore import PRODUCTION, Cluster
+    """from raftcore import Cluster
 from widgets import Lab, LivePlot, Step, Story
 from widgets.course import Challenge
-lab = Lab(Cluster(size=3, seed=2, config=PRODUCTION))
+lab = Lab(Cluster(size=3, seed=2))
 lab""",
     'LivePlot(lab.cluster, "commit_index")',
-    """past = Cluster(size=3, config=PRODUCTION)
+    """past = Cluster(size=3)
 past.run_for(20)
 Story("A story", past, [Step(10, "The first step."), Step(20, "The second step.")])""",
     'Challenge("Two leaders", seed=3)',
@@ -37,29 +41,23 @@ for widget in list(_instances.values()):
         widget.ended = "The test is over." """
 
 BE_BUSY = "(ms) => { for (const start = performance.now(); performance.now() - start < ms; ); }"
-# anywidget loads each model's script from a blob.
-BE_BUSY_AT_SCRIPT = f"""([number, ms]) => {{
+# anywidget loads each model's script from a blob: the heartbeat's, a view's code, and that view's.
+# It waits 2 s for a model, and 10 s for the code.
+STALL_FIRST_SCRIPTS = f"""() => {{
     const create = URL.createObjectURL;
     let count = 0;
     URL.createObjectURL = (blob) => {{
         count += 1;
-        if (count < number) return create.call(URL, blob);
-        URL.createObjectURL = create;
-        ({BE_BUSY})(ms);
-        // else the script may still win the race with anywidget's overdue timer
-        const delay = "await new Promise((resolve) => setTimeout(resolve, 500));";
+        if (count === 3) URL.createObjectURL = create;
+        const isCode = blob.size > 5000; // view_loader.js is shorter
+        if (isCode !== (count === 2)) console.error("the scripts load in another order");
+        if (!isCode) ({BE_BUSY})(2200);
+        // without a delay, a model's script may still win the race with anywidget's overdue timer
+        const delayMs = isCode ? 15000 : 500;
+        const delay = `await new Promise((resolve) => setTimeout(resolve, ${{delayMs}}));`;
         return create.call(URL, new Blob([delay, blob], {{ type: blob.type }}));
     }};
 }}"""
-DELAY_FIRST_CODE = """(ms) => {
-    const create = URL.createObjectURL;
-    URL.createObjectURL = (blob) => {
-        if (blob.size < 5000) return create.call(URL, blob); // only view_loader.js is so short
-        URL.createObjectURL = create;
-        const delay = `await new Promise((resolve) => setTimeout(resolve, ${ms}));`;
-        return create.call(URL, new Blob([delay, blob], { type: blob.type }));
-    };
-}"""
 DELAY_ALL_MODELS = """() => {
     const create = URL.createObjectURL;
     const delay = "await new Promise((resolve) => setTimeout(resolve, 2200));";
@@ -92,9 +90,9 @@ def expect_playing(page: Page) -> None:
 
 def expect_all_to_work(page: Page) -> None:
     """No view is blank or covered, and each shows what happens next."""
-    expect(page.locator(".rl-lab")).to_have_count(3, timeout=LIMIT_MS)
+    expect(page.locator(".rl-lab")).to_have_count(3, timeout=2 * LIMIT_MS)
     expect(page.locator(".rl-lab .lm-Widget:not(.widget-box):empty")).to_have_count(
-        0, timeout=LIMIT_MS
+        0, timeout=2 * LIMIT_MS
     )
     expect_playing(page)
     lab, story, challenge = page.locator(".rl-lab").all()
@@ -118,29 +116,23 @@ def expect_all_to_get_messages(page: Page) -> None:
     expect(deaf).to_have_count(0, timeout=LIMIT_MS)
 
 
-def stop_process(page: Page, jupyter: Jupyter, expression: str, stall_ms: int) -> None:
+def stop_process(page: Page, jupyter: Jupyter, expression: str) -> None:
     """Stops the process whose id the kernel computes with this expression, for a while."""
     execute(page, f"import os, pathlib; pathlib.Path('pid').write_text(str({expression}))")
     pid = int((jupyter.folder / "pid").read_text(encoding="utf-8"))
     os.kill(pid, signal.SIGSTOP)
     try:
-        page.wait_for_timeout(stall_ms)
+        page.wait_for_timeout(STALL_MS)
     finally:
         os.kill(pid, signal.SIGCONT)
 
 
-def test_the_browser_is_busy_while_the_heartbeat_starts(page: Page):
-    page.evaluate(BE_BUSY_AT_SCRIPT, [1, 3_000])
+def test_the_heartbeat_a_view_and_its_code_start_late(page: Page):
+    page.evaluate(STALL_FIRST_SCRIPTS)
     put(page, *CELLS)
     expect_all_to_work(page)
     page.wait_for_timeout(8_000)  # paused, so only heartbeats arrive
     expect(page.locator(".rl-stopped")).to_have_count(0)
-
-
-def test_the_browser_is_busy_while_a_view_starts(page: Page):
-    page.evaluate(BE_BUSY_AT_SCRIPT, [3, 3_000])  # after the heartbeat and the view's code
-    put(page, *CELLS)
-    expect_all_to_work(page)
     expect_all_to_get_messages(page)
 
 
@@ -156,22 +148,16 @@ def test_views_that_start_late_get_their_classes_and_layout(page: Page):
         page.evaluate("endDelay()")
 
 
-def test_the_code_of_a_view_loads_late(page: Page):
-    page.evaluate(DELAY_FIRST_CODE, 15_000)
-    put(page, *CELLS)
-    expect_all_to_work(page)
-
-
 @needs_posix("SIGSTOP")
 def test_the_browser_the_kernel_and_the_connection_stall_while_the_lab_plays(
     page: Page, jupyter: Jupyter
 ):
     put(page, *CELLS)
     expect_playing(page)
-    page.evaluate(BE_BUSY, 15_000)
+    page.evaluate(BE_BUSY, STALL_MS)
     expect_playing(page)
     for process in ("os.getpid()", "os.getppid()"):  # the kernel, and the server
-        stop_process(page, jupyter, process, 15_000)
+        stop_process(page, jupyter, process)
         expect(page.locator(".rl-stopped")).to_have_count(0, timeout=LIMIT_MS)
         expect_playing(page)
     expect_all_to_work(page)

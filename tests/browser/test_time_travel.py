@@ -17,9 +17,9 @@ from browser.lab_page import (
     wait_until,
 )
 
-RUN = """from raftcore import PRODUCTION, Cluster
+RUN = """from raftcore import Cluster
 from widgets import Lab, Replay
-cluster = Cluster(size=3, seed=7, config=PRODUCTION)
+cluster = Cluster(size=3, seed=7)
 cluster.run_for(2000)
 """
 LAB = RUN + "lab = Lab(cluster, playing=False)\nlab.speed = 1 / 3\nlab"

@@ -6,9 +6,9 @@ from playwright.sync_api import Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, clock_ms, open_tab, opened, wait_until
 
-PAUSED = """from raftcore import PRODUCTION, Cluster
+PAUSED = """from raftcore import Cluster
 from widgets import Lab, figures
-cluster = Cluster(size=3, seed=1, config=PRODUCTION)
+cluster = Cluster(size=3, seed=1)
 cluster.run_for(4_000)
 lab = Lab(cluster, playing=False)
 lab.speed = 1 / 3

@@ -37,7 +37,7 @@ def test_a_command_goes_to_the_leader_on_the_screen_or_to_the_clients_guess(note
 
 
 def test_after_heal_the_old_leader_follows_the_new_one(notebook: Page):
-    opened(notebook, SPLIT)
+    opened(notebook, f"{SPLIT}\nlab.speed = 1 / 3")
     expect(server(notebook, "S2")).to_have_accessible_name(re.compile("leader, term 1"))
     click(notebook, "Play")
     click(notebook, "Heal")

@@ -6,9 +6,9 @@ from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, button, leader, opened, server
 
-PAUSED = """from raftcore import PRODUCTION, Cluster
+PAUSED = """from raftcore import Cluster
 from widgets import Lab
-cluster = Cluster(size=5, seed=7, config=PRODUCTION)
+cluster = Cluster(size=5, seed=7)
 cluster.run_for(600)
 lab = Lab(cluster, playing=False)
 lab.speed = 1 / 3

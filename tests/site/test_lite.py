@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable
 
 from browser.lab_page import button
-from browser.notebook_page import run_cell
+from browser.notebook_page import READ_FAST
 from helpers.notebooks import code_cells
 from playwright.sync_api import Locator, Page, expect
 
@@ -38,7 +38,7 @@ MISTAKEN = ENDLESS.replace("while True: random.choice([1])", "random.choice([])"
 
 
 def open_notebook(visit: Callable[..., Page], name: str) -> Page:
-    page = visit(f"lite/lab/index.html?path={name}")
+    page = visit(f"lite/lab/index.html?path={name}", device_scale_factor=0.5)  # fewer pixels
     page.get_by_text("Python (Pyodide) | Idle").wait_for()
     return page
 
@@ -68,7 +68,7 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(
     visit: Callable[..., Page], site: str
 ) -> None:
     page = open_notebook(visit, "00_tour.ipynb")
-    run_cell(page, "introduction=True")
+    run_in_first_cell(page, f"{READ_FAST}\n{code_cells('00_tour.ipynb')[0]}")
     shows(page.locator(".jupyterlab-sidecar"), "myvalue")
     expect(page.locator("#filebrowser")).to_be_hidden()
 
@@ -97,7 +97,9 @@ def test_each_link_of_a_notebook_or_document_leads_to_a_file_that_jupyterlite_ha
     assert files / "reference" / "raftcore" / "consensus" / "election.py" in targets
 
 
-def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[..., Page]) -> None:
+def test_an_exercise_is_solved_with_mistakes_saved_and_started_again(
+    visit: Callable[..., Page],
+) -> None:
     name = "exercises/01_answer_request_vote.ipynb"
     page = open_notebook(visit, name)
     _, try_it, grade = code_cells(name)
@@ -108,11 +110,8 @@ def test_an_exercise_is_solved_and_mistakes_get_their_sentences(visit: Callable[
         "This cell needs the installed lab: on the website, Python has no pandas.", timeout=LIMIT_MS
     )
 
-
-def test_renaming_a_saved_notebook_brings_back_the_original(visit: Callable[..., Page]) -> None:
-    """As docs/develop/site.md and docs/use/troubleshooting.md say."""
-    name, mine = "01_elections.ipynb", "# my own work"
-    page = open_notebook(visit, name)
+    # Renaming a saved notebook brings back the original, as docs/use/troubleshooting.md says.
+    mine = "# my own work"
     first = page.locator(".jp-CodeCell .cm-content:visible").first
     first.fill(mine)
     page.keyboard.press("Control+s")
@@ -126,6 +125,6 @@ def test_renaming_a_saved_notebook_brings_back_the_original(visit: Callable[...,
     page.keyboard.press("Enter")
     page.get_by_role("tab", name="mine.ipynb").wait_for()
     page.goto(f"lite/lab/index.html?path={name}")
-    shows(first, "Cluster(seed=8")
-    page.goto("lite/lab/index.html?path=mine.ipynb")
+    shows(first, "def answer_request_vote")
+    page.goto("lite/lab/index.html?path=exercises/mine.ipynb")
     shows(first, mine)

@@ -3,8 +3,6 @@ import { EventEmitter } from "node:events";
 import { test } from "node:test";
 import { canDraw, followState } from "../../../widgets/js/kernel_model.js";
 
-Object.assign(globalThis, { document: { hidden: true }, cancelAnimationFrame: () => {} });
-
 /** @returns {any} */
 const modelOf = (traits) => Object.assign(new EventEmitter(), { get: (name) => traits[name] });
 
@@ -14,6 +12,7 @@ test("a view without a drawing needs only its state", () => {
 });
 
 test("a state that comes before its drawing is drawn when the drawing arrives", () => {
+  Object.assign(globalThis, { document: { hidden: true }, cancelAnimationFrame: () => {} });
   const traits = { state: { at_ms: 5 }, drawing: {}, ended: "" };
   const model = modelOf(traits);
   const attempts = [];
@@ -22,4 +21,27 @@ test("a state that comes before its drawing is drawn when the drawing arrives", 
   traits.drawing = { lines: [] };
   model.emit("change:drawing");
   assert.deepEqual(attempts, [false, true]);
+});
+
+test("a browser that is behind draws only the latest state", () => {
+  const requests = new Set();
+  Object.assign(globalThis, {
+    document: { hidden: false },
+    requestAnimationFrame: (draw) => {
+      const request = { draw };
+      requests.add(request);
+      return request;
+    },
+    cancelAnimationFrame: (request) => requests.delete(request),
+  });
+  const traits = { state: 0, ended: "" };
+  const model = modelOf(traits);
+  const drawn = [];
+  followState(model, () => drawn.push(traits.state));
+  for (const state of [1, 2]) {
+    traits.state = state;
+    model.emit("change:state");
+  }
+  for (const { draw } of requests) draw();
+  assert.deepEqual(drawn, [2]);
 });

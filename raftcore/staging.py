@@ -14,7 +14,7 @@ from raftcore.cluster.cluster import DEFAULTS, Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
+from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.validation import as_list
 
@@ -50,12 +50,14 @@ ROUND_TRIP_MS = 25
 """Time for a message, a sync and the reply, with MANUAL_ELECTIONS."""
 
 
+@takes_settings
 def cluster_with_leader(
     seed: int,
     size: int = 5,
     config: Config = DEFAULTS,
     rules: Rules | Rulebook | None = None,
     clients: int = 0,
+    **settings: object,
 ) -> Cluster:
     """Create a cluster with a leader that all servers follow.
 
@@ -65,7 +67,9 @@ def cluster_with_leader(
         config: The cluster's settings.
         rules: Custom rules, or None for the built-in Raft.
         clients: How many clients already have a session, from `SET x 0`.
+        **settings: Changes to `config`, such as `pre_vote=True`.
     """
+    config = with_settings(config, settings)
     cluster = Cluster(size, seed, config, rules)
     chosen = f"S{cluster.scenario.seed % size + 1}"
     shortest_ms, longest_ms = config.election_timeout_ms

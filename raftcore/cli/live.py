@@ -217,7 +217,7 @@ def _config(settings: Sequence[str]) -> Config | None:
         values[name] = text.split(",") if "," in text else text
         with suppress(msgspec.ValidationError):  # Config says what is wrong
             values[name] = msgspec.convert(values[name], kinds.get(name, Any), strict=False)
-    return Config(**asdict(DEFAULTS) | values) if values else None
+    return DEFAULTS.replace(**values) if values else None
 
 
 def _seconds(text: str) -> float:

@@ -11,15 +11,17 @@ from typing import Literal, cast
 from msgspec.structs import replace
 
 from raftcore._support.arguments import without_none
+from raftcore._support.reprs import short_repr
 from raftcore.cluster.workload import clients_needed, why_too_few_clients
 from raftcore.statemachine.command_text import parse_commands
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import Config, takes_settings
+from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import check_action
+from raftcore.vocabulary.validation import TIMING, check_action
 
 # These hold the default settings.
 WORKLOAD = actions.StartWorkload(0.0)
@@ -246,13 +248,15 @@ class ActionMethods(ABC):
         )
         self._act_now(actions.SetLink(0.0, source, target, **changes))
 
-    @checks_keywords
+    @takes_settings
     def set_config(
         self,
+        *,
         election_timeout_ms: tuple[float, float] | None = None,
         heartbeat_ms: float | None = None,
         delay_ms: tuple[float, float] | None = None,
         loss: float | None = None,
+        **fixed: object,
     ) -> None:
         """Change the timing of the whole cluster. Settings that you omit stay as they are.
 
@@ -264,11 +268,18 @@ class ActionMethods(ABC):
             heartbeat_ms: The interval between a leader's heartbeats.
             delay_ms: The shortest and the longest delay on every link.
             loss: The probability that a message is lost, on every link.
+            **fixed: The other settings of `Config` can't change in a run; pass them to `Cluster`.
 
         Raises:
-            ConfigError: The result would not be a valid `Config`.
+            ConfigError: A setting can't change, or the result would not be a valid `Config`.
             ControlError: The timeouts would change, and a server runs your own Raft.
         """
+        if fixed:
+            keywords = ", ".join(f"{name}={short_repr(value)}" for name, value in fixed.items())
+            raise ConfigError(
+                f"{', '.join(fixed)} can't change during a run; start with Cluster({keywords}). "
+                f"These can change: {', '.join(TIMING)}"
+            )
         changes = without_none(
             election_timeout_ms=election_timeout_ms,
             heartbeat_ms=heartbeat_ms,

@@ -48,7 +48,7 @@ from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term, is_client_name
 from raftcore.vocabulary.commands import Command, Get
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import Config, takes_settings, with_settings
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import (
     ClientNotFound,
@@ -103,6 +103,7 @@ class Cluster(ActionMethods):
         invariants: Functions that take a `Store`, and are called whenever it changes. Returning
             False or failing an assert is a violation. Each is skipped until the first time that
             the store has all the keys that it reads.
+        **settings: Changes to `config`, such as `loss=0.1`. `help(Config)` lists them.
 
     Raises:
         ConfigError: An argument is invalid.
@@ -121,24 +122,26 @@ class Cluster(ActionMethods):
 
     _lock = property(attrgetter("_simulation.lock"))
 
-    @checks_keywords
+    # The types are quoted so that `help` shows their names, and not their long definitions.
+    @takes_settings
     def __init__(
         self,
         size: int = 5,
         seed: int = 1,
-        config: Config = DEFAULTS,
-        rules: AnyRules = None,
+        config: "Config" = DEFAULTS,
+        rules: "AnyRules" = None,
         *,
         trace: bool = True,
-        checks: CheckLevel = True,
-        logs: Mapping[ServerId, str] = NO_LOGS,
+        checks: "CheckLevel" = True,
+        logs: "Mapping[ServerId, str]" = NO_LOGS,
         term: Term = 0,
-        node: AnyNode = None,
-        commands: AnyCommands = None,
-        invariants: AnyInvariants = None,
+        node: "AnyNode" = None,
+        commands: "AnyCommands" = None,
+        invariants: "AnyInvariants" = None,
+        **settings: object,
     ) -> None:
         self._rules = Rulebook.of(rules, node, commands, invariants)
-        config = self._rules.fitted(config)
+        config = self._rules.fitted(with_settings(config, settings))
         scenario = Scenario(
             size=size,
             seed=seed,

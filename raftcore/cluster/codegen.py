@@ -13,7 +13,6 @@ from typing import Any, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
-from raftcore._support.reprs import member_name
 from raftcore.custom_rules.rule_code import (
     Reference,
     RuleNames,
@@ -105,7 +104,6 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     has_rulebook = rules_code(scenario.rules, rule_names).startswith("Rulebook(")
     used = {
         "Config": bool(changed),
-        "ReadMode": "reads" in changed,
         "Rulebook": has_rulebook,
         "Rules": has_tables,
     }
@@ -178,7 +176,7 @@ def _keywords(values: Mapping[str, object]) -> str:
 
 
 def _value(value: object) -> str:
-    return member_name(value) if isinstance(value, ReadMode) else repr(value)
+    return repr(value.value if isinstance(value, ReadMode) else value)
 
 
 def _call(action: Action, rule_names: RuleNames) -> str:

@@ -10,7 +10,6 @@ from inspect import signature
 from operator import is_
 from typing import Any, get_args, get_type_hints
 
-from msgspec import Struct
 from msgspec.structs import astuple
 
 from raftcore._support.reprs import changed_fields, short_repr
@@ -34,7 +33,7 @@ from raftcore.vocabulary.extension_messages import (
     PreVoteReply,
     TimeoutNow,
 )
-from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.keywords import KeywordsOnly, Replaceable
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -50,7 +49,7 @@ from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.sessions import answer_repeated_command
 
 
-class Rules(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
+class Rules(Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     """The rules of Figure 2 and of the thesis. The defaults are correct.
 
     Replace a rule by keyword: `Cluster(rules=Rules(answer_request_vote=mine))`. What your function

@@ -353,7 +353,7 @@ def open_or_create(
 ) -> DataDirectory:
     """Open the cluster in this directory, or create one.
 
-    fitted: makes a Config suit the cluster's nodes.
+    fitted: applies single settings to a Config, and makes it suit the cluster's nodes.
 
     Raises ConfigError if an argument conflicts with the existing cluster, FileError and OSError.
     """

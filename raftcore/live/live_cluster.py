@@ -7,7 +7,6 @@ import subprocess
 import sys
 import warnings
 from collections.abc import Callable, Iterable, Mapping
-from functools import partial
 from itertools import chain, permutations
 from pathlib import Path
 from tempfile import TemporaryFile
@@ -35,7 +34,7 @@ from raftcore.live.wire import VERSION, FrameReader, Hello, LinkRequest, encode_
 from raftcore.server import Server
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import SIMULATED_ONLY, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.keywords import checks_keywords
@@ -71,6 +70,7 @@ class LiveCluster(LiveRun):
             the others.
         rules: Custom rules as for Cluster, but without a server class or a reference.
         node: Another Raft as for Cluster, but not an opaque one.
+        **settings: Changes to `config`, such as `heartbeat_ms=20`. `help(Config)` lists them.
 
     Raises:
         ConfigError: An argument is not valid, or does not match the cluster in `data`.
@@ -82,7 +82,7 @@ class LiveCluster(LiveRun):
     program: tuple[str, ...] = (sys.executable, "-m", "raftcore")
     """The program that runs `server`."""
 
-    @checks_keywords
+    @takes_settings
     def __init__(
         self,
         size: int | None = None,
@@ -91,9 +91,11 @@ class LiveCluster(LiveRun):
         *,
         trace: bool | None = None,
         voters: int | None = None,
-        rules: AnyRules = None,
-        node: AnyNode = None,
+        rules: "AnyRules" = None,
+        node: "AnyNode" = None,
+        **settings: object,
     ) -> None:
+        _refuse_simulated(settings)
         book = Rulebook.of(rules, node)
         if book.is_opaque:
             raise ConfigError("an opaque node runs only in simulated time; use Cluster(node=…)")
@@ -107,7 +109,10 @@ class LiveCluster(LiveRun):
             data = temporary.path
         # even if nobody closes it, and at the end of this process
         self._remove = finalize(self, _remove_all, self._processes, temporary)
-        fitted = partial(book.fitted, snapshot_bytes=MAX_SNAPSHOT_OF_NODES)
+
+        def fitted(base: Config) -> Config:
+            return book.fitted(with_settings(base, settings), MAX_SNAPSHOT_OF_NODES)
+
         self._data = open_or_create(check_path(data), size, config, trace, voters, fitted)
         for server in (*book.by_server, *filter(None, book.nodes)):
             self._data.check_server(server)
@@ -548,6 +553,15 @@ class LiveCluster(LiveRun):
             for pipe in (process.stdin, process.stdout):
                 if pipe:
                     pipe.close()
+
+
+def _refuse_simulated(settings: Iterable[str]) -> None:
+    for name in settings:
+        if name in SIMULATED_ONLY:
+            raise ConfigError(
+                f"{name} applies only to a simulated Cluster, since a live one has real links and "
+                "disks; use set_link to add delay or loss"
+            )
 
 
 def _packed(book: Rulebook) -> bytes:

@@ -4,11 +4,9 @@ clients and its rules.
 
 from typing import Any
 
-from msgspec.structs import asdict
-
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.custom_rules.rulebook import AnyNode
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.scalars import check_positive
 
 
@@ -48,7 +46,7 @@ def under_load(
         >>> throughput(under_load(seed=1, run_ms=500))["committed_per_s"] > 0
         True
     """
-    settings = Config(**asdict(PRODUCTION) | config)
+    settings = PRODUCTION.replace(**config)
     cluster = Cluster(size, seed, settings, rules, trace=trace, node=node)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
     simulation_of(cluster).run_until_won()

@@ -3,15 +3,16 @@
 As in the paper, a "configuration" is something else: the members of a cluster (membership.py).
 """
 
+from collections.abc import Callable, Mapping
+from html import escape
 from itertools import pairwise
 
-from msgspec import Struct
-from msgspec.structs import force_setattr
+from msgspec.structs import asdict, force_setattr
 
-from raftcore._support.reprs import changed_fields, member_name, short_repr
+from raftcore._support.reprs import changed_fields, short_repr
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.keywords import KeywordsOnly, P, Replaceable, T, checks_keywords
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
@@ -39,13 +40,26 @@ _MINIMUM_COUNTS = {
 MAX_COUNT = 1 << 40  # no run reaches it, and integers of this size are exact everywhere
 _SWITCHES = ("pre_vote", "check_quorum", "leader_guard", "client_sessions")
 
+SIMULATED_ONLY = (
+    "delay_ms",
+    "delay_quantiles",
+    "reply_delays_ms",
+    "late_replies_ms",
+    "loss",
+    "sync_ms",
+)
+"""The settings of the simulated network and disks, which don't apply to a live cluster."""
 
-class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_unknown_fields=True):
+
+class Config(
+    Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_unknown_fields=True
+):
     """A cluster's timeouts, network delays and Raft extensions.
 
     Pass settings by keyword. Times are simulated milliseconds. The defaults are the paper's Raft,
     with snapshots (§7) and client sessions (§8). `FIGURE_2` leaves those two out. `PRODUCTION` adds
-    `pre_vote`, `check_quorum` and `leader_guard`.
+    `pre_vote`, `check_quorum` and `leader_guard`. `Cluster` takes the same keywords, and `replace`
+    makes a changed copy.
 
     Attributes:
         election_timeout_ms: The range from which each server draws its election timeout (§9.3).
@@ -75,7 +89,8 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
             only on request. One is taken earlier if the entries' values reach both 16 MB and four
             times the size of the store.
         snapshot_chunk_bytes: The size of the chunk in one InstallSnapshot.
-        reads: The default mode for reads (thesis ch. 6). `ReadMode.LEASE` needs `leader_guard`.
+        reads: The default mode for reads (thesis ch. 6): "log", "read index", "lease" or "stale".
+            Leases need `leader_guard`.
         max_clock_drift: How much faster one clock may run than another without making leases
             unsafe; 0.1 means 10 %.
         client_sessions: Whether servers remember each client's latest result, so that a retry is
@@ -100,8 +115,8 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
         is shorter than the shortest election timeout.
 
     Examples:
-        >>> from raftcore import Cluster
-        >>> cluster = Cluster(config=Config(delay_ms=(1, 5), pre_vote=True))
+        >>> Config(pre_vote=True).replace(loss=0.1)
+        Config(loss=0.1, pre_vote=True)
     """
 
     election_timeout_ms: tuple[float, float] = (150.0, 300.0)
@@ -141,10 +156,7 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
             force_setattr(self, name, _check_whole_number(name, getattr(self, name), least))
         for name in _SWITCHES:
             force_setattr(self, name, check_bool(name, getattr(self, name)))
-        reads: object = self.reads
-        if not isinstance(reads, ReadMode):
-            modes = ", ".join(map(member_name, ReadMode))
-            raise ConfigError(f"reads={short_repr(reads)} must be one of {modes}")
+        force_setattr(self, "reads", _check_reads(self.reads))
         drift = as_float(self.max_clock_drift)
         if drift is None or not 0.0 <= drift < 1.0:
             raise ConfigError(
@@ -162,6 +174,13 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
     def __repr__(self) -> str:
         return changed_fields(self)
 
+    def _repr_html_(self) -> str:
+        rows = "".join(
+            f"<tr><th>{name}</th><td>{escape(short_repr(value, show=str))}</td></tr>"
+            for name, value in asdict(self).items()
+        )
+        return f"<table>{rows}</table>"
+
     @property
     def healthy_link(self) -> Link:
         """The state of a link without faults."""
@@ -177,6 +196,33 @@ class Config(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_u
             or self.snapshot_every > 0
             or self.client_sessions
         )
+
+
+def takes_settings(function: Callable[P, T]) -> Callable[P, T]:
+    """Like `checks_keywords`, for a function whose `**` parameter takes the names of `Config`."""
+    return checks_keywords(function, Config.__struct_fields__)
+
+
+def check_config(config: object) -> Config:
+    """Return the argument. Raises ConfigError if it is not a Config."""
+    if not isinstance(config, Config):
+        raise ConfigError(
+            f"config={short_repr(config)} must be a Config, for example Config(heartbeat_ms=50)"
+        )
+    return config
+
+
+def with_settings(config: Config, settings: Mapping[str, object]) -> Config:
+    """Combine a user's `config=` with the settings that were given beside it."""
+    check_config(config)
+    return config.replace(**settings) if settings else config
+
+
+def _check_reads(value: object) -> ReadMode:
+    if isinstance(value, str) and value in tuple(ReadMode):
+        return ReadMode(value)
+    modes = ", ".join(repr(mode.value) for mode in ReadMode)
+    raise ConfigError(f"reads={short_repr(value)} must be one of {modes}")
 
 
 def _check_duration(name: str, value: object, least_ms: float) -> float:
@@ -236,5 +282,5 @@ FIGURE_2 = Config(snapshot_every=0, client_sessions=False)
 PRODUCTION = Config(pre_vote=True, check_quorum=True, leader_guard=True)
 """The paper's Raft with pre-vote, check-quorum and leader stickiness, as production systems run it.
 
-To change a setting, use `msgspec.structs.replace(PRODUCTION, heartbeat_ms=20)`.
+To change a setting, use `PRODUCTION.replace(heartbeat_ms=20)`.
 """

@@ -2,14 +2,13 @@
 
 from typing import TypeAlias
 
-from msgspec import Struct
-
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.keywords import Replaceable
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 
 
-class PreVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class PreVote(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """A server asks whether it would get a vote in an election for `next_term` (thesis 9.6).
 
     Attributes:
@@ -23,7 +22,7 @@ class PreVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
     asked_ms: float = 0.0
 
 
-class PreVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class PreVoteReply(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """The reply to PreVote, with the voter's own term.
 
     `next_term` and `asked_ms` are those of the request.
@@ -37,7 +36,7 @@ class PreVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
     asked_ms: float = 0.0
 
 
-class InstallSnapshot(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class InstallSnapshot(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """A leader sends a snapshot chunk to a follower that needs compacted entries (Figure 13)."""
 
     term: Term
@@ -51,7 +50,7 @@ class InstallSnapshot(Struct, frozen=True, gc=False, array_like=True, tag=True):
     round: int = 0
 
 
-class InstallSnapshotReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class InstallSnapshotReply(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """The reply to InstallSnapshot. A refusal for a stale term has only `term` and `reason`.
 
     Attributes:
@@ -68,7 +67,7 @@ class InstallSnapshotReply(Struct, frozen=True, gc=False, array_like=True, tag=T
     reason: Reason | None = None
 
 
-class TimeoutNow(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class TimeoutNow(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """A leader asks a follower with a complete log to start an election immediately (thesis 3.10).
 
     Attributes:

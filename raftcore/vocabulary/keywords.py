@@ -4,9 +4,9 @@ from collections.abc import Callable, Collection, Iterable
 from difflib import get_close_matches
 from functools import wraps
 from inspect import signature
-from typing import Any, ParamSpec, TypeVar
+from typing import Any, ParamSpec, Self, TypeVar
 
-from msgspec import StructMeta
+from msgspec import Struct, StructMeta, structs
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
@@ -33,9 +33,33 @@ class KeywordsOnly(StructMeta):
         return super().__call__(**named)
 
 
-def checks_keywords(function: Callable[P, T]) -> Callable[P, T]:
-    """Make a function raise ConfigError for an unknown keyword argument."""
-    known = [name for name in signature(function).parameters if name != "self"]
+class Replaceable(Struct, frozen=True):
+    """An immutable value of which users make changed copies."""
+
+    def replace(self, **changes: Any) -> Self:
+        """Return a copy in which some fields have other values.
+
+        Args:
+            **changes: The new values, by name.
+
+        Raises:
+            ConfigError: A name is unknown, or a setting is invalid.
+        """
+        _refuse_unknown(type(self).__name__, changes, self.__struct_fields__)
+        return structs.replace(self, **changes)
+
+
+def checks_keywords(function: Callable[P, T], others: Iterable[str] = ()) -> Callable[P, T]:
+    """Make a function raise ConfigError for an unknown keyword argument.
+
+    others: the names that its `**` parameter takes.
+    """
+    own = [
+        name
+        for name, parameter in signature(function).parameters.items()
+        if name != "self" and parameter.kind is not parameter.VAR_KEYWORD
+    ]
+    known = dict.fromkeys([*own, *others])
     name = function.__qualname__.removesuffix(".__init__").rpartition(".")[2]
 
     @wraps(function)

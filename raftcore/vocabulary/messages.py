@@ -21,6 +21,7 @@ from msgspec import Struct
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import VERBS, Command
 from raftcore.vocabulary.extension_messages import ExtensionRpc
+from raftcore.vocabulary.keywords import Replaceable
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
 
@@ -47,7 +48,7 @@ class Entry(Struct, frozen=True, gc=False, array_like=True):
     at_ms: float = 0.0
 
 
-class RequestVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class RequestVote(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """A candidate requests a vote (§5.2).
 
     Attributes:
@@ -63,7 +64,7 @@ class RequestVote(Struct, frozen=True, gc=False, array_like=True, tag=True):
     extra: Extra = None
 
 
-class RequestVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class RequestVoteReply(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """The reply to RequestVote. If the vote was refused, `reason` says why."""
 
     term: Term
@@ -74,7 +75,7 @@ class RequestVoteReply(Struct, frozen=True, gc=False, array_like=True, tag=True)
 
 
 @final
-class AppendEntries(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class AppendEntries(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """A leader replicates entries; without entries it is a heartbeat (§5.3).
 
     Attributes:
@@ -93,7 +94,7 @@ class AppendEntries(Struct, frozen=True, gc=False, array_like=True, tag=True):
 
 
 @final
-class AppendEntriesReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
+class AppendEntriesReply(Replaceable, frozen=True, gc=False, array_like=True, tag=True):
     """The reply to AppendEntries. A refusal for a stale term has only `term` and `reason`.
 
     Attributes:

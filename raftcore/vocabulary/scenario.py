@@ -14,7 +14,7 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import short_repr, shortened, summary
 from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import Config, check_config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
@@ -110,11 +110,7 @@ class Scenario(
                 f"application={short_repr(self.application)} must come from another scenario; "
                 "pass your functions to Cluster.from_scenario(scenario, commands=[…])"
             )
-        if not isinstance(self.config, Config):
-            raise ConfigError(
-                f"config={short_repr(self.config)} must be a Config, "
-                "for example Config(heartbeat_ms=50)"
-            )
+        check_config(self.config)
 
     def _check_tuple(self, field: str, item_types: frozenset[type], description: str) -> None:
         """Store a field as a tuple. Raises ConfigError if an item has another type."""

@@ -40,7 +40,8 @@ def test_views_and_tables_take_the_member_and_its_text_alike():
         assert (column == member).sum() == column.isin([member]).sum() == (column == text).sum() > 0
 
 
-def test_a_setting_is_shown_and_asked_for_as_python():
-    assert "ReadMode.LEASE" in repr(Config(reads=ReadMode.LEASE))
-    with pytest.raises(ConfigError, match=r"ReadMode\.LEASE"):
-        Config(reads="lease")
+def test_a_setting_takes_the_text_of_a_member():
+    assert Config(reads="lease").reads is ReadMode.LEASE
+    assert "ReadMode.LEASE" in repr(Config(reads="lease"))
+    with pytest.raises(ConfigError, match="'read index'"):
+        Config(reads="index")

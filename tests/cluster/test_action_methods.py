@@ -49,7 +49,8 @@ def test_each_method_is_defined_in_the_source_text() -> None:
 def test_the_method_of_an_action_takes_its_fields(kind: type[Action]) -> None:
     """Code that is copied from a run relies on that."""
     parameters = inspect.signature(getattr(Cluster, method_name(kind))).parameters
-    assert list(parameters)[1:] == list(kind.__struct_fields__[1:])
+    named = [name for name, it in parameters.items() if it.kind is not it.VAR_KEYWORD]
+    assert named[1:] == list(kind.__struct_fields__[1:])
 
 
 def test_the_capacity_of_a_disk_changes_only_if_it_is_given() -> None:

@@ -88,7 +88,7 @@ def test_positional_value_is_refused(table: Any) -> None:
 
 def test_unknown_keyword_is_found_among_known_ones() -> None:
     with pytest.raises(ConfigError, match=r"'sede'.*'seed'"):
-        Cluster(size=3, sede=2)  # type: ignore[call-arg]
+        Cluster(size=3, sede=2)
     with pytest.raises(ConfigError, match=r"'duplicaton'.*'duplication'"):
         Cluster(3).set_link("S1", "S2", loss=0.1, duplicaton=0.1)  # type: ignore[call-arg]
 
@@ -114,7 +114,9 @@ def test_decorated_function_keeps_its_signature() -> None:
         "node",
         "commands",
         "invariants",
+        "settings",
     ]
+    assert len(str(inspect.signature(Cluster))) < 350
     assert hunt.__doc__
     assert hunt.__name__ == "hunt"
 

@@ -2,8 +2,6 @@
 
 from random import Random
 
-from msgspec.structs import replace
-
 from raftcore import Cluster
 from raftcore.actions import Crash
 from raftcore.course import (
@@ -116,5 +114,5 @@ EXERCISES["10"] = Exercise(
             "Otherwise stay leader", "a majority has answered {me.id}", "thesis 6.2", 5, is_leader
         ),
     ),
-    config=replace(PLAIN, check_quorum=True),
+    config=PLAIN.replace(check_quorum=True),
 )

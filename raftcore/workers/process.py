@@ -124,8 +124,9 @@ def _serve(connection: Connection, cells: dict[str, str]) -> None:
     with suppress(EOFError, OSError):  # the parent has ended
         connection.send(None)
         while True:
+            connection.poll(None)
+            working.set()  # before unpickling, whose imports can take long on a slow machine
             work = connection.recv()
-            working.set()
             outcome = _outcome_of(work)
             working.clear()
             with sending:

@@ -135,6 +135,7 @@ def test_the_progress_of_the_first_hunt_names_the_mistake_and_its_one_action(ans
     assert "1 action, shrunk from" in str(found)
 
 
+@needs_pysyncobj
 def test_the_first_command_goes_straight_to_the_leader_and_waits_there_for_a_heartbeat():
     cluster = names_after(cells_with("run_until_elected()\ncluster.c").split("lab =")[0])["cluster"]
     leader, begun_ms = cluster.leader, cluster.now_ms

@@ -41,7 +41,7 @@ from raftcore.custom_rules.application import AnyCommands, AnyInvariants
 from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
 from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
-from raftcore.statemachine.command_text import parse_command
+from raftcore.statemachine.command_text import parse_action, parse_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import actions
@@ -223,11 +223,10 @@ class Cluster(ActionMethods):
             logs=scenario.logs,
             term=scenario.term,
         )
+        custom = cluster.scenario.commands
+        parsed = [parse_action(action, custom) for action in scenario.actions]
         cluster._simulation.repeat(
-            [
-                RequestedAction(action.at_ms, action)
-                for action in map(check_action, scenario.actions)
-            ]
+            [RequestedAction(action.at_ms, action) for action in map(check_action, parsed)]
         )
         return cluster
 
@@ -624,7 +623,7 @@ class Cluster(ActionMethods):
         Events that are due now come first. A refused action has no other effect.
 
         Args:
-            action: An action, such as `Crash(at_ms=500, server="S1")`.
+            action: One of `raftcore.actions`, such as `Crash(at_ms=500, server="S1")`.
 
         Returns:
             The submitted command for a `Submit` that is taken now, and otherwise None.

@@ -46,6 +46,7 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.custom_rules.step_guard import StepGuard, is_refusal
 from raftcore.custom_rules.supervisor import RuleSupervisor
 from raftcore.server import Server
+from raftcore.statemachine.command_text import parse_action
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload
@@ -512,8 +513,8 @@ class Simulation:
         Events that are due now come first, even if it is refused.
         """
         self.before_change()
-        action = check_action(action)
         world = self.world
+        action = check_action(parse_action(action, world.scenario.commands))
         with self.lock:
             world.check_names(action)
             if action.at_ms < world.now_ms:

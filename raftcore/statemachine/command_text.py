@@ -12,9 +12,11 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
-from msgspec.structs import astuple
+from msgspec import UNSET
+from msgspec.structs import astuple, replace
 
 from raftcore._support.reprs import short_repr
+from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.commands import (
     EXAMPLES,
     VERBS,
@@ -99,6 +101,16 @@ def parse_commands(
         parse_command(item, custom) if isinstance(item, str) else check_command(item)
         for item in items
     )
+
+
+def parse_action(action: Action, custom: Collection[CustomCommand]) -> Action:
+    """The action with commands in place of typed text. Raises ConfigError or CommandError."""
+    if isinstance(action, Submit):
+        (command,) = parse_commands("command", [action.command], custom)
+        return replace(action, command=command)
+    if isinstance(action, StartWorkload) and action.requests is not UNSET:
+        return replace(action, requests=parse_commands("requests", action.requests, custom))
+    return action
 
 
 def format_command(command: Command) -> str:

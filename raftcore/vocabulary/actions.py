@@ -155,7 +155,10 @@ class SetConfig(TimedAction, frozen=True, tag=True):
 
 
 class Submit(TimedAction, frozen=True, tag=True):
-    """Have a client send a command, first to `through` or else to the leader that it knows."""
+    """Have a client send a command, first to `through` or else to the leader that it knows.
+
+    Write the command as you would type it, such as "SET city Oslo". The cluster parses it.
+    """
 
     client: ClientId
     command: Command

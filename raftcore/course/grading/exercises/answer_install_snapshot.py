@@ -65,8 +65,8 @@ UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
 
 GIVEN = """
-from raftcore.consensus import InstallSnapshotReply
 from raftcore.consensus import (
+    InstallSnapshotReply,
     Snapshot,
     SnapshotTransfer,
     install_snapshot,

@@ -33,8 +33,7 @@ ROUND = (
 )
 
 GIVEN = """
-from raftcore.consensus import ClientReply, Reason
-from raftcore.consensus import await_round
+from raftcore.consensus import ClientReply, Reason, await_round
 
 
 def answer_read(me, request):

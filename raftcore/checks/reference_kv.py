@@ -24,6 +24,7 @@ from raftcore.vocabulary.commands import (
 )
 from raftcore.vocabulary.events import Applied, Called, Completed
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.values import as_string, encode_string, is_same_value
 
 KeyState: TypeAlias = str | None
 """The value of a key, or None if the key is absent."""
@@ -47,7 +48,7 @@ def expected_effect(command: KeyCommand, before: KeyState) -> Effect:
     """What a command does to a key with the value `before`. The model has no limit on lengths.
 
     >>> expected_effect(Append("x", "2"), before="1")
-    Effect(ok=True, after='12')
+    Effect(ok=True, after='"12"')
     >>> expected_effect(Cas("x", "5", "6"), before="1")
     Effect(ok=False, after='1')
     """
@@ -59,9 +60,10 @@ def expected_effect(command: KeyCommand, before: KeyState) -> Effect:
         case Delete():
             return Effect(ok=True, after=None)
         case Append():
-            return Effect(ok=True, after=(before or "") + command.value)
+            joined = as_string(before or "") + as_string(command.value)
+            return Effect(ok=True, after=encode_string(joined))
         case Cas():
-            if before == command.expected:
+            if is_same_value(before, command.expected):
                 return Effect(ok=True, after=command.value)
             return Effect(ok=False, after=before)
         case _:

@@ -9,7 +9,7 @@ from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import checks_keywords
-from raftcore.vocabulary.values import as_text
+from raftcore.vocabulary.values import encode_value
 
 
 class Client:
@@ -67,7 +67,7 @@ class Client:
         """
         if function_name := getattr(name, "__name__", None):
             raise CommandError(f"call needs the function's name; write call({function_name!r}, …)")
-        return self.run(Call(name, tuple(map(as_text, arguments))))
+        return self.run(Call(name, tuple(map(encode_value, arguments))))
 
     @checks_keywords
     def set(self, key: str, value: str) -> Completed:

@@ -8,7 +8,7 @@ import inspect
 import re
 from array import array
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, TypeVar
 
 from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr
@@ -23,7 +23,9 @@ from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
 from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
-from raftcore.vocabulary.values import as_text
+from raftcore.vocabulary.values import encode_value
+
+T = TypeVar("T")
 
 Function: TypeAlias = Callable[..., Any]
 
@@ -140,7 +142,8 @@ class CommandFunction:
     def _run(self, store: Store, call: Call) -> CallOutcome:
         try:
             answer = self.function(store, *self.parameters.convert(call.arguments))
-            return CallOutcome(True, None if answer is None else as_text(answer), store.changes())
+            result = None if answer is None else encode_value(answer)
+            return CallOutcome(True, result, store.changes())
         except Refused as refusal:
             return CallOutcome(False, _message(refusal) or None)
         except RuleError:
@@ -183,20 +186,32 @@ class CommandSet:
 
     def check(self, call: Call) -> None:
         """Raise CommandError unless some version of the command accepts these arguments."""
-        versions = [verbs[call.name] for verbs in self.by_server.values() if call.name in verbs]
+        self._try_versions(call.name, lambda parameters: parameters.convert(call.arguments))
+
+    def bind(self, name: str, arguments: Sequence[object], keywords: Mapping[str, object]) -> Call:
+        """The command that calls a function with these Python arguments. Raises CommandError."""
+        if not isinstance(name, str):
+            example = getattr(name, "__name__", "transfer")
+            raise CommandError(f"call needs the function's name; write call({example!r}, …)")
+        verb = name.upper()
+        texts = self._try_versions(verb, lambda parameters: parameters.bind(arguments, keywords))
+        return Call(verb, texts)
+
+    def _try_versions(self, verb: str, attempt: Callable[[Parameters], T]) -> T:
+        """The result for the first version of a command that raises no CommandError."""
+        versions = [verbs[verb] for verbs in self.by_server.values() if verb in verbs]
         if not versions:
             raise CommandError(
-                f"this cluster has no command {call.name}; pass its function when you create the "
-                f"cluster: Cluster(commands=[{call.name.lower()}])"
+                f"this cluster has no command {verb}; pass its function when you create the "
+                f"cluster: Cluster(commands=[{verb.lower()}])"
             )
         errors = []
         for version in versions:
             try:
-                version.parameters.convert(call.arguments)
+                return attempt(version.parameters)
             except CommandError as error:
                 errors.append(error)
-        if len(errors) == len(versions):
-            raise errors[0]
+        raise errors[0]
 
 
 # ---- invariants

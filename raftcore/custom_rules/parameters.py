@@ -1,7 +1,7 @@
-"""The parameters of a custom command, and the conversion of typed words into its arguments."""
+"""The parameters of a custom command, and how its arguments become text and back."""
 
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from inspect import Parameter
 from math import isfinite
@@ -11,17 +11,18 @@ from typing import Any, get_type_hints
 import msgspec
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import CommandError, ConfigError
-from raftcore.vocabulary.values import decode_value
+from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError
+from raftcore.vocabulary.values import as_string, decode_value, encode_value
 
 _POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 
 _TYPE_NAMES = {
+    str: "a string",
     int: "a whole number",
     float: "a number",
     bool: "true or false",
-    list: "a list in JSON, such as '[1, 2]'",
-    dict: """a dict in JSON, such as '{"a": 1}'""",
+    list: "a list such as [1, 2]",
+    dict: 'a dict such as {"a": 1}',
 }
 
 
@@ -31,11 +32,24 @@ class Parameters:
     def __init__(self, verb: str, function: Callable[..., Any]) -> None:
         self._verb = verb
         parameters = _after_store(verb, function)
+        self._signature = inspect.Signature(parameters)
         self._names = [parameter.name for parameter in parameters]
         self._types = [_type_of(verb, function, parameter) for parameter in parameters]
         self._required = sum(map(_is_required, parameters))
         self._takes_more = any(one.kind is Parameter.VAR_POSITIONAL for one in parameters)
         self.hints = tuple(map(_hint, parameters))
+        self._usage = " ".join([verb, *self.hints])
+
+    def bind(self, arguments: Sequence[object], keywords: Mapping[str, object]) -> tuple[str, ...]:
+        """The texts from which `convert` gets these Python arguments. Raises CommandError."""
+        texts = []
+        for position, value in enumerate(self._by_position(arguments, keywords)):
+            text = encode_value(value)
+            parameter = min(position, len(self._names) - 1)
+            if not _has_type(decode_value(text), self._types[parameter]):
+                raise self._wrong_type(parameter, value)
+            texts.append(text)
+        return tuple(texts)
 
     def convert(self, words: tuple[str, ...]) -> list[Any]:
         """The arguments for these words. Raises CommandError."""
@@ -43,33 +57,58 @@ class Parameters:
         has_too_many = len(words) > len(self._names) and not self._takes_more
         if has_too_many or len(words) < self._required:
             amount = "many" if has_too_many else "few"
-            usage = " ".join([self._verb, *self.hints])
-            raise CommandError(f"{self._verb} got too {amount} arguments; write {usage}")
+            raise CommandError(f"{self._verb} got too {amount} arguments; write {self._usage}")
         return [self._argument(min(position, last), word) for position, word in enumerate(words)]
 
-    def _argument(self, position: int, word: str) -> Any:
-        kind = self._types[position]
+    def _by_position(
+        self, arguments: Sequence[object], keywords: Mapping[str, object]
+    ) -> tuple[object, ...]:
+        """The arguments up to the last one that is given, with defaults for those in between."""
         try:
-            return _convert(word, kind)
-        except (ValueError, msgspec.ValidationError):
-            wanted = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
-            raise CommandError(
-                f"{self._verb} needs {wanted} for {self._names[position]}, not {short_repr(word)}"
-            ) from None
+            self._signature.bind_partial(*arguments, **keywords)  # names a misspelled keyword
+            bound = self._signature.bind(*arguments, **keywords)
+        except TypeError as error:
+            raise CommandError(f"{self._verb}: {error}; the command is {self._usage}") from None
+        bound.apply_defaults()
+        count = max((self._names.index(name) + 1 for name in keywords), default=len(arguments))
+        return bound.args[:count]
+
+    def _argument(self, position: int, word: str) -> Any:
+        try:
+            return _convert(word, self._types[position])
+        except (ValueError, *UNREADABLE):
+            raise self._wrong_type(position, decode_value(word)) from None
+
+    def _wrong_type(self, position: int, value: object) -> CommandError:
+        kind = self._types[position]
+        wanted = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
+        return CommandError(
+            f"{self._verb} needs {wanted} for {self._names[position]}, not {short_repr(value)}"
+        )
 
 
-def _convert(word: str, kind: Any) -> Any:
-    """The word as a value of this type. Raises ValueError or ValidationError."""
+def _has_type(value: object, kind: Any) -> bool:
+    """Whether the value fits the annotation. As for type checkers, an int fits `float`."""
+    try:
+        return bool(msgspec.convert(value, kind) == value)
+    except msgspec.ValidationError:
+        return False
+
+
+def _convert(text: str, kind: Any) -> Any:
+    """The value of the text if it has this type, or else the typed word read as this type."""
+    word = as_string(text)
     if kind is str or kind is int:
         return kind(word)
     if kind is float:
         if not isfinite(float(word)):
             raise ValueError(word)
         return float(word)
-    try:
-        return msgspec.convert(decode_value(word), kind)
-    except msgspec.ValidationError:  # such as True, or 7 for `str | None`
+    with suppress(msgspec.ValidationError):
+        return msgspec.convert(decode_value(text), kind)
+    with suppress(msgspec.ValidationError):  # such as True, or 7 for `str | None`
         return msgspec.convert(word, kind, strict=False)
+    return msgspec.json.decode(word, type=kind)  # a list or dict in quotes
 
 
 def _after_store(verb: str, function: Callable[..., Any]) -> list[Parameter]:
@@ -90,9 +129,9 @@ def _after_store(verb: str, function: Callable[..., Any]) -> list[Parameter]:
 
 
 def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> Any:
-    """A parameter's annotation, or else the type of its default, or else str."""
+    """A parameter's annotation, or else the type of its default, or else Any."""
     if parameter.annotation is Parameter.empty:
-        return type(parameter.default) if type(parameter.default) in _TYPE_NAMES else str
+        return type(parameter.default) if type(parameter.default) in _TYPE_NAMES else Any
     # Only this annotation is evaluated, since the store's may be imported just for type checkers.
     annotated = SimpleNamespace(__annotations__={parameter.name: parameter.annotation})
     namespace = getattr(inspect.unwrap(function), "__globals__", {})
@@ -101,7 +140,7 @@ def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> A
         if kind is object or not isinstance(
             msgspec.inspect.type_info(kind), msgspec.inspect.CustomType
         ):
-            return kind
+            return kind | None if parameter.default is None else kind
     raise ConfigError(
         f"{verb} can't convert text to {inspect.formatannotation(parameter.annotation)} for "
         f"{parameter.name}; annotate it with str, int, float, bool, list or dict"

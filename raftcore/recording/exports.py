@@ -27,6 +27,7 @@ from raftcore.vocabulary.commands import (
     value_argument,
 )
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.values import as_string
 
 # ---- spreadsheets
 
@@ -82,9 +83,9 @@ def _key_fields(event: Any) -> str:
     held = observed_value(event) if _is_answer(event) else UNSET
     fields = f":f :{_function_name(command)}, :key {edn_text(command.key)}"
     if isinstance(command, Get):
-        return f"{fields}, :value {edn_text(None if held is UNSET else held)}"
+        return f"{fields}, :value {_edn_value(None if held is UNSET else held)}"
     fields += f", :value {_command_value(command)}"
-    return fields if held is UNSET else f"{fields}, :result {edn_text(held)}"
+    return fields if held is UNSET else f"{fields}, :result {_edn_value(held)}"
 
 
 def _call_fields(event: Any) -> str:
@@ -127,8 +128,13 @@ def _function_name(command: KeyCommand) -> str:
 
 def _command_value(command: KeyCommand) -> str:
     if isinstance(command, Cas):
-        return f"[{edn_text(command.expected)} {edn_text(command.value)}]"
-    return edn_text(value_argument(command))
+        return f"[{_edn_value(command.expected)} {_edn_value(command.value)}]"
+    return _edn_value(value_argument(command))
+
+
+def _edn_value(text: str | None) -> str:
+    """A value as a string, because the models of other checkers append by joining strings."""
+    return edn_text(None if text is None else as_string(text))
 
 
 def edn_text(text: str | None) -> str:

@@ -5,15 +5,20 @@ GET x STALE selects a read mode, and CAS x ABSENT 1 expects that x has no value.
 A word needs quotes only if it contains spaces, is empty or begins with a quote: "…" with escapes as
 in JSON, or '…' without escapes. Curly quotes, which word processors and phones put in their place,
 work like '…'. In quotes, "ABSENT" is ordinary text.
+
+A value in quotes is a string, and one that begins with [ or { is JSON, which may contain spaces.
+Any other word is the text of its value, so 12 is a number and 007 a string.
 """
 
 import json
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
+from contextlib import suppress
+from functools import lru_cache
 from typing import Any
 
 from msgspec import UNSET
-from msgspec.structs import astuple, replace
+from msgspec.structs import asdict, replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.actions import Action, StartWorkload, Submit
@@ -32,6 +37,7 @@ from raftcore.vocabulary.commands import (
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.validation import as_list, check_command
+from raftcore.vocabulary.values import BRACKETS, as_string, decode_value, encode_value
 
 ABSENT = "ABSENT"
 """In place of an expected value: the key must be absent."""
@@ -54,6 +60,9 @@ _WORD = re.compile(f"(?: {_JSON} | {_SINGLE} | {_CURLY} | {_BARE} ) {_END}", _FL
 _WORD_WITHOUT_SINGLE_QUOTES = re.compile(f"(?: {_JSON} | {_CURLY} | {_BARE} ) {_END}", _FLAGS)
 _CLOSING_QUOTE = re.compile(r"'(?!\S)")
 _TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
+_FROM_JSON = json.JSONDecoder().raw_decode
+_END_OF_WORD = re.compile(_END, _FLAGS)
+_ABSENT_WORD = re.compile(ABSENT + _END, _FLAGS)
 _NEEDS_NO_QUOTES = re.compile(r"""[^\s"'“„‘]\S*""")
 
 
@@ -64,28 +73,46 @@ def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
     """
     if not isinstance(text, str):
         raise CommandError(f"{short_repr(text)} is not text; type a command: {EXAMPLES}")
-    matches = list(_words(text.lstrip()))
-    words = [_unquoted(match) for match in matches]
-    if not words:
+    reader = _Reader(text)
+    if reader.is_at_end():
         raise CommandError(f"type a command: {EXAMPLES}")
-    name = words[0].upper()
+    verb = reader.read_word()
+    name = verb.upper()
     kind = VERBS.get(_ABBREVIATIONS.get(name, name))
     if kind is None:
         usages = {command.name: command.usage for command in custom}
         if name in usages:
-            return check_command(Call(name, tuple(words[1:])))
+            return check_command(Call(name, tuple(reader.read_values())))
         examples = ", ".join([*usages.values(), EXAMPLES])
-        raise CommandError(
-            f"there is no command {short_repr(words[0])}; the commands are {examples}"
-        )
+        raise CommandError(f"there is no command {short_repr(verb)}; the commands are {examples}")
 
-    arguments: list[Any] = words[1:]
+    arguments: list[Any] = [] if reader.is_at_end() else [reader.read_word()]
+    if kind is Cas and reader.read(_ABSENT_WORD):
+        arguments.append(None)
+    arguments.extend(reader.read_values())
     _check_argument_count(kind, len(arguments))
-    if kind is Cas and matches[2]["bare"] == ABSENT:
-        arguments[1] = None
     if kind is Get and len(arguments) == 2:
         arguments[1] = _read_mode(arguments[1])
     return check_command(kind(*arguments))
+
+
+def parse_shell_value(argument: str) -> str:
+    """The text of a value on the command line, where spaces need no further quotes.
+
+    Raises CommandError.
+
+    >>> [parse_shell_value(argument) for argument in ("New York", "12", '"12"', "[1, 2]")]
+    ['New York', '12', '"12"', '[1,2]']
+    """
+    if not argument.startswith(('"', *BRACKETS)):
+        return argument
+    value, *others = _Reader(argument).read_values()
+    if others:
+        raise CommandError(
+            f"{short_repr(argument)} is more than one value; for a string, put double quotes "
+            "around all of it"
+        )
+    return value
 
 
 def parse_commands(
@@ -113,12 +140,14 @@ def parse_action(action: Action, custom: Collection[CustomCommand]) -> Action:
     return action
 
 
-def format_command(command: Command) -> str:
+def format_command(command: Command, shorten: Callable[[str], str] = str) -> str:
     """The text from which `parse_command` reads this command.
 
     Raises CommandError if it is not a command.
 
     OpenSession also has a text, for display only.
+
+    shorten: abbreviates each key and value, for display.
     """
     if not isinstance(command, Command):
         raise CommandError(
@@ -127,13 +156,21 @@ def format_command(command: Command) -> str:
     if isinstance(command, OpenSession):
         return "OPEN SESSION"
     if isinstance(command, Call):
-        return " ".join([command.name, *map(_format_word, command.arguments)])
-    words = [_format_word(value) for value in astuple(command) if value is not None]
-    match command:
-        case Cas(expected=None):
-            words.insert(1, ABSENT)
-        case Cas() if command.expected == ABSENT:
-            words[1] = _TO_JSON(ABSENT)
+        words = [_format_value(argument, shorten) for argument in command.arguments]
+        return " ".join([command.name, *words])
+    words = []
+    for field, content in asdict(command).items():
+        if field == "mode":
+            if content is not None:
+                words.append(content.name)
+        elif field == "expected" and content in (None, ABSENT):
+            words.append(ABSENT if content is None else _TO_JSON(ABSENT))
+        elif not isinstance(content, str):
+            raise CommandError(f"{short_repr(content)} is not text; write {short_repr(content)!r}")
+        elif field == "key":
+            words.append(_format_word(shorten(content)))
+        else:
+            words.append(_format_value(content, shorten))
     return " ".join([command.verb.name, *words])
 
 
@@ -168,23 +205,63 @@ def _read_mode(word: str) -> ReadMode:
         ) from None
 
 
-def _words(text: str) -> Iterator[re.Match[str]]:
-    """The words of the text.
+class _Reader:
+    """Reads the words of a command from left to right.
 
     Takes linear time: the search for a closing apostrophe stops at the last one.
     """
-    at = 0
-    last_closing = max((found.start() for found in _CLOSING_QUOTE.finditer(text)), default=-1)
-    while at < len(text):
-        pattern = _WORD if at < last_closing else _WORD_WITHOUT_SINGLE_QUOTES
-        match = pattern.match(text, at)
+
+    def __init__(self, text: str) -> None:
+        self._text = text.lstrip()
+        self._at = 0
+        closing = (found.start() for found in _CLOSING_QUOTE.finditer(self._text))
+        self._last_closing = max(closing, default=-1)
+
+    def is_at_end(self) -> bool:
+        return self._at == len(self._text)
+
+    def read(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        """Move past the pattern, if it comes next."""
+        match = pattern.match(self._text, self._at)
+        if match:
+            self._at = match.end()
+        return match
+
+    def read_word(self) -> str:
+        """The next word, without its quotes."""
+        return _unquoted(self._match_word())
+
+    def read_values(self) -> Iterator[str]:
+        """The text of each remaining value."""
+        while not self.is_at_end():
+            if self._text.startswith(BRACKETS, self._at):
+                yield encode_value(self._read_list_or_dict())
+            else:
+                match = self._match_word()
+                yield match["bare"] or encode_value(_unquoted(match))
+
+    def _match_word(self) -> re.Match[str]:
+        match = self.read(_WORD if self._at < self._last_closing else _WORD_WITHOUT_SINGLE_QUOTES)
         if match is None:
             raise CommandError(
-                f"the quotes must close at the end of a word: {text[at : at + 30]}; "
+                f"the quotes must close at the end of a word: {self._excerpt()}; "
                 'use the same kind of quote at both ends, and write \\" for a " inside quotes'
             )
-        yield match
-        at = match.end()
+        return match
+
+    def _read_list_or_dict(self) -> object:
+        excerpt = self._excerpt()
+        with suppress(ValueError, RecursionError):
+            value, self._at = _FROM_JSON(self._text, self._at)
+            if self.read(_END_OF_WORD):
+                return value
+        raise CommandError(
+            f'{excerpt} is not a list or dict in JSON, such as ["a", true] or {{"a": null}}; '
+            "for a string, put double quotes around it"
+        )
+
+    def _excerpt(self) -> str:
+        return self._text[self._at : self._at + 30]
 
 
 def _unquoted(match: re.Match[str]) -> str:
@@ -203,9 +280,16 @@ def _read_json(word: str) -> str:
     return text
 
 
-def _format_word(word: object) -> str:
-    if type(word) is ReadMode:
-        return word.name
-    if not isinstance(word, str):
-        raise CommandError(f"{short_repr(word)} is not text; write {short_repr(word)!r}")
+def _format_value(text: str, shorten: Callable[[str], str]) -> str:
+    if not text.startswith(('"', *BRACKETS)):
+        return _format_word(shorten(text))
+    return _TO_JSON(shorten(as_string(text))) if _is_string(text) else shorten(text)
+
+
+@lru_cache(maxsize=256)  # each frame shows the same entries again, and a list may be long
+def _is_string(text: str) -> bool:
+    return isinstance(decode_value(text), str)
+
+
+def _format_word(word: str) -> str:
     return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)

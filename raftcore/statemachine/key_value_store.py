@@ -17,6 +17,7 @@ from raftcore.vocabulary.commands import (
     size_bytes,
 )
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.values import as_string, encode_string, is_same_value
 
 _NO_CHANGE = Result(True)
 
@@ -48,12 +49,12 @@ def _delete(store: dict[str, str], command: Delete) -> Result:
 
 
 def _append(store: dict[str, str], command: Append) -> Result:
-    """Append to a value.
+    """Append to a value, which becomes a string.
 
     Its new length can only be checked here, with the same result on every server.
     """
     key = command.key
-    value = store.get(key, "") + command.value
+    value = encode_string(as_string(store.get(key, "")) + as_string(command.value))
     if size_bytes(value) > MAX_VALUE_BYTES:
         return Result(False, reason=command.verb.failure)
     store[key] = value
@@ -64,7 +65,7 @@ def _cas(store: dict[str, str], command: Cas) -> Result:
     key = command.key
     value = command.value
     held = store.get(key)
-    if held != command.expected:
+    if not is_same_value(held, command.expected):
         return Result(False, held, reason=command.verb.failure)
     store[key] = value
     return Result(True, value, key, value)

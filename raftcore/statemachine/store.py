@@ -17,8 +17,8 @@ class Store(MutableMapping[str, Any]):
     """The key-value store, as the first argument of your commands and invariants.
 
     It works like a dict with text keys, in sorted order. Values are text, numbers, booleans, None,
-    and lists and dicts of these, which you can change in place. They are stored as JSON, so after
-    `SET ada 100`, `store["ada"]` is the number 100. Text that is not JSON stays text.
+    and lists and dicts of these, which you can change in place. After `SET ada 100`,
+    `store["ada"]` is the number 100. Any other type, such as a tuple, is refused.
 
     Attributes:
         index: The index of the log entry that is being applied.
@@ -93,11 +93,7 @@ class Store(MutableMapping[str, Any]):
                 text = encode_value(value)
             except CommandError as error:
                 raise CommandError(f"in store[{short_repr(key)}], {error}") from None
-            before = self._stored.get(key)
-            if text == before:
-                continue
-            # reading "1.50" or "[1, 2]" must not rewrite it
-            if before is None or text != encode_value(decode_value(before)):
+            if text != self._stored.get(key):
                 changes.append((text_key(key), text))
         return tuple(sorted(changes))
 

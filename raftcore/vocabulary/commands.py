@@ -1,4 +1,4 @@
-"""The commands of the key-value store, and their result. Keys and values are text.
+"""The commands of the key-value store, and their result. Values are text: see values.py.
 
 To add a verb, write its class here and add it to `KeyCommand`. Its first field is `key`, and the
 others are text too. Then run mypy, which names each `match` that needs a case for it, and

@@ -1,5 +1,11 @@
-"""How a value becomes the text that the engine stores, and back."""
+"""How a value becomes the text that the engine, files and tables hold, and back.
 
+The text of a value is its compact JSON. A string has no quotes, unless it would then be the text of
+another value. So each value has one text, and each text is one value: 12 is a number, "12" is a
+string, and so is 007, because no number is written like that.
+"""
+
+import re
 from collections.abc import Mapping
 from math import isfinite
 from typing import Any
@@ -14,13 +20,14 @@ from raftcore.vocabulary.scalars import as_bool, as_float, as_int
 MAX_DEPTH = 50
 """How deeply lists and dicts may be nested. Python's own limit depends on the caller's stack."""
 
+MAX_DIGITS = 4_000
+"""The longest whole number. Python does not convert much longer ones to text."""
 
-def decode_value(text: str) -> Any:
-    """The value of JSON text. Any other text is its own value."""
-    try:
-        return msgspec.json.decode(text)
-    except UNREADABLE:
-        return text
+BRACKETS = ("[", "{")
+"""What the text of a list or dict begins with."""
+
+_TOO_LARGE = 10**MAX_DIGITS
+_MAY_BE_JSON = re.compile(r'["\[{]|(?:-?[0-9][0-9.e+-]*+|true|false|null)\Z')
 
 
 def encode_value(value: object) -> str:
@@ -29,51 +36,123 @@ def encode_value(value: object) -> str:
     >>> encode_value("Oslo"), encode_value(1), encode_value("1"), encode_value([1, "a"])
     ('Oslo', '1', '"1"', '[1,"a"]')
     """
-    if type(value) is int:  # a shortcut for the most frequent value
-        return str(value)
-    if isinstance(value, str) and decode_value(value) != value:
-        return as_text(msgspec.json.encode(str.__str__(value)).decode())
-    return as_text(value)
-
-
-def as_text(value: object) -> str:
-    """Text as it is, and any other value as JSON. Raises CommandError."""
     plain = as_json_value(value)
-    text = plain if isinstance(plain, str) else msgspec.json.encode(plain).decode()
-    if size_bytes(text) > MAX_VALUE_BYTES:
+    try:
+        text = encode_string(plain) if isinstance(plain, str) else _to_json(plain)
+        length_bytes = size_bytes(text)
+    except UnicodeEncodeError as error:
         raise CommandError(
-            f"a value is {size_bytes(text):,} bytes long; the limit is {MAX_VALUE_BYTES:,}"
+            f"a string in the value is not text: its character {error.start + 1} is half of a "
+            "surrogate pair"
+        ) from None
+    if length_bytes > MAX_VALUE_BYTES:
+        raise CommandError(
+            f"the value is {length_bytes:,} bytes long; the limit is {MAX_VALUE_BYTES:,}"
         )
     return text
 
 
+def decode_value(text: str) -> Any:
+    """The value that has this text.
+
+    >>> [decode_value(text) for text in ("Oslo", "12", '"12"', "3.10", "[true]")]
+    ['Oslo', 12, '12', '3.10', [True]]
+    """
+    if not _MAY_BE_JSON.match(text):  # a shortcut for most strings
+        return text
+    try:
+        value = as_json_value(msgspec.json.decode(text))
+    except (*UNREADABLE, CommandError):
+        return text
+    own_text = encode_string(value) if isinstance(value, str) else _to_json(value)
+    return value if own_text == text else text
+
+
+def encode_string(string: str) -> str:
+    """The text of a string, without a limit on its length."""
+    return string if decode_value(string) == string else _to_json(string)
+
+
+def as_string(text: str) -> str:
+    """The value with this text as a string: a string itself, and any other value as JSON.
+
+    >>> as_string("12"), as_string('"12"')
+    ('12', '12')
+    """
+    return decode_value(text) if text.startswith('"') else text
+
+
+def is_same_value(one: str | None, other: str | None) -> bool:
+    """Whether two texts differ at most in the order of keys in dicts. None means absent.
+
+    >>> is_same_value('{"a":1,"b":2}', '{"b":2,"a":1}'), is_same_value("1", "1.0")
+    (True, False)
+    """
+    if one == other:
+        return True
+    if one is None or other is None:
+        return False
+    if len(one) != len(other) or not one.startswith(BRACKETS):
+        return False
+    return _with_sorted_keys(one) == _with_sorted_keys(other)
+
+
 def as_json_value(value: object, depth: int = 0) -> object:
-    """The value with Python's own types. Raises CommandError if JSON can't represent it."""
-    if value is None or type(value) in (int, str, bool):
-        return value
+    """A copy of the value, with Python's scalars for NumPy's.
+
+    Raises CommandError if JSON would not give it back with the same type.
+    """
     if depth > MAX_DEPTH:
         raise CommandError(f"a value contains itself, or is nested more than {MAX_DEPTH} deep")
-    if isinstance(value, str):
-        return str.__str__(value)
-    if isinstance(value, list | tuple):
-        return [as_json_value(item, depth + 1) for item in value]
-    if isinstance(value, Mapping):
-        return {text_key(key): as_json_value(item, depth + 1) for key, item in value.items()}
-    if isinstance(value, float):
+    if value is None or type(value) in (str, bool):
+        return value
+    if type(value) is int:
+        if abs(value) >= _TOO_LARGE:
+            raise CommandError(f"a number may have at most {MAX_DIGITS:,} digits; use hex(…)")
+        return value
+    if type(value) is float:
         if not isfinite(value):
             raise CommandError(f"the number {value} can't be stored; use a finite number or None")
-        return float(value)
+        return value
+    if type(value) is list:
+        return [as_json_value(item, depth + 1) for item in value]
+    if type(value) is dict:
+        return {text_key(key): as_json_value(item, depth + 1) for key, item in value.items()}
     if type(value).__module__ == "numpy":
+        if isinstance(value, str):
+            return str(value)
         for convert in (as_bool, as_int, as_float):
             if (scalar := convert(value)) is not None:
                 return as_json_value(scalar)
     raise CommandError(
-        f"a value of type {type(value).__name__} can't be stored or sent; use text, numbers, "
-        "booleans, None, lists and dicts"
+        f"a value of type {type(value).__name__} can't be stored or sent; {_advice(value)}"
     )
 
 
 def text_key(key: object) -> str:
+    """The key of a dict or of the store as a plain string. Raises CommandError."""
     if not isinstance(key, str):
         raise CommandError(f"the key {short_repr(key)} is not text; convert it with str()")
     return str.__str__(key)
+
+
+def _advice(value: object) -> str:
+    match value:
+        case tuple() | list() | range():
+            return "use a list"
+        case set() | frozenset():
+            return "make it a list with sorted(…)"
+        case Mapping():
+            return "convert it with dict(…)"
+        case str():
+            return "convert it with str(…)"
+        case _:
+            return "use strings, numbers, booleans, None, lists and dicts"
+
+
+def _to_json(value: object) -> str:
+    return msgspec.json.encode(value).decode()
+
+
+def _with_sorted_keys(text: str) -> bytes:
+    return msgspec.json.encode(decode_value(text), order="sorted")

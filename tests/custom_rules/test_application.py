@@ -95,7 +95,12 @@ def test_a_command_changes_all_its_keys_or_none() -> None:
 @pytest.mark.parametrize(
     "parameters, words, answer",
     [
-        ("a", "1", "'1'"),
+        ("a", "1", "1"),
+        ("a", '"1"', "'1'"),
+        ("a: str", "1", "'1'"),
+        ("a=''", "true", "'true'"),
+        ("a: float | None", "3.10", "3.1"),
+        ("a, b", '[1, "x y"] 2', "[1, 'x y']"),
         ("a: 'int'", "-1", "-1"),
         ("a: int", "007", "7"),
         ("a: float", "1", "1.0"),
@@ -112,8 +117,8 @@ def test_a_command_changes_all_its_keys_or_none() -> None:
     ],
 )
 def test_annotations_and_defaults_convert_arguments(parameters, words, answer) -> None:
-    mine = defined_in_cell(f"def mine(store: 'Unknown', {parameters}): return repr(a)", "cell")
-    assert Cluster(size=1, commands=[mine]).client().run(f"mine {words}").value == answer
+    mine = defined_in_cell(f"def mine(store: 'Unknown', {parameters}): return f'={{a!r}}'", "cell")
+    assert Cluster(size=1, commands=[mine]).client().run(f"mine {words}").value == f"={answer}"
 
 
 @pytest.mark.parametrize(

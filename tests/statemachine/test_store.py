@@ -35,8 +35,8 @@ def test_numpy_scalars_are_stored_like_those_of_python() -> None:
 
 
 def test_reading_changes_nothing() -> None:
-    store = Store({"c": "007", "a": "1.50", "b": "[1, 2]"})
-    assert list(store.items()) == [("a", 1.5), ("b", [1, 2]), ("c", "007")]
+    store = Store({"c": "007", "a": "1.50", "b": "[1,2]"})
+    assert list(store.items()) == [("a", "1.50"), ("b", [1, 2]), ("c", "007")]
     assert store.changes() == ()
 
 

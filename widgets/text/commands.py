@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import assert_never
 
 from msgspec import UNSET
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict
 
 from raftcore.checks.format import describe_configuration
 from raftcore.statemachine.command_text import format_command
@@ -86,12 +86,11 @@ def command_text(
     if isinstance(command, OpenSession):
         return "open a session"
     rivals = [text for it in (command, *others) for text in _texts_of(it)]
-    if isinstance(command, Call):
-        arguments = [shorten(text, limit, rivals) for text in _texts_of(command)]
-        rest = " …" if len(command.arguments) > MAX_ARGUMENTS else ""
-        return format_command(Call(command.name, tuple(arguments))) + rest
-    short = {name: shorten(text, limit, rivals) for name, text in _text_fields(command).items()}
-    return format_command(replace(command, **short))
+    rest = ""
+    if isinstance(command, Call) and len(command.arguments) > MAX_ARGUMENTS:
+        command = Call(command.name, command.arguments[:MAX_ARGUMENTS])
+        rest = " …"
+    return format_command(command, lambda text: shorten(text, limit, rivals)) + rest
 
 
 def _texts_of(command: Command | Configuration | None) -> Iterable[str]:

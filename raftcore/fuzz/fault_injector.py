@@ -68,7 +68,7 @@ class FaultInjector:
         if self.requests:
             command = self.random.choice(self.requests)
         else:
-            command = Set(key, str(self.random.randrange(3)))
+            command = Set(key, self.random.choice("abc"))
         self.cluster.submit(client, command, leader)
         return client
 

@@ -430,8 +430,8 @@ def random_config(random: Random) -> Config:
 def random_command(random: Random) -> Command:
     """A random command on one of three keys, so that clients compete."""
     key = random.choice("xyz")
-    value = str(random.randrange(3))
-    expected = str(random.randrange(3))
+    value = random.choice("abc")
+    expected = random.choice("abc")
     mode = random.choice([None, *ReadMode])
     kind = random.choice(list(VERBS.values()))
     arguments: dict[str, Any] = {"key": key, "expected": expected, "mode": mode}

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from raftcore.checks import Operation
 from raftcore.vocabulary.commands import Append, Cas, Delete, Get, KeyCommand, Set
+from raftcore.vocabulary.values import encode_value
 
 TOKEN = re.compile(r'\s*(?:([{}\[\]])|("(?:[^"\\]|\\.)*")|([^\s,{}\[\]"]+)),?')
 
@@ -86,4 +87,4 @@ def _command(line: dict[str, Any]) -> KeyCommand:
 
 
 def _text(value: Any) -> Any:
-    return str(value) if isinstance(value, int) else value
+    return encode_value(value) if isinstance(value, int | str) else value

@@ -21,3 +21,19 @@ def commands(
         st.builds(Append, keys, values),
         st.builds(Cas, keys, values | st.sampled_from([None, "ABSENT"]), values),
     )
+
+
+lookalikes = st.sampled_from(
+    ["", "12", "3.10", "007", "1e3", "-0", "null", "true", "ABSENT", '"a"', '"1"', "[1]", "[1, 2]"]
+) | st.text('01.e-"\\[]{}:, ', max_size=6)
+"""Strings that could be mistaken for other values."""
+
+json_values = st.recursive(
+    st.sampled_from([None, True, False, 1, 1.0, -0.0, 2**64, 19933688932870350000, -(10**30)])
+    | st.integers()
+    | st.floats(allow_nan=False, allow_infinity=False)
+    | lookalikes
+    | values,
+    lambda inner: st.lists(inner) | st.dictionaries(values, inner),
+    max_leaves=5,
+)

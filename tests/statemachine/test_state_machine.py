@@ -28,6 +28,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Session, SnapshotData
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.values import as_string, encode_value
 
 few_keys, few_values = st.sampled_from(["x", "y"]), st.sampled_from(["", "1", "2"])
 some_command = st.none() | st.just(Configuration(("S1",))) | commands(few_keys, few_values)
@@ -57,7 +58,7 @@ def machine_with(*commands: Command | None) -> StateMachine:
         ("0", Delete("x"), Result(True, None, "x", None), None),
         ("", Delete("x"), Result(True, None, "x", None), None),
         (None, Delete("x"), Result(True), None),
-        (None, Append("x", "1"), Result(True, "1", "x", "1"), "1"),
+        (None, Append("x", "1"), Result(True, '"1"', "x", '"1"'), '"1"'),
         ("0", Append("x", "1"), Result(True, "01", "x", "01"), "01"),
         ("0", Cas("x", "0", "1"), Result(True, "1", "x", "1"), "1"),
         ("0", Cas("x", "9", "1"), Result(False, "0", reason=Reason.MISMATCH), "0"),
@@ -95,7 +96,7 @@ def dict_apply(kv_store: dict[str, str], command: Command | None) -> tuple[bool,
         case Delete(key):
             kv_store.pop(key, None)
         case Append(key, value):
-            kv_store[key] = kv_store.get(key, "") + value
+            kv_store[key] = encode_value(as_string(kv_store.get(key, "")) + as_string(value))
             return True, kv_store[key]
         case Cas(key, expected, value):
             if kv_store.get(key) != expected:

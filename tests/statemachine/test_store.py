@@ -4,29 +4,11 @@ from copy import copy
 
 import numpy as np
 import pytest
-from hypothesis import example, given
-from hypothesis import strategies as st
 
 from raftcore.statemachine.store import Store
 from raftcore.vocabulary.commands import MAX_KEY_BYTES, MAX_VALUE_BYTES
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.values import MAX_DEPTH, decode_value, encode_value
-
-FLOATS = st.floats(allow_nan=False, allow_infinity=False)
-VALUES = st.recursive(
-    st.none() | st.booleans() | st.integers() | FLOATS | st.text(),
-    lambda inner: st.lists(inner) | st.dictionaries(st.text(), inner),
-    max_leaves=5,
-)
-
-
-@given(VALUES)
-@example("1")
-@example('"a"')
-@example("null")
-@example(10**30 + 1)
-def test_a_value_is_read_as_it_was_written(value) -> None:
-    assert repr(decode_value(encode_value(value))) == repr(value)
 
 
 def test_numpy_scalars_are_stored_like_those_of_python() -> None:

@@ -42,8 +42,8 @@ def test_every_command_becomes_an_operation_with_its_answer() -> None:
         (Set("x", "1"), True, UNSET),
         (Cas("x", "1", "2"), True, UNSET),
         (Cas("x", "1", "3"), False, "2"),
-        (Append("x", "0"), True, "20"),
-        (Get("x"), True, "20"),
+        (Append("x", "0"), True, '"20"'),
+        (Get("x"), True, '"20"'),
         (Delete("x"), True, UNSET),
         (Get("x"), True, None),
     ]

@@ -135,19 +135,19 @@ def test_two_unanswered_writes_of_the_same_value_may_both_happen() -> None:
 
 def test_an_order_is_found_after_the_first_choices_were_wrong() -> None:
     appended, swapped = (
-        Operation("C1", Append("x", "1"), 0, 4, True),
-        Operation("C1", Cas("x", "1", "2"), 1, 4, True),
+        Operation("C1", Append("x", "a"), 0, 4, True),
+        Operation("C1", Cas("x", "a", "b"), 1, 4, True),
     )
-    assert verdict(appended, wrote("1", 1, 5), read("11", 2, 3)) is Verdict.LINEARIZABLE
-    assert verdict(read("2", 0, 4), wrote("2", 1), wrote("2", 2, 5)) is Verdict.LINEARIZABLE
+    assert verdict(appended, wrote("a", 1, 5), read("aa", 2, 3)) is Verdict.LINEARIZABLE
+    assert verdict(read("b", 0, 4), wrote("b", 1), wrote("b", 2, 5)) is Verdict.LINEARIZABLE
     assert (
-        verdict(wrote("2", 0, 5), swapped, Operation("C2", Append("x", "1"), 2))
+        verdict(wrote("b", 0, 5), swapped, Operation("C2", Append("x", "a"), 2))
         is Verdict.LINEARIZABLE
     )
     swaps = replace(swapped, began=3, ended=7), replace(swapped, began=8, ended=9)
     assert (
         verdict(
-            wrote("1", 0, 4),
+            wrote("a", 0, 4),
             replace(appended, began=1, ended=6),
             replace(appended, began=2, ended=5),
             *swaps,
@@ -362,19 +362,19 @@ def test_a_run_instead_of_its_history_is_refused() -> None:
 
 commands: st.SearchStrategy[KeyCommand] = st.sampled_from(
     [
-        Set("x", "1"),
-        Set("x", "2"),
+        Set("x", "a"),
+        Set("x", "b"),
         Get("x"),
-        Cas("x", "1", "2"),
-        Cas("x", "2", "1"),
-        Cas("x", None, "1"),
-        Append("x", "1"),
+        Cas("x", "a", "b"),
+        Cas("x", "b", "a"),
+        Cas("x", None, "a"),
+        Append("x", "a"),
         Delete("x"),
-        Set("y", "1"),
+        Set("y", "a"),
         Get("y"),
     ]
 )
-said = st.sampled_from([UNSET, None, "1", "2", "11"])
+said = st.sampled_from([UNSET, None, "a", "b", "aa"])
 
 
 @st.composite

@@ -59,7 +59,7 @@ def _election(term: Term, election: _Election, ended_ms: float | None) -> dict[s
         "term": term,
         "started_at_ms": election.started_at_ms,
         "candidates": " ".join(election.votes),
-        "votes": " ".join(map(str, election.votes.values())),
+        "votes": max(election.votes.values(), default=0),
         "winner": election.winner,
         "won_at_ms": election.won_at_ms,
         "ended_at_ms": election.won_at_ms if election.winner else ended_ms,

@@ -4,7 +4,6 @@ import re
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from enum import Enum
 from functools import partial
 from pathlib import Path
 from threading import RLock
@@ -12,7 +11,7 @@ from typing import TypeVar
 
 import pandas as pd
 import pyarrow as pa
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_atomically, save_together
 from raftcore._support.interrupts import Uninterrupted
@@ -28,6 +27,7 @@ from raftcore.recording.log_tables import log_frames
 from raftcore.recording.message_tables import events_frame, messages_frame
 from raftcore.recording.moment_tables import moments, sample, with_lag
 from raftcore.recording.operation_tables import operations_frame
+from raftcore.recording.parameters import run_parameters
 from raftcore.recording.parquet_file import Header, from_parquet, to_parquet, versions
 from raftcore.recording.server_tables import printed_frame, servers_frame
 from raftcore.recording.sources import FileSource, Source
@@ -131,23 +131,14 @@ class Recording:
 
     @property
     def parameters(self) -> dict[str, int | float | str]:
-        """The size, the seed and the initial configuration, as a flat dict.
+        """The initial size, the seed and the settings, as a flat dict.
 
         Add them to a table with `run.operations.assign(**run.parameters)`. A range becomes two
-        columns, with the suffixes `_min` and `_max`.
+        columns, with the suffixes `_min` and `_max`. A setting that changed during the run, or on
+        one link or disk, is a text such as "0.0, then 0.3 from 500 ms". In a live run, the seed and
+        the settings of simulated links and disks are "live".
         """
-        parameters: dict[str, int | float | str] = {
-            "size": self.scenario.size,
-            "seed": self.scenario.seed,
-        }
-        for name, value in asdict(self.scenario.config).items():
-            if name in ("delay_quantiles", "reply_delays_ms", "late_replies_ms"):
-                parameters[name] = " ".join(map(str, value))
-            elif isinstance(value, tuple):
-                parameters[f"{name}_min"], parameters[f"{name}_max"] = value
-            else:
-                parameters[name] = value.value if isinstance(value, Enum) else value
-        return parameters
+        return run_parameters(self.scenario, self._all_rows())
 
     @property
     def server_ids(self) -> tuple[ServerId, ...]:

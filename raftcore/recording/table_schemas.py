@@ -276,13 +276,7 @@ ELECTIONS: Columns = {
     "term": Column(COUNT, "the term of the election"),
     "started_at_ms": Column(TIME, "when the first candidate asked for votes"),
     "candidates": Column(TEXT, "the candidates, in chronological order"),
-    "votes": Column(
-        TEXT,
-        (
-            "the number of votes for each candidate, in the same order; a candidate that restarts "
-            "starts counting again"
-        ),
-    ),
+    "votes": Column(COUNT, "the most votes that one candidate has counted, including its own"),
     "winner": Column(TEXT, "the elected leader"),
     "won_at_ms": Column(TIME, "when it was elected"),
     "ended_at_ms": Column(
@@ -430,7 +424,8 @@ VIOLATIONS: Columns = {
     "sentence": Column(TEXT, "a description"),
     "servers": Column(TEXT, "the servers involved"),
     "evidence": Column(
-        TEXT, "the rows of run.events that prove it; the last one completed the violation"
+        TEXT,
+        "the rows of run.events that prove it, as a JSON array; the last completed the violation",
     ),
 }
 

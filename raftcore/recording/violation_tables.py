@@ -1,5 +1,6 @@
 """The table of violations."""
 
+import json
 from collections.abc import Iterable
 from typing import Any
 
@@ -15,7 +16,7 @@ def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
 
 def _violation(violation: Violation) -> dict[str, Any]:
     servers = " ".join(violation.servers)
-    evidence = " ".join(map(str, violation.evidence))
+    evidence = json.dumps(violation.evidence)
     return {
         "property": violation.property,
         "at_ms": violation.at_ms,

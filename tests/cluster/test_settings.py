@@ -51,6 +51,9 @@ def test_a_live_cluster_takes_the_settings_that_apply_to_it():
     with live(1, heartbeat_ms=20) as cluster:
         assert cluster.config.heartbeat_ms == 20
         assert cluster.config.pre_vote
+        parameters = cluster.recording.parameters
+    assert parameters["heartbeat_ms"] == 20
+    assert parameters["sync_ms"] == parameters["delay_ms_max"] == parameters["seed"] == "live"
 
 
 def test_a_message_makes_a_changed_copy():

@@ -127,7 +127,7 @@ def test_votes_count_only_for_candidates() -> None:
     table = Recording(
         InMemorySource(Trace(("S1", "S2", "S3"), events), Scenario(size=3, seed=0))
     ).elections
-    assert plain(table[["candidates", "votes"]]) == [("S1", "1")]
+    assert plain(table[["candidates", "votes"]]) == [("S1", 1)]
 
 
 # ---- leaderships

@@ -10,6 +10,7 @@ import pytest
 from helpers.recorded_runs import every_run, plain, run_of
 
 from raftcore import Cluster, Config, Recording
+from raftcore.bugs import BUGS
 from raftcore.recording.table_schemas import KEYS, TABLES
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Committed
@@ -226,3 +227,15 @@ def test_the_documented_code_avoids_the_common_mistakes() -> None:
     assert list(names["during_fault"]) == [False, False, False, True]
     assert list(names["changes"]["value"]) == ["free", "a", "free"]
     assert names["changes"]["held_ms"].iloc[1] == pytest.approx(2_000, abs=50)
+
+
+def test_no_column_has_numbers_as_text() -> None:
+    """Only the keys and values of the store are text, whatever they hold."""
+    broken = next(iter(BUGS.values())).reproduce()
+    assert broken.violations
+    for run in (run_of(0).recording, run_of(1).recording, broken.recording):
+        tables = [getattr(run, name) for name in TABLES]
+        for table in (*tables, run.servers_at(run.now_ms), run.stores_at(run.now_ms)):
+            texts = table.select_dtypes(exclude=["number", "bool"])
+            for name in set(texts) - {"key", "value", "result"}:
+                assert not texts[name].astype(str).str.fullmatch(r"[-\d. ]+").any(), name

@@ -410,7 +410,7 @@ def test_elections_are_the_terms_with_candidates(seed: int) -> None:
         won = [event for event in roles if event.role is Role.LEADER]
         assert row.candidates.split() == list(dict.fromkeys(event.server for event in stood))
         assert row.started_at_ms == stood[0].at_ms
-        assert row.votes == " ".join(map(str, votes))
+        assert row.votes == max(votes)
         assert row.split == (len(votes) > 1 and not won and not row.open)
         if won:
             assert (row.winner, row.won_at_ms) == (won[0].server, won[0].at_ms)

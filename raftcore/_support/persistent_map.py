@@ -7,9 +7,11 @@ the branches above it. docs/decisions/0001-dependencies.md says why we don't use
 import sys
 from collections.abc import ItemsView, Iterable, Iterator, Mapping, ValuesView
 from collections.abc import Set as AbstractSet
-from itertools import chain, compress
+from itertools import chain, compress, islice
 from operator import is_not
 from typing import Any, NoReturn, Self, TypeAlias, TypeVar
+
+from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, rounded_repr, short_repr
 
 K = TypeVar("K")
 V = TypeVar("V")
@@ -73,7 +75,13 @@ class Map(Mapping[K, V]):
         return self._root.items() if isinstance(self._root, dict) else super().items()
 
     def __repr__(self) -> str:
-        return f"Map({dict(self.items())!r})"
+        shown = [
+            f"{key!r}: {short_repr(value, LONGEST_VALUE, rounded_repr)}"
+            for key, value in islice(self.items(), MAX_ITEMS)
+        ]
+        if len(self) > MAX_ITEMS:
+            shown.append(f"... {len(self) - MAX_ITEMS:,} more")
+        return "Map({" + ", ".join(shown) + "})"
 
     def __array__(self, *_arguments: object, **_options: object) -> NoReturn:
         """Refuse to be a column: pandas would take the keys as its values, without a word."""

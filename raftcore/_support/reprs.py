@@ -2,9 +2,9 @@
 
 import re
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from enum import Enum
-from typing import Any
+from typing import Any, TypeVar
 
 from msgspec import Struct
 from msgspec.structs import asdict
@@ -17,6 +17,14 @@ MAX_REPR_LENGTH = 80
 
 LONGEST_REMARK = 300
 """How many characters of another library's message an error repeats."""
+
+MAX_ITEMS = 20
+"""A longer collection is shown in part."""
+
+EDGE_ITEMS = 5
+"""How many items are shown at each end of a long sequence."""
+
+T = TypeVar("T")
 
 _ADDRESS = re.compile(" at 0x[0-9a-fA-F]+(?=>|$)")
 
@@ -57,7 +65,7 @@ def summary(owner: object, *attributes: str, **facts: object) -> str:
     '<range start=2, length=3>'
     """
     values = {name: getattr(owner, name) for name in attributes} | facts
-    return f"<{type(owner).__name__} {_listed(values)}".rstrip() + ">"
+    return f"<{type(owner).__name__} {_listed(_with_rounded_times(values))}".rstrip() + ">"
 
 
 def changed_fields(owner: Struct) -> str:
@@ -65,6 +73,44 @@ def changed_fields(owner: Struct) -> str:
     defaults = asdict(type(owner)())
     changed = {name: value for name, value in asdict(owner).items() if value != defaults[name]}
     return f"{type(owner).__name__}({_listed(changed)})"
+
+
+def rounded_repr(value: object) -> str:
+    """Like `repr`, but a struct's times are rounded, and its long fields are cut off."""
+    if not isinstance(value, Struct) or type(value).__repr__ is not Struct.__repr__:
+        return repr(value)
+    return f"{type(value).__name__}({_listed(_with_rounded_times(asdict(value)))})"
+
+
+def _with_rounded_times(values: Mapping[str, object]) -> dict[str, object]:
+    rounded = dict(values)
+    for name, value in values.items():
+        if name.endswith("_ms") and isinstance(value, float):
+            rounded[name] = round(value, 3 if value < 1 else 1)
+    return rounded
+
+
+def numbered_lines(items: Sequence[object]) -> str:
+    """One line for each item, with its position. Of many items, only the first and last few."""
+
+    def line(position: int) -> str:
+        return f"{position}: {shortened(rounded_repr(items[position]))}"
+
+    positions = range(len(items))
+    if len(positions) <= MAX_ITEMS:
+        return "\n".join(map(line, positions))
+    first = map(line, positions[:EDGE_ITEMS])
+    last = map(line, positions[-EDGE_ITEMS:])
+    return "\n".join([*first, f"... {len(positions) - 2 * EDGE_ITEMS:,} more", *last])
+
+
+class BriefTuple(tuple[T, ...]):
+    """A tuple that shows only its first and last items if it is long. `list(…)` shows all."""
+
+    __slots__ = ()
+
+    def __repr__(self) -> str:
+        return numbered_lines(self) or "()"
 
 
 def member_name(member: Enum) -> str:
@@ -79,5 +125,5 @@ def _listed(values: Mapping[str, object]) -> str:
 def _shown(value: object) -> str:
     if isinstance(value, Enum):
         return member_name(value)
-    text = getattr(value, "__name__", "") or repr(value)
+    text = getattr(value, "__name__", "") or rounded_repr(value)
     return text if len(text) <= LONGEST_VALUE else f"{text[:LONGEST_VALUE]}…"

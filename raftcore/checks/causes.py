@@ -105,6 +105,9 @@ class Diagnosis(Struct, frozen=True):
         rule = self.cause and self.cause.rule
         return f"Does not {rule}" if rule else str(self.violation.property)
 
+    def __repr__(self) -> str:
+        return f"<Diagnosis: {self}>"
+
     def __str__(self) -> str:
         if self.cause is None:
             return str(self.violation)

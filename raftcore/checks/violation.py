@@ -30,6 +30,9 @@ class Violation(Struct, frozen=True):
         """What has happened, in a few words."""
         return f"{self.property} is violated"
 
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__}: {self}>"
+
     def __str__(self) -> str:
         section = f" ({self.section})" if self.section else ""
         return f"{self.property}{section}, at {self.at_ms:,.1f} ms: {self.sentence}"

@@ -14,7 +14,8 @@ from types import CodeType
 from msgspec import Struct
 from msgspec.structs import asdict
 
-from raftcore._support.reprs import short_repr
+from raftcore._support.persistent_map import Map
+from raftcore._support.reprs import BriefTuple, short_repr
 from raftcore._support.source_lines import code_of, is_user_code
 from raftcore.custom_rules.node_plugin import is_node_type
 from raftcore.study.parameters import Named, Point, arguments, labels
@@ -63,11 +64,11 @@ def _full_repr(value: object) -> str:
     if isinstance(value, Struct):
         fields = (f"{name}={_full_repr(item)}" for name, item in asdict(value).items())
         return f"{type(value).__name__}({', '.join(fields)})"
-    if type(value) is dict:
+    if type(value) is dict or isinstance(value, Map):
         return "{" + ", ".join(f"{key!r}: {_full_repr(item)}" for key, item in value.items()) + "}"
     if type(value) is list:
         return f"[{', '.join(map(_full_repr, value))}]"
-    if type(value) is tuple:
+    if type(value) is tuple or isinstance(value, BriefTuple):
         return f"({', '.join(map(_full_repr, value))}{',' if len(value) == 1 else ''})"
     return repr(value)
 

@@ -5,7 +5,7 @@ from itertools import zip_longest
 
 from msgspec import Struct
 
-from raftcore._support.reprs import short_repr
+from raftcore._support.reprs import short_repr, summary
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
@@ -25,6 +25,9 @@ class Difference(Struct, frozen=True):
     at_ms: float
     event_a: Event | None
     event_b: Event | None
+
+    def __repr__(self) -> str:
+        return summary(self, "position", "at_ms", "event_a", "event_b")
 
 
 def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:

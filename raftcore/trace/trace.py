@@ -15,7 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raftcore._support.interrupts import Uninterrupted
-from raftcore._support.reprs import short_repr, summary
+from raftcore._support.reprs import numbered_lines, short_repr, summary
 from raftcore.trace.fold import DEFAULTS, FOLDS, apply_event, empty_view
 from raftcore.trace.fork_events import CHUNK_LENGTH, EventChunk, ForkEvents
 from raftcore.trace.selection import EventTypes, Selection
@@ -76,7 +76,7 @@ class Trace:
         """In a fork, how many of the first events it shares with the run that it came from."""
 
     def __repr__(self) -> str:
-        return summary(self, events=len(self))
+        return f"{summary(self, events=len(self))}\n{numbered_lines(self._events)}".rstrip()
 
     def __reduce__(
         self,

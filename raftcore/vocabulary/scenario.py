@@ -11,7 +11,7 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
-from raftcore._support.reprs import short_repr, shortened, summary
+from raftcore._support.reprs import BriefTuple, numbered_lines, short_repr, shortened, summary
 from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import Config, check_config
@@ -117,10 +117,11 @@ class Scenario(
         values = getattr(self, field)
         if not isinstance(values, tuple | list) or not set(map(type, values)) <= item_types:
             raise ConfigError(f"{field}={short_repr(values)} must be a tuple of {description}")
-        force_setattr(self, field, tuple(values))
+        force_setattr(self, field, BriefTuple(values))
 
     def __repr__(self) -> str:
-        return summary(self, "size", "seed", "config", actions=len(self.actions))
+        heading = summary(self, "size", "seed", "config", actions=len(self.actions))
+        return f"{heading}\n{numbered_lines(self.actions)}".rstrip()
 
     def until(self, at_ms: float, actions: int | None = None) -> "Scenario":
         """Return a copy without the later actions.

@@ -24,7 +24,9 @@ def assert_short(value: object) -> None:
         for item in value.values() if isinstance(value, Mapping) else value:
             assert_short(item)
     elif type(value).__module__.startswith(("raftcore", "widgets")):
-        assert len(repr(value)) < 500
+        lines = repr(value).splitlines()
+        assert len(lines) < 25
+        assert max(map(len, lines)) < 500
         assert " at 0x" not in repr(value)
 
 

@@ -10,7 +10,7 @@ import pytest
 from helpers.recorded_runs import every_run, plain, run_of
 
 from raftcore import Cluster, Config, Recording
-from raftcore.bugs import BUGS
+from raftcore.bugs import PLANTED_BUGS
 from raftcore.recording.table_schemas import KEYS, TABLES
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Committed
@@ -231,7 +231,7 @@ def test_the_documented_code_avoids_the_common_mistakes() -> None:
 
 def test_no_column_has_numbers_as_text() -> None:
     """Only the keys and values of the store are text, whatever they hold."""
-    broken = next(iter(BUGS.values())).reproduce()
+    broken = next(iter(PLANTED_BUGS.values())).reproduce()
     assert broken.violations
     for run in (run_of(0).recording, run_of(1).recording, broken.recording):
         tables = [getattr(run, name) for name in TABLES]

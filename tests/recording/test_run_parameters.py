@@ -39,7 +39,7 @@ def run_with(change: Change) -> Cluster:
     return cluster
 
 
-@pytest.mark.parametrize(("change", "names"), CHANGES)
+@pytest.mark.parametrize("change, names", CHANGES)
 def test_a_setting_that_changed_is_described(change: Change, names: set[str], tmp_path: Path):
     usual = Cluster(size=3).recording.parameters
     cluster = run_with(change)

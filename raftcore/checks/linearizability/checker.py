@@ -14,7 +14,7 @@ from itertools import accumulate
 
 from msgspec import Struct
 
-from raftcore._support.reprs import short_repr, summary
+from raftcore._support.reprs import BriefTuple, short_repr, summary
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.linearizability.log_order import legal_prefix
 from raftcore.checks.linearizability.search import Search
@@ -150,7 +150,7 @@ def _check_log_order(operations: list[Operation]) -> LinearizabilityResult:
     answered = sum(operation.ok is not None for operation in operations)
     explained = sum(operation.ok is not None for operation in prefix)
     verdict = Verdict.LINEARIZABLE if explained == answered else Verdict.UNKNOWN
-    return LinearizabilityResult(verdict, prefix, None, len(prefix), by_log_order=True)
+    return LinearizabilityResult(verdict, BriefTuple(prefix), None, len(prefix), by_log_order=True)
 
 
 def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
@@ -165,7 +165,10 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
         steps_left -= search.advance(min(STEPS_PER_TURN, steps_left), MEMORY_BYTES - held_bytes)
         if search.refuted:
             return LinearizabilityResult(
-                Verdict.NOT_LINEARIZABLE, search.prefix(), search.cannot_follow, budget - steps_left
+                Verdict.NOT_LINEARIZABLE,
+                BriefTuple(search.prefix()),
+                search.cannot_follow,
+                budget - steps_left,
             )
         if search.found:
             search.release()
@@ -181,7 +184,7 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     verdict = Verdict.UNKNOWN if undecided or out_of_memory else Verdict.LINEARIZABLE
     return LinearizabilityResult(
         verdict,
-        _merge([search.prefix() for search in searches]),
+        BriefTuple(_merge([search.prefix() for search in searches])),
         None,
         budget - steps_left,
         out_of_memory,

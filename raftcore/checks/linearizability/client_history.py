@@ -9,6 +9,7 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
 from raftcore._support.copying import copy_state
+from raftcore._support.reprs import BriefTuple, shortened
 from raftcore.checks.leases import LEASE_EVENTS, LeasePolicy, is_read
 from raftcore.checks.linearizability.executions import CommandId, Execution, Executions
 from raftcore.checks.reference_kv import observed_value
@@ -50,6 +51,9 @@ class Operation(Struct, frozen=True):
     stale: bool = False
     execution: Execution | None = None
 
+    def __repr__(self) -> str:
+        return f"<Operation {shortened(self)}>"
+
     def __str__(self) -> str:
         call = f"{self.client} {format_command(self.command)}"
         if self.ok is None:
@@ -81,7 +85,7 @@ def history(run: Run) -> tuple[Operation, ...]:
         run.trace.server_ids, run.scenario.config, bool(run.scenario.commands)
     )
     operations.absorb(run.trace)
-    return operations.first(len(operations))
+    return BriefTuple(operations.first(len(operations)))
 
 
 class ExemptRead(Struct, frozen=True):

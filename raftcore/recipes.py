@@ -14,7 +14,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import summary
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.staging import RECIPE_SEED, led_by_s1, lose_answer
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import SetLink
@@ -216,7 +216,7 @@ def late_entries() -> Cluster:
     for client in ("C1", "C2"):
         cluster.client(client).set("x", "0")
     cluster.submit("C1", "SET x 1")
-    cluster.run_until(entries_in_flight)
+    run_until_view(cluster, entries_in_flight)
     for message in entries_in_flight(cluster.view):
         cluster.delay_message(message, 600)
     cluster.isolate("S1")
@@ -352,7 +352,7 @@ def partition_in_a_joint_change() -> Cluster:
     for name in ("S4", "S5"):
         cluster.create_server(name)
     cluster.change_membership(["S3", "S4", "S5"])
-    cluster.run_until(lambda view: view.configuration.is_joint)
+    run_until_view(cluster, lambda view: view.configuration.is_joint)
     cluster.partition(["S1", "S2", "S3"], ["S4", "S5"])
     return cluster
 
@@ -388,8 +388,8 @@ def power_failure() -> Cluster:
     cluster = led_by_s1(3)
     cluster.client("C1").set("x", "1")
     cluster.submit("C1", "SET x 2")
-    cluster.run_until(
-        lambda view: view.servers["S1"].log.last_index > view.servers["S1"].synced_index
+    run_until_view(
+        cluster, lambda view: view.servers["S1"].log.last_index > view.servers["S1"].synced_index
     )
     for name in cluster.server_ids:
         cluster.crash(name)

@@ -10,7 +10,7 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import DEFAULTS, Cluster
+from raftcore.cluster.cluster import DEFAULTS, Cluster, run_until_view
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
@@ -79,8 +79,9 @@ def cluster_with_leader(
             for name in cluster.server_ids
         }
     )
-    cluster.run_until(
-        lambda view: view.leader and len(view.followers_of(view.servers[view.leader])) == size
+    run_until_view(
+        cluster,
+        lambda view: view.leader and len(view.followers_of(view.servers[view.leader])) == size,
     )
     for number in range(1, clients + 1):
         cluster.client(f"C{number}").set("x", "0")
@@ -178,7 +179,9 @@ def settle(cluster: Cluster) -> None:
 
 def lose_answer(cluster: Cluster) -> None:
     """Drop the next message to C1."""
-    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
+    run_until_view(
+        cluster, lambda view: any(sent.target == "C1" for sent in view.messages.values())
+    )
     cluster.drop_message(
         next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
     )

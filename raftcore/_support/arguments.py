@@ -6,10 +6,19 @@ from typing import Any
 
 def takes_one_argument(function: object) -> bool:
     """Whether this can be called with one positional argument, as far as Python can tell."""
+    return _accepts(function, None)
+
+
+def takes_no_arguments(function: object) -> bool:
+    """Whether this can be called without arguments, as far as Python can tell."""
+    return _accepts(function)
+
+
+def _accepts(function: object, *arguments: object) -> bool:
     if not callable(function):
         return False
     try:
-        signature(function).bind(None)
+        signature(function).bind(*arguments)
     except TypeError:
         return False
     except ValueError:  # some built-in functions have no signature

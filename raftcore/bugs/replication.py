@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.consensus import replication
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
@@ -100,7 +100,7 @@ def figure_8(cluster: Cluster) -> None:
     cluster.crash("S5")
     cluster.restart("S1")
     elect(cluster, "S1")  # (c)
-    cluster.run_until(lambda view: view.servers["S3"].log.last_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S3"].log.last_index == 2)
     for name in ("S2", "S3", "S4"):
         cluster.set_link("S1", name, up=False)
     settle(cluster)
@@ -217,11 +217,12 @@ def duplicate_refusal(cluster: Cluster) -> None:
     settle(cluster)
     cluster.heal()
     cluster.set_link("S3", "S1", delay_ms=(200, 200), duplication=1.0)
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             view.servers["S3"].leader == "S1"
             and any(sent.source == "S3" for sent in view.messages.values())
-        )
+        ),
     )
     cluster.set_link("S3", "S1", delay_ms=(10, 10), duplication=0.0)
     cluster.run_for(350)

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import ClassVar
 
 from raftcore.bugs.planted_bug import PlantedBug
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.consensus.node_io import Ready
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
@@ -276,8 +276,8 @@ def crash_while_catching_up(cluster: Cluster) -> None:
     for name in ("S4", "S5"):
         cluster.set_disk(name, sync_ms=50)
     cluster.heal()
-    cluster.run_until(
-        lambda view: all(view.servers[name].log.last_index > 1 for name in ("S4", "S5"))
+    run_until_view(
+        cluster, lambda view: all(view.servers[name].log.last_index > 1 for name in ("S4", "S5"))
     )
     for name in ("S4", "S5"):
         cluster.crash(name)

@@ -1,17 +1,18 @@
-"""The methods of Cluster that each take exactly one action immediately.
+"""The methods of Cluster that each take one kind of action immediately.
 
 Each action is created with the time 0.0, which `_act_now` replaces with the current time.
 """
 
 import warnings
 from abc import ABC, abstractmethod
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Literal, cast
 
 from msgspec.structs import replace
 
 from raftcore._support.arguments import without_none
 from raftcore._support.reprs import short_repr
+from raftcore.cluster.apply_action import ProcessAction
 from raftcore.cluster.workload import clients_needed, why_too_few_clients
 from raftcore.statemachine.command_text import parse_commands
 from raftcore.vocabulary import actions
@@ -21,7 +22,7 @@ from raftcore.vocabulary.config import Config, takes_settings
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import TIMING, check_action
+from raftcore.vocabulary.validation import TIMING, check_action, check_server_arguments
 
 # These hold the default settings.
 WORKLOAD = actions.StartWorkload(0.0)
@@ -49,6 +50,10 @@ class ActionMethods(ABC):
     @abstractmethod
     def _act_now(self, action: actions.Action) -> object:
         """Take an action now, regardless of its `at_ms`."""
+
+    @abstractmethod
+    def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
+        """Take actions on different servers now, or none of them if one is refused."""
 
     # ---- load and faults
 
@@ -125,45 +130,52 @@ class ActionMethods(ABC):
     # ---- servers
 
     @checks_keywords
-    def crash(self, server: ServerId, *, power_loss: bool = True) -> None:
-        """Crash a server. It loses its memory and keeps its disk.
+    def crash(self, *servers: ServerId, power_loss: bool = True) -> None:
+        """Crash one or more servers. Each loses its memory and keeps its disk.
 
         Args:
-            server: The name of a server, such as "S1".
+            *servers: Their names, such as "S1". If one is refused, no server crashes.
             power_loss: If true, any part of the unsynced data may be lost. Otherwise only the
                 process crashes, and everything that it wrote survives.
 
         Raises:
             ServerNotFound: A name is not in this cluster.
-            ControlError: The server is already down.
+            ControlError: A server is already down.
 
         Examples:
             >>> from raftcore import Cluster
             >>> cluster = Cluster(size=3)
             >>> cluster.crash("S1")
-            >>> cluster.servers["S1"].status
-            'crashed'
+            >>> cluster.servers["S1"].role
+            'down'
         """
-        self._act_now(actions.Crash(0.0, server, power_loss))
+        check_server_arguments("crash", servers)
+        self._act_on_servers([actions.Crash(0.0, server, power_loss) for server in servers])
 
-    def restart(self, server: ServerId) -> None:
-        """Start a crashed server from its disk.
+    def restart(self, *servers: ServerId) -> None:
+        """Start one or more crashed servers from their disks.
 
-        If the disk is unreadable or found to be damaged, the server stays down, and
-        `cluster.servers[server].halted` says why.
+        If a disk is unreadable or found to be damaged, its server stays down, and
+        `cluster.servers[name].halted` says why.
+
+        Args:
+            *servers: Their names, such as "S1". If one is refused, no server starts.
 
         Raises:
-            ControlError: The server is running.
+            ControlError: A server is running.
         """
-        self._act_now(actions.Restart(0.0, server))
+        check_server_arguments("restart", servers)
+        self._act_on_servers([actions.Restart(0.0, server) for server in servers])
 
-    def pause(self, server: ServerId) -> None:
-        """Pause the server. Messages to it are queued."""
-        self._act_now(actions.Pause(0.0, server))
+    def pause(self, *servers: ServerId) -> None:
+        """Pause one or more servers. Messages to them are queued."""
+        check_server_arguments("pause", servers)
+        self._act_on_servers([actions.Pause(0.0, server) for server in servers])
 
-    def resume(self, server: ServerId) -> None:
-        """Resume a paused server. It processes the queued messages immediately."""
-        self._act_now(actions.Resume(0.0, server))
+    def resume(self, *servers: ServerId) -> None:
+        """Resume one or more paused servers. They process the queued messages immediately."""
+        check_server_arguments("resume", servers)
+        self._act_on_servers([actions.Resume(0.0, server) for server in servers])
 
     def time_out(self, server: ServerId) -> None:
         """Make a server's election timer expire now, as if its clock had jumped.

@@ -46,6 +46,8 @@ Handler = Callable[[SimWorld, Any], SubmittedCommand | None]
 HANDLERS: dict[type, Handler] = {**MESSAGE_HANDLERS}
 """The function that applies each type of action."""
 
+ProcessAction = act.Crash | act.Restart | act.Pause | act.Resume
+
 
 def applies(kind: type) -> Callable[[Handler], Handler]:
     """Register the function that applies this kind of action."""
@@ -65,9 +67,24 @@ def apply_action(world: SimWorld, action: act.Action) -> SubmittedCommand | None
 # ---- actions on servers and links
 
 
+def check_process_action(world: SimWorld, action: ProcessAction) -> Server:
+    """The action's server. Raises ControlError if its state does not allow the action."""
+    if isinstance(action, act.Restart):
+        server = world.server(action.server)
+        if server.alive:
+            raise ControlError(f"{server.id} is running; only a crashed server can be restarted")
+        return server
+    server = world.running_server(action.server)
+    if isinstance(action, act.Pause) and server.paused:
+        raise ControlError(f"{server.id} is already paused; resume it first")
+    if isinstance(action, act.Resume) and not server.paused:
+        raise ControlError(f"{server.id} is not paused")
+    return server
+
+
 @applies(act.Crash)
 def apply_crash(world: SimWorld, action: act.Crash) -> None:
-    server = world.running_server(action.server)
+    server = check_process_action(world, action)
     world.emit_action(action)
     server.stop()
     world.network.join(server.id, None)
@@ -82,18 +99,14 @@ def apply_crash(world: SimWorld, action: act.Crash) -> None:
 
 @applies(act.Restart)
 def apply_restart(world: SimWorld, action: act.Restart) -> None:
-    old = world.server(action.server)
-    if old.alive:
-        raise ControlError(f"{old.id} is running; only a crashed server can be restarted")
+    old = check_process_action(world, action)
     world.emit_action(action)
     world.restart_server(old.id)
 
 
 @applies(act.Pause)
 def apply_pause(world: SimWorld, action: act.Pause) -> None:
-    server = world.running_server(action.server)
-    if server.paused:
-        raise ControlError(f"{server.id} is already paused; resume it first")
+    server = check_process_action(world, action)
     world.emit_action(action)
     server.pause()
     if world.emit:
@@ -102,9 +115,7 @@ def apply_pause(world: SimWorld, action: act.Pause) -> None:
 
 @applies(act.Resume)
 def apply_resume(world: SimWorld, action: act.Resume) -> None:
-    server = world.running_server(action.server)
-    if not server.paused:
-        raise ControlError(f"{server.id} is not paused")
+    server = check_process_action(world, action)
     world.emit_action(action)
     if world.emit:
         world.emit(Resumed(world.now_ms, server.id))

@@ -11,7 +11,7 @@ at a time, puts their actions in order.
 
 import re
 import weakref
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from functools import partial
@@ -22,16 +22,17 @@ from typing import TYPE_CHECKING, Self, TypeAlias
 
 from msgspec.structs import replace
 
-from raftcore._support.arguments import takes_one_argument
+from raftcore._support.arguments import takes_no_arguments, takes_one_argument
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, summary
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
+from raftcore.cluster.apply_action import ProcessAction
 from raftcore.cluster.client_api import Client
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint, has_same_past
-from raftcore.cluster.server_table import ServerTable
+from raftcore.cluster.servers import Servers
 from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import RequestedAction, Simulation
@@ -43,10 +44,17 @@ from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.statemachine.command_text import parse_action, parse_command
 from raftcore.trace.trace import Trace
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action
-from raftcore.vocabulary.basic_types import Address, ClientId, ServerId, Term, is_client_name
+from raftcore.vocabulary.basic_types import (
+    FOLLOWER,
+    Address,
+    ClientId,
+    ServerId,
+    Term,
+    is_client_name,
+)
 from raftcore.vocabulary.commands import Command, Get
 from raftcore.vocabulary.config import Config, takes_settings, with_settings
 from raftcore.vocabulary.custom_rule import NODE
@@ -173,7 +181,7 @@ class Cluster(ActionMethods):
         if self._trace is None:
             return None
         with self._lock:
-            return f"<p>{escape(repr(self))}</p>{ServerTable(self.view.servers)._repr_html_()}"
+            return f"<p>{escape(repr(self))}</p>{self.servers._repr_html_()}"
 
     @classmethod
     def from_scenario(
@@ -370,30 +378,27 @@ class Cluster(ActionMethods):
         Raises:
             ControlError: The cluster keeps no trace.
         """
-        if self._trace is None:
-            raise ControlError("this cluster keeps no trace; create it without trace=False")
-        return self._trace
+        return self._simulation.require_trace()
 
     @property
     def view(self) -> ClusterView:
-        """The current servers, links, messages and client commands, as an immutable value.
+        """The lower-level state, for `why_no_leader(view)` and the like, as an immutable value.
+
+        It has the links and the messages in flight. To read a server, use `servers`.
 
         Raises:
             ControlError: The cluster keeps no trace.
         """
-        with self._lock:
-            view = self.trace.view()
-            now_ms = self.now_ms
-            return view if view.at_ms == now_ms else replace(view, at_ms=now_ms)
+        return self._simulation.view
 
     @property
-    def servers(self) -> Mapping[ServerId, ServerView]:
+    def servers(self) -> Servers:
         """The state of each server now, by name: `cluster.servers["S1"].kv_store`.
 
         Raises:
             ControlError: The cluster keeps no trace.
         """
-        return ServerTable(self.view.servers)
+        return Servers(self.view)
 
     @property
     def violations(self) -> tuple[Violation, ...]:
@@ -427,6 +432,16 @@ class Cluster(ActionMethods):
     def leader(self) -> ServerId | None:
         """The running leader of the highest term that a majority follows, or None."""
         return self.view.leader if self._trace is not None else self._world.leader
+
+    @property
+    def followers(self) -> tuple[ServerId, ...]:
+        """The names of the running servers in the follower role, even if paused or cut off.
+
+        If a Raft reports only whether it leads, these are the running servers that don't.
+        """
+        with self._lock:
+            running = [server for server in self._world.servers.values() if server.alive]
+            return tuple(server.id for server in running if server.node.state.role is FOLLOWER)
 
     @property
     def totals(self) -> Totals:
@@ -567,14 +582,14 @@ class Cluster(ActionMethods):
     @checks_keywords
     def run_until(
         self,
-        condition: Callable[[ClusterView], object],
+        condition: Callable[["Cluster"], object] | Callable[[], object],
         limit_ms: float = 60_000,
         after: AbstractSet[type[Event]] = frozenset(),
     ) -> None:
         """Run the cluster until a condition is true.
 
         Args:
-            condition: A function that takes the cluster's `view`.
+            condition: A function that takes the cluster, or no arguments.
             limit_ms: How long to wait, in simulated milliseconds.
             after: The event types after which to test the condition. The default is all events.
 
@@ -583,15 +598,21 @@ class Cluster(ActionMethods):
 
         Examples:
             >>> cluster = Cluster(size=3)
-            >>> cluster.run_until(lambda view: view.leader is not None)
+            >>> cluster.run_until(lambda cluster: cluster.servers["S1"].commit_index == 1)
         """
         limit_ms = check_time("wait for", limit_ms)
-        if not takes_one_argument(condition):
+        # This comes first, so that the cluster never replaces a default, as in `lambda old=old: …`.
+        if takes_no_arguments(condition):
+            is_reached = partial(condition)
+        elif takes_one_argument(condition):
+            is_reached = partial(condition, self)
+        else:
             raise ConfigError(
-                f"{short_repr(condition)} is not a condition; pass a function of the view: "
-                "lambda view: view.leader is not None"
+                f"{short_repr(condition)} is not a condition; pass a function of the cluster: "
+                "lambda cluster: cluster.leader is not None"
             )
-        self._simulation.run_until(condition, lambda: self.view, check_kinds(after), limit_ms)
+        name = getattr(condition, "__name__", "it")
+        self._simulation.run_until(is_reached, name, limit_ms, check_kinds(after))
 
     @checks_keywords
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
@@ -640,6 +661,9 @@ class Cluster(ActionMethods):
     def _act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
         return self._simulation.act_now(action)
+
+    def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
+        self._simulation.act_on_servers(planned)
 
     def partition(self, *groups: Iterable[Address]) -> None:
         """Split the network, so that messages pass only within each group.
@@ -880,6 +904,21 @@ def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:
             simulation.complete_moment()  # a link can't stop between two events of one moment
             at_ms = cluster.now_ms
         return SharedRun.of(cluster, at_ms, simulation.requested_actions, cluster.checks == "full")
+
+
+def run_until_view(
+    cluster: Cluster,
+    condition: Callable[[ClusterView], object],
+    limit_ms: float = 60_000,
+    after: AbstractSet[type[Event]] = frozenset(),
+) -> None:
+    """Call `Cluster.run_until` with a condition on the cluster's view."""
+
+    def is_reached() -> object:
+        return condition(cluster.view)
+
+    is_reached.__name__ = getattr(condition, "__name__", "it")  # for ConditionNotReached
+    cluster.run_until(is_reached, limit_ms, after)
 
 
 def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:

@@ -13,6 +13,7 @@ from typing import Any, TypeAlias
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
+from raftcore.cluster.servers import ServerState
 from raftcore.custom_rules.rule_code import (
     Reference,
     RuleNames,
@@ -23,7 +24,7 @@ from raftcore.custom_rules.rule_code import (
     table_code,
 )
 from raftcore.statemachine.command_text import format_command
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import Command, ReadMode
@@ -221,40 +222,43 @@ def _outcome(view: ClusterView) -> str:
 
 
 def _assertions(view: ClusterView) -> Iterator[str]:
-    yield "view = cluster.view"
     if view.leader:
-        yield f"assert view.leader == {view.leader!r}"
+        yield f"assert cluster.leader == {view.leader!r}"
         best_informed = view.servers[view.leader]
     else:
-        yield "assert view.leader is None"
+        yield "assert cluster.leader is None"
         best_informed = max(view.servers.values(), key=lambda server: server.commit_index)
     # some servers only believe that they lead
     if [server.id for server in view.leaders] not in ([], [view.leader]):
         believed = {server.id: server.current_term for server in view.leaders}
-        yield f"assert {{server.id: server.current_term for server in view.leaders}} == {believed}"
-    yield from _log_assertions(best_informed)
+        yield "leaders = [server for server in cluster.servers.values() if server.role == 'leader']"
+        yield f"assert {{server.id: server.term for server in leaders}} == {believed}"
+    yield from _log_assertions(ServerState(view, best_informed.id))
     yield from _client_assertions(view)
 
 
-def _log_assertions(server: ServerView) -> Iterator[str]:
+def _log_assertions(server: ServerState) -> Iterator[str]:
     """What is committed.
 
     The last entry's index and term determine all entries before it (Log Matching, §5.3).
     """
-    if not server.commit_index:
+    index = server.commit_index or server.last_applied
+    if not index:
         return
     name = server.id.lower()
     yield ""
-    yield f"{name} = view.servers[{server.id!r}]"
-    yield f"assert {name}.current_term == {server.current_term}"
-    yield f"assert {name}.commit_index == {server.commit_index}"
-    yield (
-        f"assert {name}.log.term_at({server.commit_index}) == "
-        f"{server.log.term_at(server.commit_index)}"
-    )
-    store = repr(dict(sorted(server.kv_store.items())))
+    yield f"{name} = cluster.servers[{server.id!r}]"
+    yield f"assert {name}.term == {server.term}"
+    if server.commit_index:
+        yield f"assert {name}.commit_index == {index}"
+    else:
+        yield f"assert {name}.last_applied == {index}"
+    log = server.log
+    if log and server.snapshot_index < index <= log[-1].index:
+        yield f"assert {name}.log[{index}].term == {log[index].term}"
+    store = repr(server.kv_store)
     if len(store) <= LONGEST_STORE:
-        yield f"assert dict({name}.kv_store) == {store}"
+        yield f"assert {name}.kv_store == {store}"
     else:
         yield f"assert len({name}.kv_store) == {len(server.kv_store)}"
 
@@ -269,7 +273,7 @@ def _client_assertions(view: ClusterView) -> Iterator[str]:
     if view.completed:
         yield (
             "answers = [(done.client, done.ok, done.value) for done in "
-            f"view.completed[-{MOST_ANSWERS}:]]"
+            f"cluster.view.completed[-{MOST_ANSWERS}:]]"
         )
         yield "assert answers == ["
         for done in view.completed[-MOST_ANSWERS:]:
@@ -278,7 +282,7 @@ def _client_assertions(view: ClusterView) -> Iterator[str]:
             )
         yield "]"
     if view.pending:
-        yield f"assert sorted(view.pending) == {sorted(view.pending)}"
+        yield f"assert sorted(cluster.view.pending) == {sorted(view.pending)}"
 
 
 def _comment(command: Command) -> str:

@@ -14,7 +14,7 @@ Steps run in batches of at most STEPS_PER_BATCH, inside three context managers:
 import math
 import warnings
 from _thread import RLock
-from collections.abc import Callable, Container, Iterable
+from collections.abc import Callable, Container, Iterable, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import closing, suppress
 from functools import partial
@@ -27,7 +27,7 @@ from msgspec.structs import replace
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import summary
 from raftcore.checks.causes import Diagnosis
-from raftcore.cluster.apply_action import Handler, apply_action
+from raftcore.cluster.apply_action import Handler, ProcessAction, apply_action, check_process_action
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
@@ -196,6 +196,20 @@ class Simulation:
         """Whether the run keeps its events."""
         return self._trace is not None
 
+    def require_trace(self) -> Trace:
+        """The trace. Raises ControlError if the run keeps none."""
+        if self._trace is None:
+            raise ControlError("this cluster keeps no trace; create it without trace=False")
+        return self._trace
+
+    @property
+    def view(self) -> ClusterView:
+        """The view of the current time. Raises ControlError if the run keeps no trace."""
+        with self.lock:
+            view = self.require_trace().view()
+            now_ms = self.world.now_ms
+            return view if view.at_ms == now_ms else replace(view, at_ms=now_ms)
+
     @property
     def ending_error(self) -> str:
         """The error that interrupted a step and ended the run; "" if there was none."""
@@ -239,22 +253,24 @@ class Simulation:
 
     def run_until(
         self,
-        condition: Callable[[ClusterView], object],
-        view: Callable[[], ClusterView],
-        kinds: AbstractSet[type[Event]],
+        is_reached: Callable[[], object],
+        name: str,
         limit_ms: float,
+        after: AbstractSet[type[Event]],
     ) -> None:
-        """Run until the condition holds for the view.
+        """Run until the condition with this name holds. Raises ConditionNotReached.
 
         It is checked after events of these kinds (of any kind if empty), and after each batch.
         """
+        self.require_trace()
         self.before_change()
         until_ms = self.world.now_ms + limit_ms
-        while not condition(view()):
+        while not is_reached():
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                has_advanced = self._step_to_event_of(kinds, until_ms)
+                # a condition that calls a client lets time pass too
+                has_time = self.world.now_ms <= until_ms
+                has_advanced = has_time and self._step_to_event_of(after, until_ms)
             if not has_advanced:
-                name = getattr(condition, "__name__", "it")
                 raise self._not_reached(f"the condition ({name}) did not hold", limit_ms)
 
     def run_until_elected(self, limit_ms: float) -> ServerId:
@@ -538,6 +554,17 @@ class Simulation:
         if isinstance(action, StartWorkload) and read_share(action) > 0:
             self.warn_without_leases(self.world.config.reads)
         return submitted
+
+    def act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
+        """Take actions on different servers now, or none of them if one is refused."""
+        self.before_change()
+        with self.lock:
+            if len(planned) > 1:
+                self._run_due_steps()  # they come first, and may crash or restart a server
+                for action in planned:
+                    check_process_action(self.world, action)
+            for action in planned:
+                self.act_now(action)
 
     def warn_without_leases(self, mode: ReadMode) -> None:
         """Warn whoever measures lease reads in a cluster that has no leases.

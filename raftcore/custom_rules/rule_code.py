@@ -26,7 +26,7 @@ Reference: TypeAlias = Collection[CustomRule] | None
 
 USED_NAMES = {
     *("Cluster", "Config", "ReadMode", "Rulebook", "Rules", "cluster"),
-    *("answers", "dict", "done", "len", "server", "sorted", "view"),
+    *("answers", "done", "leaders", "len", "server", "sorted"),
     *(f"s{number}" for number in range(1, MAX_SERVERS + 1)),
     *("Bounds", "ModelPath", "model_path"),  # raftcore/modelcheck/path.py
     # raftcore/fuzz/hunt.py

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from raftcore.checks.invariants.commands import DeterministicCommands
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.custom_rules.application import CommandSet
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.statemachine.command_text import format_command, parse_commands
@@ -63,7 +63,7 @@ def run_setup(cluster: Cluster, commands: Sequence[Command]) -> None:
     submitted = [cluster.submit(SETUP_CLIENT, command) for command in commands]
     limit_ms = len(commands) * cluster.config.client_limit_ms
     with suppress(ConditionNotReached):
-        cluster.run_until(lambda _: submitted[-1].answer is not None, limit_ms, {Completed})
+        run_until_view(cluster, lambda _: submitted[-1].answer is not None, limit_ms, {Completed})
     if cluster.violations:
         return
     for one in submitted:

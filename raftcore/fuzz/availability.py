@@ -23,7 +23,7 @@ from raftcore.checks.liveness.convergence import (
     works_off_backlog,
 )
 from raftcore.checks.liveness.overdue import gave_up
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
@@ -180,7 +180,7 @@ def _submit_and_lose_reply(
     cluster.set_link(leader, client, up=False)
     operation = cluster.submit(client, Set(PROBE_KEY, "again"), leader)
     with suppress(ConditionNotReached):
-        cluster.run_until(is_lost, convergence_limit_ms(cluster.config), {MessageDropped})
+        run_until_view(cluster, is_lost, convergence_limit_ms(cluster.config), {MessageDropped})
     cluster.set_link(leader, client, up=True)
     return operation
 

@@ -5,6 +5,7 @@ Earlier in a run, the next election would restart the operation, and hide that i
 
 from contextlib import suppress
 
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz.fault_injector import FaultInjector
 from raftcore.fuzz.liveness_after_heal import heal_all
 from raftcore.trace.view import LEADERSHIP, ClusterView
@@ -53,8 +54,8 @@ class LastFaults(FaultInjector):
         Raises ConditionNotReached.
         """
         heal_all(self.cluster)
-        self.cluster.run_until(
-            lambda view: view.leader is not None, self.election_wait_ms, LEADERSHIP
+        run_until_view(
+            self.cluster, lambda view: view.leader is not None, self.election_wait_ms, LEADERSHIP
         )
         leader = self.latest_leader()
         self.cluster.run_for(6 * self.round_ms)
@@ -66,7 +67,8 @@ class LastFaults(FaultInjector):
         cluster.crash(follower)
         self._write_and_compact(leader)
         cluster.restart(follower)
-        cluster.run_until(
+        run_until_view(
+            cluster,
             lambda view: _sends_snapshot(view, leader, follower),
             self.election_wait_ms,
             {ProgressChanged},

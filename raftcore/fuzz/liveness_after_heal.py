@@ -12,7 +12,7 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     still_catches_up,
 )
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.fuzz.availability import (
     NOT_APPLICABLE,
     LivenessResult,
@@ -144,7 +144,8 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
     leaderships = 0
     while cluster.now_ms < end_ms:
         try:
-            cluster.run_until(
+            run_until_view(
+                cluster,
                 lambda view: not _why_not_converged(view, corrupted),
                 end_ms - cluster.now_ms,
                 CONVERGING,
@@ -159,7 +160,8 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
             return LivenessResult((CONVERGENCE,), _why_not_converged(cluster.view, corrupted))
         leaderships += 1
         try:
-            cluster.run_until(
+            run_until_view(
+                cluster,
                 lambda view: view.leader is None,
                 STABLE_LEADER_TIMEOUTS * cluster.config.election_timeout_ms[1],
                 LEADERSHIP,

@@ -11,7 +11,7 @@ from itertools import permutations
 from random import Random
 
 from raftcore.checks.explain.eligible_leaders import has_quorum_from
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.fuzz.liveness_after_heal import heal_all
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.basic_types import ServerId
@@ -26,7 +26,8 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
     heal_all(cluster)
     if random.random() < 0.8:
         with suppress(ConditionNotReached):
-            cluster.run_until(
+            run_until_view(
+                cluster,
                 lambda view: view.leader is not None,
                 2 * cluster.config.election_timeout_ms[1],
                 LEADERSHIP,

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from raftcore.checks.liveness.convergence import CONVERGING, check_convergence
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.last_faults import SNAPSHOTS, LastFaults
 from raftcore.fuzz.liveness_after_heal import heal_all
@@ -84,7 +85,7 @@ class RecoveryFaults(LastFaults):
         cluster.set_disk(follower, loses_writes=True)
         for _ in range(self.random.choice([1, 1, 2])):
             self.write(leader, "x")
-        cluster.run_until(is_acknowledged, self.election_wait_ms, {ProgressChanged, Synced})
+        run_until_view(cluster, is_acknowledged, self.election_wait_ms, {ProgressChanged, Synced})
         cluster.crash(follower)
         cluster.set_disk(follower, loses_writes=False)
         cluster.restart(follower)
@@ -105,7 +106,8 @@ class RecoveryFaults(LastFaults):
         self._converge()
         cluster.set_link(leader, follower, up=False)
         cluster.change_membership([*voters, follower], rest)
-        cluster.run_until(
+        run_until_view(
+            cluster,
             lambda view: follower in view.servers[second_voter].configuration.voters,
             self.election_wait_ms,
             LEADERSHIP,
@@ -132,8 +134,11 @@ class RecoveryFaults(LastFaults):
     def _write_at_once_and_compact(self, leader: ServerId) -> None:
         clients = {self.write(leader, key) for key in "xyz"}
         with suppress(ConditionNotReached):
-            self.cluster.run_until(
-                lambda view: clients.isdisjoint(view.pending), self.election_wait_ms, {Completed}
+            run_until_view(
+                self.cluster,
+                lambda view: clients.isdisjoint(view.pending),
+                self.election_wait_ms,
+                {Completed},
             )
         with suppress(ControlError):  # the leader may just have taken one by itself
             self.cluster.take_snapshot(leader)
@@ -154,7 +159,7 @@ class RecoveryFaults(LastFaults):
 
     def _converge(self) -> None:
         """Run until the cluster has converged. Raises ConditionNotReached."""
-        self.cluster.run_until(_has_converged, 4 * self.election_wait_ms, CONVERGING)
+        run_until_view(self.cluster, _has_converged, 4 * self.election_wait_ms, CONVERGING)
 
 
 def _has_converged(view: ClusterView) -> bool:

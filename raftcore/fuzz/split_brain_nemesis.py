@@ -7,6 +7,7 @@ for a source of faults) looks at the state of the cluster first.
 from collections.abc import Callable
 from contextlib import suppress
 
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz.fault_injector import FaultInjector
 from raftcore.fuzz.liveness_after_heal import reconnect_all
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
@@ -152,8 +153,8 @@ class SplitBrainNemesis(FaultInjector):
         key = self.random.choice("xyz")
         client = self.write(self.latest_leader(), key)
         with suppress(ConditionNotReached):
-            self.cluster.run_until(
-                lambda view: client not in view.pending, limit_ms=10 * self.round_ms
+            run_until_view(
+                self.cluster, lambda view: client not in view.pending, limit_ms=10 * self.round_ms
             )
         if self.cluster.view.leaders:
             mode = self.random.choice([ReadMode.READ_INDEX, ReadMode.LEASE])
@@ -234,7 +235,7 @@ class SplitBrainNemesis(FaultInjector):
 
     def _run_until(self, condition: Callable[[ClusterView], object]) -> None:
         """Run until a condition on leaders and candidates holds."""
-        self.cluster.run_until(condition, self.election_wait_ms, LEADERSHIP)
+        run_until_view(self.cluster, condition, self.election_wait_ms, LEADERSHIP)
 
     def _run_until_successor(self) -> None:
         """Run until a server leads in a later term than all present leaders."""

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from raftcore._support.portable_math import power
 from raftcore.checks.explain.eligible_leaders import guarantees_leader
 from raftcore.checks.explain.timing import broadcast_ms
-from raftcore.cluster.cluster import AnyRules, Cluster
+from raftcore.cluster.cluster import AnyRules, Cluster, run_until_view
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import AbstractState
@@ -362,7 +362,8 @@ class RandomRun(FaultInjector):
         cluster = self.cluster
         leaderships = _leader_terms(self.cluster.view)
         with suppress(ConditionNotReached):
-            cluster.run_until(
+            run_until_view(
+                cluster,
                 lambda view: not _leader_terms(view) <= leaderships,
                 self.election_wait_ms,
                 LEADERSHIP,

@@ -39,7 +39,13 @@ from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlErr
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.validation import check_action, check_path, names_in_action, sorted_names
+from raftcore.vocabulary.validation import (
+    check_action,
+    check_path,
+    check_server_arguments,
+    names_in_action,
+    sorted_names,
+)
 from raftcore.workers import pack
 
 START_LIMIT_S = 30.0
@@ -197,18 +203,20 @@ class LiveCluster(LiveRun):
                 f"the other servers are running, but {error}", RuntimeWarning, stacklevel=3
             )
 
-    def crash(self, server: ServerId, *, power_loss: bool = True) -> None:
-        """Kill a server's process (SIGKILL).
+    def crash(self, *servers: ServerId, power_loss: bool = True) -> None:
+        """Kill the processes of one or more servers (SIGKILL).
 
         Args:
-            server: The server's name.
+            *servers: Their names. If one is unknown, no server is killed.
             power_loss: Has no effect, since the machine keeps running.
         """
-        self.kill(server)
+        check_server_arguments("crash", servers)
+        self.kill(*servers)
 
-    def restart(self, server: ServerId) -> None:
-        """Start a crashed server from its disk."""
-        self.start(server)
+    def restart(self, *servers: ServerId) -> None:
+        """Start one or more crashed servers from their disks."""
+        check_server_arguments("restart", servers)
+        self.start(*servers)
 
     def kill(self, *servers: ServerId) -> None:
         """Kill these servers, by default all, without warning (SIGKILL)."""
@@ -232,35 +240,41 @@ class LiveCluster(LiveRun):
             except subprocess.TimeoutExpired:
                 self.kill(server)
 
-    def pause(self, server: ServerId) -> None:
-        """Suspend a server's process (SIGSTOP). The others can't tell this from a crash.
+    def pause(self, *servers: ServerId) -> None:
+        """Suspend one or more servers (SIGSTOP). The others can't tell this from a crash.
 
         Args:
-            server: The server's name.
+            *servers: Their names. If one is refused, no server is paused.
 
         Raises:
-            ControlError: The server is not running, or is already paused.
+            ControlError: A server is not running, or is already paused.
         """
+        check_server_arguments("pause", servers)
         with self._starting:  # a server that is paused while it starts would never be ready
-            process = self._running(server)
-            if server in self._paused:
-                raise ControlError(f"{server} is already paused; resume it first")
-            self._paused.add(server)
-            process.send_signal(signal.SIGSTOP)
-            os.waitpid(process.pid, os.WUNTRACED)  # it may run on for a moment
-            self.record(Paused(self.now_ms, server))
+            processes = {server: self._running(server) for server in servers}
+            for server in servers:
+                if server in self._paused:
+                    raise ControlError(f"{server} is already paused; resume it first")
+            for server, process in processes.items():
+                self._paused.add(server)
+                process.send_signal(signal.SIGSTOP)
+                os.waitpid(process.pid, os.WUNTRACED)  # it may run on for a moment
+                self.record(Paused(self.now_ms, server))
 
-    def resume(self, server: ServerId) -> None:
-        """Let a paused process continue (SIGCONT)."""
-        process = self._running(server)
-        if server not in self._paused:
-            raise ControlError(f"{server} is not paused")
-        self._paused.remove(server)
-        try:
-            self.record(Resumed(self.now_ms, server))
-        finally:  # the disk may be full
-            process.send_signal(signal.SIGCONT)
-        self._shape_links(server)
+    def resume(self, *servers: ServerId) -> None:
+        """Let one or more paused servers continue (SIGCONT)."""
+        check_server_arguments("resume", servers)
+        processes = {server: self._running(server) for server in servers}
+        for server in servers:
+            if server not in self._paused:
+                raise ControlError(f"{server} is not paused")
+        for server, process in processes.items():
+            self._paused.remove(server)
+            try:
+                self.record(Resumed(self.now_ms, server))
+            finally:  # the disk may be full
+                process.send_signal(signal.SIGCONT)
+            self._shape_links(server)
 
     def act_now(self, action: act.Action) -> None:
         """Take an action, as a lab does. A crash is always a `kill -9`, without the loss of power.

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster_checks import ClusterChecks
+from raftcore.cluster.servers import ClusterState, Servers
 from raftcore.live.cluster_file import DataDirectory, start_clock, trace_file
 from raftcore.live.link_faults import with_real_links
 from raftcore.live.trace_merger import TraceMerger
@@ -91,13 +92,23 @@ class LiveRun:
 
     @property
     def view(self) -> ClusterView:
-        """The state of the cluster now, as an immutable value."""
+        """The lower-level state, with links and messages. To read a server, use `servers`."""
         return replace(self.trace.view(), at_ms=self.now_ms)
 
     @property
     def leader(self) -> ServerId | None:
         """The running leader of the highest term that a majority follows, or None."""
         return self.view.leader
+
+    @property
+    def followers(self) -> tuple[ServerId, ...]:
+        """The names of the running servers in the follower role, even if paused or cut off."""
+        return ClusterState(self.view).followers
+
+    @property
+    def servers(self) -> Servers:
+        """The state that each server last recorded, by name: `cluster.servers["S1"].kv_store`."""
+        return Servers(self.view)
 
     @property
     def violations(self) -> tuple[Violation, ...]:

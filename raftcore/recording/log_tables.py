@@ -3,41 +3,21 @@
 The events are replayed on one `_Log` for each server, and all of those write to one `_Table`.
 """
 
-import json
 from collections.abc import Iterable, Sequence
 from math import isnan, nan
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, TypeAlias
 
 import pandas as pd
 
 from raftcore.recording.event_columns import column_layout, column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import LOG, REMOVALS, CategoryValues, rows_to_frame, to_frame
-from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.entry_fields import EntryFields, entry_fields
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
-from raftcore.vocabulary.commands import Call, Command, KeyCommand, value_argument
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import Entry
 
 NO_ROW = -1
-
-
-class EntryFields(NamedTuple):
-    """The columns that are the same on all servers."""
-
-    term: Term
-    command: str | None
-    configuration: str | None
-    client: ClientId | None
-    sequence_num: int | None
-    proposed_at_ms: float | None
-    operation: str
-    key: str | None = None
-    value: str | None = None
-    function: str | None = None
-    arguments: str | None = None
 
 
 Kinds: TypeAlias = tuple[type[ev.ServerEvent], ...]
@@ -90,7 +70,7 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
         elif kind is ev.SnapshotInstalled:
             log.install(at_ms, decoded[position])
         elif kind is ev.Started:
-            log.append(at_ms, 1, list(map(_entry_fields, decoded[position].entries)))
+            log.append(at_ms, 1, list(map(entry_fields, decoded[position].entries)))
         elif kind is ev.Restarted:
             log.restart(at_ms, decoded[position])
         elif kind is ev.Created:
@@ -132,64 +112,8 @@ def _entries(rows: EventRows) -> list[list[EntryFields]]:
     for rest in encoded:
         if rest not in known:
             (entries,) = decode(rest)
-            known[rest] = list(map(_entry_fields, entries))
+            known[rest] = list(map(entry_fields, entries))
     return [known[rest] for rest in encoded]
-
-
-def _entry_fields(entry: Entry) -> EntryFields:
-    command = entry.command
-    if command is None:
-        return EntryFields(entry.term, None, None, None, None, entry.at_ms, "no-op")
-    if isinstance(command, Configuration):
-        return EntryFields(
-            entry.term,
-            None,
-            compact_configuration(command),
-            None,
-            None,
-            entry.at_ms,
-            "configuration",
-        )
-    return EntryFields(
-        entry.term,
-        format_command(command),
-        None,
-        entry.client_id or None,
-        entry.sequence_num,
-        entry.at_ms,
-        **command_columns(command),
-    )
-
-
-def command_columns(command: Command) -> dict[str, Any]:
-    """The operation of a command, with its key and value or its function and arguments."""
-    if isinstance(command, Call):
-        arguments = json.dumps(command.arguments, ensure_ascii=False)
-        return {"operation": "call", "function": command.name, "arguments": arguments}
-    return {
-        "operation": str(command.__struct_config__.tag).replace("_", " "),
-        "key": command.key if isinstance(command, KeyCommand) else None,
-        "value": value_argument(command) if isinstance(command, KeyCommand) else None,
-    }
-
-
-def compact_configuration(configuration: Configuration) -> str:
-    """A cluster configuration as short text.
-
-    The form is `voters | next voters + learners > voters that become learners`, without the parts
-    that are empty.
-
-    >>> compact_configuration(Configuration(("S1", "S2"), ("S1", "S3"), ("S4",), ("S2",)))
-    'S1 S2 | S1 S3 + S4 > S2'
-    """
-    parts = (
-        (" | ", configuration.next_voters),
-        (" + ", configuration.learners),
-        (" > ", configuration.learners_next),
-    )
-    return " ".join(configuration.voters) + "".join(
-        mark + " ".join(names) for mark, names in parts if names
-    )
 
 
 class _Table:
@@ -298,7 +222,7 @@ class _Log:
         kept = max(event.kept_index, event.snapshot_index)
         before = self.rows[kept:]
         self._end_at(kept)
-        for offset, fields in enumerate(map(_entry_fields, event.entries)):
+        for offset, fields in enumerate(map(entry_fields, event.entries)):
             row = before[offset] if offset < len(before) else NO_ROW
             if row != NO_ROW and self.table.entries[row].term == fields.term:
                 before[offset] = NO_ROW

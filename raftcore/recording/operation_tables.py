@@ -5,9 +5,9 @@ from typing import Any
 import pandas as pd
 
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.log_tables import command_columns
 from raftcore.recording.table_schemas import OPERATIONS, intervals_to_frame
 from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.entry_fields import command_columns
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Get

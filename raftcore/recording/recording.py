@@ -152,7 +152,7 @@ class Recording:
 
     @property
     def view(self) -> ClusterView:
-        """The cluster at the end of the recorded time, as an immutable value."""
+        """The lower-level state at the end. To read servers, use `servers_at` and `stores_at`."""
         return replace(self.trace.view(), at_ms=self.now_ms)
 
     # ---- tables

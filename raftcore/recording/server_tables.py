@@ -24,6 +24,7 @@ from raftcore.recording.table_schemas import (
 )
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Role, ServerId
+from raftcore.vocabulary.facts import Facts
 
 ROLES = (*(role.value for role in Role), "down")
 
@@ -203,9 +204,18 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     shown = changed[has_duration]
     data: dict[str, Any] = {name: values[shown] for name, values in changes.state.items()}
     data |= {name: data[name].astype(bool) for name in ("alive", "paused", "member")}
-    data["role"] = CategoryValues(np.where(data["alive"], data["role"], ROLES.index("down")), ROLES)
-    for name in ("commit_index", "last_applied"):
-        data[name] = NullableIntegers(data[name], data["alive"])
+    opaque = [
+        rows.words("server").index(event.server)
+        for _, event in rows.events(ev.NodeStarted)
+        if event.known < Facts.FIGURE_2
+    ]
+    is_reported = ~np.isin(changes.servers[shown], opaque)
+    is_leader = data["role"] == ROLES.index(LEADER.value)
+    roles = np.where(is_reported | is_leader, data["role"], -1)
+    data["role"] = CategoryValues(np.where(data["alive"], roles, ROLES.index("down")), ROLES)
+    data["commit_index"] = NullableIntegers(data["commit_index"], data["alive"] & is_reported)
+    data["last_applied"] = NullableIntegers(data["last_applied"], data["alive"])
+    data["last_index"] = NullableIntegers(data["last_index"], is_reported)
     data["server"] = CategoryValues(changes.servers[shown], rows.words("server"))
     data["at_ms"] = rows.numbers("at_ms")[at]
     data["to_ms"] = to_ms[has_duration]

@@ -26,7 +26,7 @@ from raftcore.vocabulary.actions import (
     StopNemesis,
     StopWorkload,
 )
-from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
+from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event
@@ -89,6 +89,16 @@ def _created(view: ClusterView, event: ev.Created) -> ClusterView:
     return replace(
         view, at_ms=event.at_ms, servers={**view.servers, event.server: ServerView(id=event.server)}
     )
+
+
+_change_role = _of_server(SERVER_FOLDS[ev.RoleChanged])
+
+
+def _role_changed(view: ClusterView, event: ev.RoleChanged) -> ClusterView:
+    view = _change_role(view, event)
+    if event.role is LEADER and event.term >= view.last_elected_term:
+        return replace(view, last_elected=event.server, last_elected_term=event.term)
+    return view
 
 
 _grant_vote = _of_server(SERVER_FOLDS[ev.VoteGranted])
@@ -307,6 +317,7 @@ def _with_history(fold: ClusterFold, fold_history: HistoryFold) -> ClusterFold:
 _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     **{kind: _of_server(fold) for kind, fold in SERVER_FOLDS.items()},
     ev.SnapshotTaken: _snapshot_taken,
+    ev.RoleChanged: _role_changed,
     ev.VoteGranted: _vote_granted,
     ev.VoteDenied: _vote_denied,
     ev.Created: _created,

@@ -250,6 +250,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         held_ms: When each held message was put on hold, by id.
         pending: The command that each client is waiting for.
         completed: The latest results, oldest first. A workload never displaces your own last one.
+        last_elected: The winner of the highest term so far, even if it no longer leads, or None.
+        last_elected_term: That term, or 0.
         largest_snapshot_bytes: The size of the largest snapshot so far.
         workload: The settings of the running workload, if any.
         nemesis: The settings of the running nemesis, if any.
@@ -266,6 +268,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     held_ms: Map[int, float] = Map()
     pending: Map[ClientId, OperationView] = Map()
     completed: tuple[Completed, ...] = ()
+    last_elected: ServerId | None = None
+    last_elected_term: Term = 0
     largest_snapshot_bytes: int = 0
     workload: StartWorkload | None = None
     nemesis: StartNemesis | None = None

@@ -19,8 +19,11 @@ class RaftLabError(Exception):
     """The base class of all errors for invalid input."""
 
 
-class ServerNotFound(RaftLabError, LookupError):
+class ServerNotFound(RaftLabError, KeyError):
     """The cluster has no server with this name."""
+
+    def __str__(self) -> str:
+        return Exception.__str__(self)  # KeyError would put the message in quotes
 
 
 class ClientNotFound(RaftLabError, LookupError):

@@ -232,6 +232,21 @@ def as_group(names: object) -> tuple[Address, ...]:
     return tuple(sorted(members, key=str)) if isinstance(names, AbstractSet) else members
 
 
+def check_server_arguments(method: str, servers: tuple[object, ...]) -> None:
+    """Raise ConfigError unless a method such as `crash` got separate, different names."""
+    if not servers:
+        raise ConfigError(f'{method} needs the name of at least one server: {method}("S1")')
+    for server in servers:
+        if isinstance(server, list | tuple | set | frozenset):
+            raise ConfigError(
+                f"{method} takes each name as its own argument: {method}(*{short_repr(server)})"
+            )
+    names = [server for server in servers if isinstance(server, str)]
+    for name in names:
+        if names.count(name) > 1:
+            raise ConfigError(f"{method} got {short_repr(name)} twice; name each server once")
+
+
 def sorted_names(names: object) -> tuple[Address, ...]:
     """The names of a group, in order. Raises ConfigError."""
     return tuple(sorted(as_group(names), key=str))

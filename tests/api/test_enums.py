@@ -24,7 +24,7 @@ def test_views_and_tables_take_the_member_and_its_text_alike():
     cluster = Cluster(size=3)
     leader = cluster.run_until_elected()
     cluster.client().get("x", ReadMode.READ_INDEX)
-    server = cluster.servers[leader]
+    server = cluster.view.servers[leader]
     assert server.role == "leader"
     assert "replicate" in [progress.state for progress in server.progress.values()]
 

@@ -114,7 +114,7 @@ def test_a_message_is_held_and_delivered_by_keyboard_pointer_and_touch(notebook:
     paused = LAB.replace(
         "lab = Lab(cluster)",
         (
-            "cluster.run_until(lambda view: view.leader and view.messages)\nlab = Lab(cluster, "
+            "cluster.run_until(lambda it: it.leader and it.view.messages)\nlab = Lab(cluster, "
             "playing=False)"
         ),
     )

@@ -92,7 +92,7 @@ Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])""
 
 
 def test_our_styles_reach_plotlys_text_hover_box_and_buttons(notebook: Page):
-    put(notebook, PAUSED, 'LivePlot(cluster, lambda view: {"sent": len(view.messages)})')
+    put(notebook, PAUSED, 'LivePlot(cluster, lambda it: {"sent": len(it.view.messages)})')
     plot = notebook.locator(".rl-live-plot")
     expect(plot.locator(".xtick text").first).to_be_visible(timeout=3 * LIMIT_MS)
     plot.evaluate("(view) => view.style.setProperty('--rl-ink', 'rgb(1, 2, 3)')")

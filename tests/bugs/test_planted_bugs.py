@@ -8,6 +8,7 @@ from helpers.paths import ROOT
 from raftcore import Cluster, Config, Scenario
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks.liveness.convergence import why_not_converged
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.runner import run_seed
 from raftcore.staging import MANUAL_ELECTIONS
@@ -69,7 +70,7 @@ LASTING = [
 @pytest.mark.parametrize("bug", LASTING, ids=bug_id)
 def test_cluster_that_does_not_converge_stays_so(bug: PlantedBug) -> None:
     with pytest.raises(ConditionNotReached):
-        bug.reproduce().run_until(has_converged, limit_ms=3_000)
+        run_until_view(bug.reproduce(), has_converged, limit_ms=3_000)
 
 
 @pytest.mark.slow
@@ -87,7 +88,7 @@ def test_trigger_violates_nothing_with_correct_rules_and_the_cluster_converges_a
     for server in cluster.view.servers.values():
         if not server.alive and not server.halted:
             cluster.restart(server.id)
-    cluster.run_until(has_converged, limit_ms=5 * MANUAL_ELECTIONS.election_timeout_ms[1])
+    run_until_view(cluster, has_converged, limit_ms=5 * MANUAL_ELECTIONS.election_timeout_ms[1])
     assert [violation.property for violation in cluster.violations] == expected
 
 

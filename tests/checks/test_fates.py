@@ -18,6 +18,7 @@ from raftcore.checks import (
     why_no_leader,
     why_not_committed,
 )
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.election import start_leading
 from raftcore.consensus.state import NodeState
 from raftcore.staging import NO_TIMEOUTS, led_by_s1
@@ -44,7 +45,7 @@ def test_figure_8_d_overwrites_the_entry() -> None:
 
 def test_figure_8_e_is_safe_before_any_server_knows_it() -> None:
     cluster = play_figure_8_to_c()
-    cluster.run_until(lambda view: entry_fate(view, "S1", 2) is Fate.SAFE)
+    run_until_view(cluster, lambda view: entry_fate(view, "S1", 2) is Fate.SAFE)
     view = cluster.view
     assert sum(server.synced_index >= 3 for server in view.servers.values()) == 3
     assert not any(server.commit_index for server in view.servers.values())
@@ -106,7 +107,7 @@ def leader_crashed_after_commit() -> Cluster:
     cluster = led_by_s1()
     cluster.partition({"S1", "S2", "S3"}, {"S4", "S5"})
     cluster.submit("C1", "SET city Rome", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.crash("S1")
     cluster.run_for(30)
     cluster.heal()
@@ -137,7 +138,7 @@ def test_no_winner_is_named_while_entries_in_flight_may_change_the_answer() -> N
     assert can_win(cluster.view) is None
     cluster.set_link("S1", "S3", up=False)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].synced_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].synced_index == 2)
     cluster.crash("S1")
     assert can_win(cluster.view) is None
     cluster.run_for(30)
@@ -214,9 +215,9 @@ def test_a_crashed_server_is_not_said_to_keep_an_entry_that_it_had_not_synced() 
     cluster.set_disk("S1", sync_ms=200)
     cluster.cut("S1", "S2")
     cluster.cut("S1", "S3")
-    index = cluster.servers["S1"].log.last_index + 1
+    index = cluster.servers["S1"].last_index + 1
     cluster.submit("SET x 2")
-    cluster.run_until(lambda view: view.servers["S1"].log.last_index == index)
+    run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == index)
     cluster.crash("S1")
     assert fate_text(cluster.view, "S1", index) == Mentions("not synced … may have lost")
 

@@ -15,7 +15,7 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.leases import LeasePolicy
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import AnyRules
+from raftcore.cluster.cluster import AnyRules, run_until_view
 from raftcore.custom_rules.rulebook import CORRECT
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.runner import replay
@@ -61,7 +61,9 @@ def stale_lease_read(slow: float, fast: float) -> Cluster:
         cluster.set_clock_rate(name, fast)
     cluster.run_for(1_000)
     cluster.isolate(old)
-    cluster.run_until(lambda view: any(leader.id != old for leader in view.leaders), limit_ms=400)
+    run_until_view(
+        cluster, lambda view: any(leader.id != old for leader in view.leaders), limit_ms=400
+    )
     new = next(leader.id for leader in cluster.view.leaders if leader.id != old)
     cluster.submit("C1", "SET x 2", through=new)
     cluster.run_for(1.5)

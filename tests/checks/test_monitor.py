@@ -10,6 +10,7 @@ from raftcore import Cluster, Config, Rules
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.checks.monitor import MAX_VIOLATIONS_PER_PROPERTY, Monitor, check_trace
+from raftcore.cluster.cluster import run_until_view
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
@@ -171,7 +172,7 @@ def test_why_not_converged() -> None:
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.isolate(follower)
     cluster.submit("C1", "SET x 1", cluster.leader)
-    cluster.run_until(lambda view: view.servers[view.leader].kv_store)
+    run_until_view(cluster, lambda view: view.servers[view.leader].kv_store)
     log_end = cluster.view.servers[cluster.leader].log.last_index
     assert Mentions(
         f"{follower} … applied index 1 … {cluster.leader} … {log_end}"

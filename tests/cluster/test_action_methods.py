@@ -31,7 +31,7 @@ def test_a_live_cluster_has_the_signatures_of_a_simulated_one() -> None:
 
 def test_help_shows_no_internal_names() -> None:
     shown = pydoc.render_doc(Cluster, renderer=pydoc.plaintext)
-    assert re.search(r"crash\(self, server: \w+, \*, power_loss: bool = True\)", shown)
+    assert re.search(r"crash\(self, \*servers: \w+, power_loss: bool = True\)", shown)
     for name in ("self:", "UnsetType", "UNSET", "begin_fork", "requested_actions", "act_now"):
         assert name not in shown
 
@@ -50,6 +50,7 @@ def test_the_method_of_an_action_takes_its_fields(kind: type[Action]) -> None:
     """Code that is copied from a run relies on that."""
     parameters = inspect.signature(getattr(Cluster, method_name(kind))).parameters
     named = [name for name, it in parameters.items() if it.kind is not it.VAR_KEYWORD]
+    named = ["server" if name == "servers" else name for name in named]  # as in crash(*servers)
     assert named[1:] == list(kind.__struct_fields__[1:])
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from raftcore import PRODUCTION, Cluster, Config, Role
+from raftcore.cluster.cluster import run_until_view
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
@@ -68,7 +69,7 @@ def test_steps_and_run_for_make_the_same_run() -> None:
 
 def test_run_until_stops_at_the_event_that_makes_it_true() -> None:
     cluster = Cluster(3)
-    cluster.run_until(lambda view: view.servers["S1"].current_term == 1)
+    run_until_view(cluster, lambda view: view.servers["S1"].current_term == 1)
     views = cluster.view
     assert views.servers["S1"].current_term == 1
     assert cluster.trace[-1].at_ms == cluster.now_ms
@@ -132,7 +133,7 @@ def test_the_restart_event_shows_which_entries_were_lost() -> None:
     cluster.run_for(500)
     kept = cluster.view.servers[leader].log.last_index
     cluster.submit("C1", Set("x", "lost"), leader)
-    cluster.run_until(lambda view: view.servers[leader].log.last_index == kept + 1)
+    run_until_view(cluster, lambda view: view.servers[leader].log.last_index == kept + 1)
     cluster.crash(leader)
     assert cluster.view.servers[leader].log.last_index == kept + 1
     cluster.restart(leader)

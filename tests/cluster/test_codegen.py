@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, ReadMode, Role, Rules, diff
+from raftcore.cluster.cluster import run_until_view
 from raftcore.cluster.codegen import as_code
 from raftcore.consensus.extensions import stickiness
 from raftcore.vocabulary import actions as act
@@ -42,10 +43,11 @@ def everything_done() -> Cluster:
     cluster.restart("S3")
     cluster.run_until(lambda view: view.leader)
     cluster.take_snapshot(cluster.leader)
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             view.servers[view.leader].commit_index == view.servers[view.leader].log.last_index
-        )
+        ),
     )
     cluster.add_server()
     cluster.run_for(1_000)
@@ -73,7 +75,7 @@ def everything_done() -> Cluster:
 
 
 def act_on_messages(cluster: Cluster) -> None:
-    cluster.run_until(lambda view: len(view.messages) >= 2)
+    run_until_view(cluster, lambda view: len(view.messages) >= 2)
     one, other = sorted(cluster.view.messages)[:2]
     cluster.hold_message(one)
     cluster.delay_message(other, 5)
@@ -109,7 +111,7 @@ def assertions(cluster: Cluster) -> str:
     module: dict[str, Any] = {}
     exec(text, module)
     next(value for name, value in module.items() if name.startswith("test_"))()
-    return dedent(text[text.index("    view = cluster.view") :])
+    return dedent(text[text.index("    assert cluster.leader") :])
 
 
 def test_generated_test_asserts_leader_committed_entries_and_answers() -> None:
@@ -124,21 +126,20 @@ def test_generated_test_asserts_leader_committed_entries_and_answers() -> None:
     assert (
         assertions(cluster)
         == """\
-view = cluster.view
-assert view.leader == 'S1'
+assert cluster.leader == 'S1'
 
-s1 = view.servers['S1']
-assert s1.current_term == 2
+s1 = cluster.servers['S1']
+assert s1.term == 2
 assert s1.commit_index == 4
-assert s1.log.term_at(4) == 2
-assert dict(s1.kv_store) == {'x': '1'}
+assert s1.log[4].term == 2
+assert s1.kv_store == {'x': '1'}
 
-answers = [(done.client, done.ok, done.value) for done in view.completed[-8:]]
+answers = [(done.client, done.ok, done.value) for done in cluster.view.completed[-8:]]
 assert answers == [
     ('C1', True, None),  # SET x 1
     ('C1', True, '1'),  # GET x
 ]
-assert sorted(view.pending) == ['C2']
+assert sorted(cluster.view.pending) == ['C2']
 """
     )
 
@@ -147,10 +148,11 @@ def test_generated_test_of_a_run_between_two_events_of_one_moment_passes() -> No
     """The answers of the followers arrive together, and the second one commits the entry."""
     cluster = Cluster(5, seed=1, config=Config(delay_ms=(10, 10)))
     leader = cluster.run_until_elected()
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: any(
             progress.match_index for progress in view.servers[leader].progress.values()
-        )
+        ),
     )
     assert cluster.view.servers[leader].commit_index == 0
     assert f"assert {leader.lower()}.commit_index == 1" in assertions(cluster)
@@ -160,7 +162,7 @@ def test_generated_test_of_a_run_without_delays_passes() -> None:
     """All that follows the last action happens at the same time."""
     cluster = Cluster(3, seed=1, config=replace(FIGURE_2, delay_ms=(0, 0), sync_ms=0))
     cluster.time_out("S1")
-    assert "assert view.leader == 'S1'" in assertions(cluster)
+    assert "assert cluster.leader == 'S1'" in assertions(cluster)
 
 
 def test_generated_test_shows_two_leaders() -> None:
@@ -169,21 +171,21 @@ def test_generated_test_shows_two_leaders() -> None:
     cluster.isolate(cluster.leader)
     cluster.run_for(900)
     assert (
-        "assert {server.id: server.current_term for server in view.leaders} == {'S2': 2, 'S4': 1}"
+        "assert {server.id: server.term for server in leaders} == {'S2': 2, 'S4': 1}"
         in assertions(cluster)
     )
 
 
 def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() -> None:
     cluster = Cluster(3, seed=7)
-    assert assertions(cluster) == "view = cluster.view\nassert view.leader is None\n"
+    assert assertions(cluster) == "assert cluster.leader is None\n"
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", "1")
     for server in cluster.server_ids:
         cluster.isolate(server)
     cluster.run_for(1_000)
     assert "view.leader is None" in assertions(cluster)
-    assert "kv_store) == {'x': '1'}" in assertions(cluster)
+    assert "kv_store == {'x': '1'}" in assertions(cluster)
 
 
 def test_assertions_do_not_grow_with_the_run() -> None:

@@ -18,7 +18,7 @@ def leaders_after_partition(cluster: Cluster) -> list[str]:
     others = [name for name in cluster.server_ids if name != leader]
     cluster.partition({leader, others[0]}, set(others[1:]))
     cluster.run_for(2_000)
-    return [server.id for server in cluster.servers.values() if server.role is Role.LEADER]
+    return [server.id for server in cluster.servers.values() if server.role == Role.LEADER]
 
 
 def test_a_leader_in_the_minority_stays_as_in_the_tour():

@@ -5,6 +5,7 @@ election timers run out.
 from functools import cache
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.messages import AppendEntries
@@ -45,7 +46,7 @@ def elect(cluster: Cluster, name: str, term: int) -> None:
     while cluster.view.servers[name].current_term < term:
         cluster.time_out(name)
         cluster.run_for(50 if cluster.view.servers[name].current_term < term else 0)
-    cluster.run_until(lambda view: entries_from(view, name), limit_ms=100)
+    run_until_view(cluster, lambda view: entries_from(view, name), limit_ms=100)
 
 
 def hold_entries(cluster: Cluster, leader: str, but_to: str = "") -> None:
@@ -92,10 +93,10 @@ def acted_out_to_c() -> Cluster:
     cluster.restart("S1")
     elect(cluster, "S1", 4)
     hold_entries(cluster, "S1", but_to="S3")
-    cluster.run_until(lambda view: view.servers["S3"].log.last_index == 2, limit_ms=100)
+    run_until_view(cluster, lambda view: view.servers["S3"].log.last_index == 2, limit_ms=100)
     # S2 acknowledges it with the next heartbeat
     while acknowledged(cluster.view) != {"S2": 2, "S3": 2}:
-        cluster.run_until(lambda view: entries_from(view, "S1"))
+        run_until_view(cluster, lambda view: entries_from(view, "S1"))
         hold_entries(cluster, "S1")
     assert terms(cluster.view) == {
         "S1": [1, 2, 4],

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from raftcore import Cluster, Config, Scenario
+from raftcore.cluster.cluster import run_until_view
 from raftcore.recording import Recording
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageDropped, MessageSent
@@ -28,7 +29,7 @@ def with_entries_in_flight() -> tuple[Cluster, int]:
     cluster.client("C1").set("x", "1")
     cluster.run_for(200)
     cluster.submit("C1", "SET x 2")
-    cluster.run_until(lambda view: entries_to(view, "S2"))
+    run_until_view(cluster, lambda view: entries_to(view, "S2"))
     return cluster, entries_to(cluster.view, "S2")[0]
 
 
@@ -79,7 +80,7 @@ def test_messages_are_released_in_any_order() -> None:
     cluster, first = with_entries_in_flight()
     cluster.hold_message(first)
     cluster.submit("C2", "SET y 1")
-    cluster.run_until(lambda view: len(entries_to(view, "S2")) > 1)
+    run_until_view(cluster, lambda view: len(entries_to(view, "S2")) > 1)
     later = max(entries_to(cluster.view, "S2"))
     cluster.release_message(later)  # which nobody held
     cluster.release_message(first)
@@ -152,10 +153,11 @@ def test_a_copy_of_an_old_reply_violates_nothing() -> None:
     """
     cluster, _ = with_entries_in_flight()
     cluster.partition({"S1", "S2"}, {"S3"})
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: any(
             message.source == "S2" and message.target == "S1" for message in view.messages.values()
-        )
+        ),
     )
     reply = next(
         message.id
@@ -229,7 +231,7 @@ def run_with_all_actions() -> Cluster:
         cluster.drop_message,
         lambda message_id: cluster.delay_message(message_id, 40),
     ):
-        cluster.run_until(lambda view: len(view.messages) > len(view.held_ms))
+        run_until_view(cluster, lambda view: len(view.messages) > len(view.held_ms))
         act(max(set(cluster.view.messages) - set(cluster.view.held_ms)))
         cluster.run_for(33)
     cluster.release_message(message)

@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, ServerNotFound
 from raftcore.vocabulary.events import DiskChanged, Halted, MembershipChangeEnded, SnapshotInstalled
@@ -197,7 +198,7 @@ def test_all_voters_can_be_replaced_in_one_joint_change() -> None:
         cluster.create_server(name)
     cluster.client("C1").set("x", "1")
     cluster.change_membership({"S4", "S5", "S6"})
-    cluster.run_until(lambda view: view.configuration.is_joint)
+    run_until_view(cluster, lambda view: view.configuration.is_joint)
     cluster.run_for(3_000)
     assert cluster.view.configuration == Configuration(("S4", "S5", "S6"))
     for name in ("S1", "S2", "S3"):

@@ -6,6 +6,7 @@ import pytest
 from helpers.raft_network import terms_of
 
 from raftcore import Cluster, Role
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import Reason
 from raftcore.recipes import RECIPES
 from raftcore.staging import by_hand
@@ -232,7 +233,7 @@ def test_power_failure() -> None:
         3,
         3,
     ]  # 3: x = 1
-    cluster.run_until(lambda view: view.leader and view.servers[view.leader].kv_store)
+    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].kv_store)
     assert "1" in stores(cluster)
     assert leaders(cluster, begin) == [("S3", 2)]
 

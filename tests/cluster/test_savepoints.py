@@ -20,7 +20,7 @@ from raftcore import Cluster, Config, Rules
 from raftcore._support.copying import copy_state
 from raftcore.checks.monitor import Monitor
 from raftcore.cluster import cluster_checks, savepoints, simulation
-from raftcore.cluster.cluster import begin_fork
+from raftcore.cluster.cluster import begin_fork, run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
@@ -200,7 +200,7 @@ def test_an_action_scheduled_for_the_instant_of_a_scenarios_action_keeps_its_ord
 
 def test_a_held_message_keeps_its_id():
     cluster = busy()
-    cluster.run_until(lambda view: view.messages)
+    run_until_view(cluster, lambda view: view.messages)
     message = max(cluster.view.messages)
     cluster.hold_message(message)
     cluster.run_for(1_000)

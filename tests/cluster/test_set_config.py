@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Role, Scenario
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz import FaultMix
 from raftcore.fuzz.runner import run_seed
 from raftcore.recording import Recording
@@ -149,7 +150,7 @@ def test_a_slow_round_of_catching_up_does_not_count_as_fast_after_a_change() -> 
     cluster.run_for(2_500)
     cluster.set_config(heartbeat_ms=49)
     cluster.resume("S2")
-    cluster.run_until(lambda view: "S2" in view.servers["S1"].configuration.voters)
+    run_until_view(cluster, lambda view: "S2" in view.servers["S1"].configuration.voters)
     assert cluster.view.servers["S2"].log.last_index > 60
 
 
@@ -158,7 +159,7 @@ def test_an_isolated_leader_steps_down_a_timeout_after_the_change() -> None:
     leader, changed_ms = cluster.leader, cluster.now_ms
     cluster.isolate(leader)
     cluster.set_config(**SLOW)
-    cluster.run_until(lambda view: view.servers[leader].role is not Role.LEADER)
+    run_until_view(cluster, lambda view: view.servers[leader].role is not Role.LEADER)
     assert cluster.now_ms - changed_ms == pytest.approx(6_000)
 
 

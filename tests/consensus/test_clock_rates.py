@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import leader_state as leaders_state
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.state import STATE_FIELDS, NodeState
@@ -298,7 +299,7 @@ def test_lease_is_safe_while_clocks_drift_within_the_limit(
             type(event) is RoleChanged and event.role is LEADER for event in cluster.trace[seen:]
         )
 
-    cluster.run_until(another_leads)
+    run_until_view(cluster, another_leads)
     written = cluster.submit("C2", "SET x new", "S2")
     cluster.run_until(lambda _: written.answer is not None)
     state = cluster.view.servers["S1"]

@@ -3,6 +3,7 @@
 from helpers.raft_network import NO_GUARD, network_led_by_s1, objection, outcomes, three_of
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.extensions.membership import MAX_CATCH_UP_ROUNDS, MAX_TIMEOUTS_PER_ROUND
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.vocabulary.basic_types import FOLLOWER
@@ -180,7 +181,7 @@ def test_created_server_keeps_its_configuration_after_a_restart() -> None:
         cluster.run_for(50)
     cluster.create_server("S4")
     cluster.change_membership(("S1", "S2", "S3"), learners=("S4",))
-    cluster.run_until(lambda view: view.servers["S4"].last_applied >= 20)
+    run_until_view(cluster, lambda view: view.servers["S4"].last_applied >= 20)
     assert cluster.view.servers["S4"].configuration_index == 0
     cluster.take_snapshot("S4")
     cluster.run_for(5)

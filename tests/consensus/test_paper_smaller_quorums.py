@@ -5,6 +5,7 @@ servers proceed at once.
 from helpers.raft_network import RaftNetwork, network_led_by_s1
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.node_io import ProposeConfChange
 from raftcore.vocabulary.events import Committed, ConfigurationChanged
 from raftcore.vocabulary.membership import Configuration
@@ -69,8 +70,9 @@ def test_promoted_learner_commits_an_entry_at_once() -> None:
     cluster.run_for(300)
     cluster.crash(voter)
     cluster.submit("C1", "SET x 1", leader)
-    cluster.run_until(
-        lambda view: view.servers[leader].log.last_index > view.servers[leader].commit_index
+    run_until_view(
+        cluster,
+        lambda view: view.servers[leader].log.last_index > view.servers[leader].commit_index,
     )
     cluster.run_for(2)  # the leader has saved the entry, and the learner has not answered yet
     cluster.set_disk(leader, sync_ms=100)

@@ -18,6 +18,7 @@ from raftcore import (
     ServerNotFound,
 )
 from raftcore.checks.monitor import check_trace
+from raftcore.cluster.cluster import run_until_view
 from raftcore.nodes import Etcd, PySyncObj
 from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.errors import CommandError, UnknownRulesError
@@ -309,7 +310,7 @@ def test_a_fork_of_a_nondeterministic_run_is_refused(trace) -> None:
 def test_a_fork_is_refused_at_the_very_moment_of_a_nondeterministic_call() -> None:
     cluster = bank()
     cluster.submit("TICK")
-    cluster.run_until(lambda view: "tick" in view.servers[view.leader].kv_store)
+    run_until_view(cluster, lambda view: "tick" in view.servers[view.leader].kv_store)
     with pytest.raises(RuleError, match="TICK"):
         cluster.fork()
 

@@ -8,6 +8,7 @@ from helpers.figure_2_rules import start_election
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.runner import run_seed
@@ -199,7 +200,8 @@ def test_a_leader_continues_after_a_refusal_from_an_earlier_term() -> None:
     )
     cluster.time_out("S1")
     cluster.run_for(100)
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             "S3"
             in [
@@ -207,7 +209,7 @@ def test_a_leader_continues_after_a_refusal_from_an_earlier_term() -> None:
                 for message in view.messages.values()
                 if isinstance(message.message, AppendEntries)
             ]
-        )
+        ),
     )
     late = next(
         number

@@ -11,6 +11,7 @@ from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority, refuse_everything
 from raftcore.checks.explain.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.extensions.reads import answer_read
 from raftcore.consensus.replication import (
     advance_commit_index,
@@ -307,7 +308,7 @@ def test_raft_answers_clients_in_random_partial_partitions(block: int) -> None:
 
 def test_a_heal_releases_held_messages() -> None:
     cluster = Cluster(3, seed=1)
-    cluster.run_until(lambda view: view.messages)
+    run_until_view(cluster, lambda view: view.messages)
     cluster.hold_message(min(cluster.view.messages))
     heal_all(cluster)
     assert not cluster.view.held_ms

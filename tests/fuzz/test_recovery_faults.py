@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import Reason, election
 from raftcore.consensus.extensions import membership
 from raftcore.consensus.state import NodeState
@@ -123,7 +124,7 @@ def test_one_of_two_voters_may_lose_an_entry_whose_acknowledgement_is_on_its_way
     cluster.set_disk(follower, loses_writes=True)
     index = cluster.view.servers[follower].synced_index
     cluster.submit("C1", Set("x", "1"), leader)
-    cluster.run_until(lambda view: view.servers[follower].synced_index > index)
+    run_until_view(cluster, lambda view: view.servers[follower].synced_index > index)
     cluster.crash(follower)
     cluster.set_disk(follower, loses_writes=False)
     cluster.restart(follower)

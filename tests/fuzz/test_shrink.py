@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
@@ -107,7 +108,7 @@ def test_linearizability_is_checked_without_convergence() -> None:
     cluster.isolate(old)
     cluster.run_until(lambda view: view.leader not in (None, old))
     cluster.submit("C2", "SET x 2", through=cluster.leader)
-    cluster.run_until(lambda view: "C2" not in view.pending)
+    run_until_view(cluster, lambda view: "C2" not in view.pending)
     cluster.submit("C3", "GET x", through=old)
     cluster.run_for(100)
     cluster.crash(next(name for name in cluster.server_ids if name not in (old, cluster.leader)))

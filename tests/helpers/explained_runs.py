@@ -1,6 +1,7 @@
 """Clusters that S1 leads, for tests of explanations."""
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 
 PLAIN = Config(client_sessions=False)
 
@@ -9,10 +10,11 @@ def led_by_s1(size: int = 5, config: Config = PLAIN) -> Cluster:
     """A cluster with leader S1, whose no-op is committed on all servers."""
     cluster = Cluster(size=size, seed=1, config=config)
     time_out_s1(cluster)
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             view.leader == "S1" and all(it.commit_index == 1 for it in view.servers.values())
-        )
+        ),
     )
     return cluster
 

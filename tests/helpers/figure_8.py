@@ -1,6 +1,7 @@
 """Figure 8 of the paper, played from (a)."""
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.course.challenges.safety import ONE_BY_ONE
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.initial_logs import FIGURE_8_A
@@ -10,11 +11,11 @@ def play_figure_8_to_c() -> Cluster:
     """S1 leads, and a majority has saved its entry 2 of term 2. S5 has another one, of term 3."""
     cluster = Cluster(5, 1, ONE_BY_ONE, logs=FIGURE_8_A)
     cluster.time_out("S5")
-    cluster.run_until(lambda view: view.servers["S5"].role is LEADER)
+    run_until_view(cluster, lambda view: view.servers["S5"].role is LEADER)
     cluster.isolate("S5")
     cluster.run_for(20)
     cluster.time_out("S1")
-    cluster.run_until(lambda view: view.servers["S3"].synced_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S3"].synced_index == 2)
     return cluster
 
 

@@ -1,6 +1,7 @@
 """Six runs with real data, all of which must be readable on the screen."""
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.staging import RECIPE_SEED
 
 
@@ -76,7 +77,7 @@ def committed_and_crashed() -> Cluster:
     cluster.cut("S2", "S4")
     cluster.cut("S2", "S5")
     cluster.submit("SET city Rome")
-    cluster.run_until(lambda view: view.servers["S2"].commit_index == 4)
+    run_until_view(cluster, lambda view: view.servers["S2"].commit_index == 4)
     cluster.crash("S2")
     cluster.heal()
     cluster.run_for(30)

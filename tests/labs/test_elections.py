@@ -3,6 +3,7 @@
 from helpers.notebooks import cluster_of
 
 from raftcore import FIGURE_2, Cluster, Role
+from raftcore.cluster.cluster import run_until_view
 from raftcore.course.challenges import CHALLENGES
 from raftcore.course.predictions import Prediction
 from raftcore.vocabulary.events import AppendRefused, RoleChanged
@@ -73,7 +74,7 @@ def test_an_old_leader_is_refused_and_steps_down_only_when_time_passes():
         ("S2", 1),
         ("S5", 2),
     ]
-    cluster.run_until(lambda view: view.servers["S2"].role is Role.FOLLOWER, limit_ms=50)
+    run_until_view(cluster, lambda view: view.servers["S2"].role is Role.FOLLOWER, limit_ms=50)
     assert {
         it.server for it in cluster.trace if isinstance(it, AppendRefused) and it.leader == "S2"
     } == {"S1", "S3", "S4", "S5"}

@@ -6,6 +6,7 @@ import pytest
 from helpers.notebooks import cluster_of, code_cells, run_cell
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.events import Completed, Event, MessageDropped, MessageSent, RoleChanged
 from raftcore.vocabulary.messages import ClientRequest
 
@@ -81,7 +82,7 @@ def test_the_second_copy_does_not_change_the_sessions_latest_command():
     assert leader
     assert cluster.view.pending
     [before] = cluster.view.servers[leader].sessions.values()
-    cluster.run_until(lambda view: not view.pending)
+    run_until_view(cluster, lambda view: not view.pending)
     [after] = cluster.view.servers[leader].sessions.values()
     assert before.sequence_num == after.sequence_num == 2
 

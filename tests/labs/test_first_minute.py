@@ -3,6 +3,7 @@
 import pytest
 from helpers.notebooks import cluster_of
 
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.commands import Set
 from widgets.views.commands.command_bar import splits
 
@@ -35,7 +36,7 @@ def test_the_minoritys_entry_is_overwritten_and_its_client_finds_the_majority(pa
     log = cluster.view.servers[old].log
     index, entry = log.last_index, log[log.last_index]
     assert (entry.command, servers_with("city")) == (Set("city", "Berlin"), [])
-    cluster.fork().run_until(lambda view: not view.pending, limit_ms=3_000)
+    run_until_view(cluster.fork(), lambda view: not view.pending, limit_ms=3_000)
     cluster.run_for(pause_ms)
     cluster.heal()
     cluster.run_for(1_000)

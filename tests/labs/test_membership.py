@@ -3,6 +3,7 @@
 import pytest
 from helpers.notebooks import cluster_of
 
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.events import ConfigurationChanged
 
 LAB = "08_membership.ipynb"
@@ -69,7 +70,8 @@ def test_a_removed_leader_completes_the_change():
     removed = cluster.leader
     assert removed
     cluster.remove_server(removed)
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             removed not in view.configuration.voters and view.leader not in (removed, None)
         ),

@@ -10,6 +10,7 @@ from helpers.needs import needs, needs_pysyncobj
 from helpers.notebooks import code_cells, names_after
 
 from raftcore._support.lab_files import LABS
+from raftcore.cluster.cluster import run_until_view
 from raftcore.course import Tutorial
 from raftcore.fuzz import hunt
 from raftcore.nodes import Etcd, Hashicorp, InstallSnapshot
@@ -140,7 +141,7 @@ def test_the_first_command_goes_straight_to_the_leader_and_waits_there_for_a_hea
     cluster = names_after(cells_with("run_until_elected()\ncluster.c").split("lab =")[0])["cluster"]
     leader, begun_ms = cluster.leader, cluster.now_ms
     before = cluster.view.servers[leader].log.last_index
-    cluster.run_until(lambda view: view.servers[leader].log.last_index > before)
+    run_until_view(cluster, lambda view: view.servers[leader].log.last_index > before)
     assert cluster.now_ms - begun_ms <= cluster.config.delay_ms[1]
     assert cluster.view.servers[leader].log[before + 1].command == Set("x", "1")
     cluster.run_for(5)

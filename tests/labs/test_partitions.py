@@ -6,6 +6,7 @@ import pytest
 from helpers.notebooks import cluster_of, code_cells, run_cell
 
 from raftcore import PRODUCTION, Cluster, Role
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.events import RoleChanged
 
 LAB = "04_partitions.ipynb"
@@ -52,8 +53,10 @@ def test_any_link_between_the_islands_is_enough():
         if islands[one] != islands[other]:
             cluster = start.fork()
             cluster.mend(one, other)
-            cluster.run_until(
-                lambda view: not view.pending, limit_ms=200 if "S2" in (one, other) else 3_000
+            run_until_view(
+                cluster,
+                lambda view: not view.pending,
+                limit_ms=200 if "S2" in (one, other) else 3_000,
             )
 
 

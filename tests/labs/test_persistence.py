@@ -4,6 +4,7 @@ import pytest
 from helpers.notebooks import cluster_of
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 
 LAB = "06_persistence.ipynb"
 
@@ -28,7 +29,7 @@ def test_the_third_slow_disk_delays_the_client(capsys):
 def test_only_the_value_without_an_answer_is_lost_and_sent_again():
     cluster = cluster_of(LAB, 3)
     assert [server.log.last_index for server in cluster.view.servers.values()] == [4, 3, 3]
-    cluster.run_until(lambda view: view.leader and view.servers[view.leader].kv_store)
+    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].kv_store)
     assert (cluster.leader, dict(cluster.view.servers["S3"].kv_store)) == ("S3", {"x": "1"})
     cluster.run_for(1_000)
     assert {server.kv_store["x"] for server in cluster.view.servers.values()} == {"2"}

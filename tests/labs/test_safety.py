@@ -5,6 +5,7 @@ from helpers.notebooks import cluster_of
 from helpers.raft_network import terms_of
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import Reason
 from raftcore.vocabulary.events import VoteDenied, VoteGranted
 from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
@@ -75,7 +76,7 @@ def test_without_the_vote_rule_a_client_loses_its_command():
     assert (cluster.leader, dict(cluster.view.servers["S2"].kv_store)) == ("S2", {"x": "1"})
     cluster.heal()
     cluster.time_out("S5")
-    cluster.run_until(lambda view: view.servers["S5"].role.name == "LEADER", limit_ms=100)
+    run_until_view(cluster, lambda view: view.servers["S5"].role.name == "LEADER", limit_ms=100)
     assert broken(cluster) == {"Leader Completeness"}
     cluster.run_for(100)
     assert set(logs(cluster).values()) == {"2"}

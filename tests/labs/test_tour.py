@@ -12,6 +12,7 @@ from helpers.notebooks import code_cells
 from IPython.display import display
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RaftLabError
@@ -50,7 +51,7 @@ def three_servers_store_the_command_before_the_answer(cluster: Cluster, _: Names
     assert cluster.leader
     assert stores(cluster.view) == [{"city": "Paris"}] * 5
     cluster.submit("C1", "SET city Rome")
-    cluster.run_until(lambda view: {"city": "Rome"} in stores(view), limit_ms=100)
+    run_until_view(cluster, lambda view: {"city": "Rome"} in stores(view), limit_ms=100)
     assert [
         name for name, server in cluster.view.servers.items() if server.kv_store["city"] == "Rome"
     ] == [cluster.leader]
@@ -98,7 +99,7 @@ def another_server_wins_in_the_fork(cluster: Cluster, names: Names) -> None:
 
 
 def two_servers_lead_one_term(cluster: Cluster, _: Names) -> None:
-    cluster.run_until(lambda view: len(view.leaders) == 2, limit_ms=100)
+    run_until_view(cluster, lambda view: len(view.leaders) == 2, limit_ms=100)
     assert [(server.id, server.current_term) for server in cluster.view.leaders] == [
         ("S1", 1),
         ("S2", 1),
@@ -115,7 +116,7 @@ def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Name
     cart = {"cart": "tea+milk+milk"}
     assert stores(cluster.view) == [cart] * 4
     cluster.restart("S4")
-    cluster.run_until(lambda view: stores(view) == [cart] * 5, limit_ms=500)
+    run_until_view(cluster, lambda view: stores(view) == [cart] * 5, limit_ms=500)
 
 
 def clients_wait_longer_than_the_election_takes(cluster: Cluster, names: Names) -> None:

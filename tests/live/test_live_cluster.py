@@ -437,3 +437,17 @@ def test_servers_end_with_the_process_that_started_them(tmp_path: Path):
     finally:
         for server in filter(exists, servers):
             os.kill(server, signal.SIGKILL)
+
+
+def test_servers_show_actions_on_several_names(cluster: LiveCluster):
+    run_async(set_x(cluster))
+    wait_until(lambda: all("x" in server.kv_store for server in cluster.servers.values()))
+    wait_until(lambda: len(cluster.followers) == 2)
+    cluster.pause("S1", "S2")
+    with pytest.raises(ControlError, match="S3"):
+        cluster.resume("S1", "S3")
+    cluster.resume("S1", "S2")
+    cluster.crash("S1", "S2")
+    wait_until(lambda: cluster.servers["S1"].role == cluster.servers["S2"].role == "down")
+    cluster.restart("S1", "S2")
+    wait_until(lambda: all(server.alive for server in cluster.servers.values()))

@@ -13,6 +13,7 @@ from helpers.paths import ROOT
 from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, Cluster, Config, Role, RuleError
+from raftcore.cluster.cluster import run_until_view
 from raftcore.nodes import PySyncObj, pysyncobj
 
 pytestmark = needs_pysyncobj
@@ -121,7 +122,7 @@ def hold_next(cluster: Cluster, *link: str) -> int:
             if (message.source, message.target) == link
         ]
 
-    cluster.run_until(on_link)
+    run_until_view(cluster, on_link)
     [number] = on_link(cluster.view)
     cluster.hold_message(number)
     return number

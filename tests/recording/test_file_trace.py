@@ -9,6 +9,7 @@ import pyarrow as pa
 import pytest
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.recording import file_trace
 from raftcore.recording.event_columns import EventEncoder, to_events
 from raftcore.recording.file_trace import KEPT_CHUNKS, DecodedEvents, FileTrace
@@ -19,7 +20,7 @@ def run() -> Cluster:
     """With messages that are lost, duplicated, and held for many chunks."""
     cluster = Cluster(size=3, config=Config(loss=0.2))
     cluster.set_link("S1", "S2", duplication=0.5)
-    cluster.run_until(lambda view: view.messages)
+    run_until_view(cluster, lambda view: view.messages)
     cluster.hold_message(held := min(cluster.view.messages))
     cluster.client("C1").set("x", "1")
     cluster.run_for(1_000)

@@ -12,6 +12,7 @@ from helpers.in_memory_source import InMemorySource
 from helpers.recorded_runs import every_run, plain, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Scenario
+from raftcore.cluster.cluster import run_until_view
 from raftcore.recording import Recording
 from raftcore.recording.table_schemas import TABLES
 from raftcore.trace.fold import apply_event, empty_view
@@ -88,7 +89,7 @@ def test_a_candidates_pre_vote_round_ends_when_its_election_is_decided(
     )
     cluster.set_timers({"S1": 3, winner: 2})
     cluster.cut("S1", "S2")
-    cluster.run_until(lambda view: view.servers["S1"].role is Role.CANDIDATE)
+    run_until_view(cluster, lambda view: view.servers["S1"].role is Role.CANDIDATE)
     cluster.heal()
     cluster.run_for(15)
     cluster.time_out("S1")

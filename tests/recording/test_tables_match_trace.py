@@ -10,9 +10,9 @@ from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
 from raftcore import Cluster, Config, ReadMode, Role
 from raftcore.recording import Recording
-from raftcore.recording.log_tables import compact_configuration
 from raftcore.recording.table_schemas import TABLES
 from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.entry_fields import compact_configuration
 from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev

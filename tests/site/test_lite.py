@@ -61,7 +61,7 @@ cluster = Cluster(seed=2)
 cluster.client("C1").set("city", "Paris")
 cluster.crash("S4")
 lab = Lab(cluster).dock()
-LivePlot(cluster, lambda view: {"S4": view.servers["S4"].log.last_index})"""
+LivePlot(cluster, lambda cluster: {"S4": cluster.servers["S4"].last_index})"""
 
 
 def test_the_tour_docks_its_lab_and_plots_without_plotly(

@@ -17,6 +17,7 @@ import pandas as pd
 import pytest
 
 from raftcore import FIGURE_2, Cluster, Config, Rules, Scenario
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import election
 from raftcore.study import LocalProcesses, batches, campaign, draws, grid, result_table
 from raftcore.study.campaign import check_numbers
@@ -36,13 +37,13 @@ def workers() -> Iterator[Executor]:
 
 def first_election(seed: int, size: int = 3) -> Cluster:
     cluster = Cluster(size=size, seed=seed, config=FIGURE_2, checks=False)
-    cluster.run_until(lambda view: view.leaders)
+    run_until_view(cluster, lambda view: view.leaders)
     return cluster
 
 
 def elect_over(seed: int, network: tuple[float, float]) -> Cluster:
     cluster = Cluster(size=3, seed=seed, config=Config(delay_ms=network), checks=False)
-    cluster.run_until(lambda view: view.leaders)
+    run_until_view(cluster, lambda view: view.leaders)
     return cluster
 
 

@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import Cluster, ReadMode, Rules
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz.runner import run_seed
 from raftcore.study import lease_guard
 from raftcore.study.lease_guard import LEASE_GUARD, LEASE_MS, METHODS
@@ -53,7 +54,7 @@ def test_a_new_leader_waits_as_long_after_a_change_of_the_timeouts():
     former = cluster.run_until_elected()
     assert cluster.client("C1").set("x", "1").ok
     cluster.isolate(former)
-    cluster.run_until(lambda view: len(view.leaders) == 2)
+    run_until_view(cluster, lambda view: len(view.leaders) == 2)
     cluster.set_config(election_timeout_ms=(1_500, 3_000))
     (successor,) = (server.id for server in cluster.view.leaders if server.id != former)
     write = cluster.submit("C1", "SET x 2", through=successor)

@@ -8,6 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.study.measures import availability
 from raftcore.study.partial_connectivity import NO_MAJORITY, lose_links
 from raftcore.study.published import Line, compare
@@ -85,7 +86,7 @@ def test_the_earliest_timeout_is_as_in_the_thesis():
         for seed in range(100)
     ]
     for cluster in clusters:
-        cluster.run_until(lambda view: view.messages)
+        run_until_view(cluster, lambda view: view.messages)
     mean_ms = sum(cluster.now_ms for cluster in clusters) / len(clusters)
     assert mean_ms == pytest.approx(100 + 100 * earliest_timeout(4), abs=4)
 

@@ -11,6 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz.workload import RandomRun
 from raftcore.trace.fold import FOLDS, apply_event, empty_view
 from raftcore.trace.log_view import CHUNK, LogView
@@ -219,7 +220,7 @@ def test_command_is_pending_until_its_result() -> None:
     cluster = Cluster(3)
     cluster.submit("C1", Set("x", "1"))
     assert cluster.view.pending["C1"].command == Set("x", "1")
-    cluster.run_until(lambda view: view.completed)
+    run_until_view(cluster, lambda view: view.completed)
     assert not cluster.view.pending
     assert [(outcome.client, outcome.ok) for outcome in cluster.view.completed] == [("C1", True)]
 

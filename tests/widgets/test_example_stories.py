@@ -7,6 +7,7 @@ import pytest
 
 from raftcore import Cluster
 from raftcore.checks import Fate, entry_fate
+from raftcore.cluster.cluster import run_until_view
 from raftcore.staging import elect
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
@@ -193,7 +194,7 @@ def test_figure_8_loses_a_write_that_a_majority_had_and_that_was_never_answered(
 
 def test_s5_cannot_win_once_entry_3_of_figure_8_is_committed():
     [cluster] = at_tasks(figure_8())
-    cluster.run_until(lambda view: view.servers["S1"].commit_index == 3, 200)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 3, 200)
     cluster.crash("S1")
     cluster.restart("S5")
     elect(cluster, "S5")

@@ -24,8 +24,8 @@ CELLS = {
     "a docked lab": "Lab(runs[3], playing=False).dock()",
     "a lab that has played": "played = Lab(runs[4]); played",
     "a live plot": "LivePlot(runs[5])",
-    "a live plot of a function": "LivePlot(runs[5], lambda view: {'seconds': view.at_ms / 1_000})",
-    "a live plot that fails": "LivePlot(runs[5], lambda view: 1 / 0)",
+    "a live plot of a function": "LivePlot(runs[5], lambda it: {'seconds': it.now_ms / 1_000})",
+    "a live plot that fails": "LivePlot(runs[5], lambda _: 1 / 0)",
     **{f"a {name}": f"{name}(runs[5])" for name in VIEWS},
     "story": (
         "told = Cluster(seed=3); told.client().set('tea', 'green')\n"

@@ -17,6 +17,7 @@ from raftcore.checks.explain import why_no_leader, why_not_committed, why_pendin
 from raftcore.checks.liveness.overdue import overdue
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import run_until_view
 from raftcore.fuzz import hunt
 from raftcore.nodes import Role
 from raftcore.recording import Recording
@@ -298,7 +299,7 @@ def test_old_entries_that_wait_for_a_command_are_not_overdue():
     cluster = Cluster(size=3, node=PlainRaft, logs=dict.fromkeys(("S1", "S2", "S3"), "1"), term=1)
     cluster.run_for(11_000)
     cluster.submit("C1", "SET x 1", through=cluster.view.leader)
-    cluster.run_until(lambda view: view.latest_leader.log.last_index > 1)
+    run_until_view(cluster, lambda view: view.latest_leader.log.last_index > 1)
     assert overdue(cluster.view, 0.0, cluster.config, cluster.trace.view_at) is None
 
 
@@ -407,7 +408,7 @@ def test_what_an_opaque_node_hides_is_not_checked_in_the_panel_and_the_page():
 
 def test_every_view_of_the_lab_shows_messages_of_an_opaque_node():
     cluster = Cluster(3, node=OpaqueRaft)
-    cluster.run_until(lambda view: len(view.messages) > 1)
+    run_until_view(cluster, lambda view: len(view.messages) > 1)
     rows = MessagesPanel().view_state(frame_of(cluster))["messages"]
     assert rows[0]["text"] == Mentions("RequestVote … term 1 … last_log_index 0")
     fromstring(lab_svg(opaque_run().view))

@@ -76,9 +76,9 @@ def test_the_reader_continues_the_run_at_the_step_and_the_story_stays(cluster: C
     assert lab.cluster.now_ms == 300
     assert list(lab.cluster.trace) == list(cluster.trace[: cluster.trace.position_at(300)])
     handle_command(player, {"type": "Crash", "server": "S1"})
-    assert not lab.view.servers["S1"].alive
+    assert not lab.servers["S1"].alive
     handle_command(player, {"type": "GoToStep", "index": 1, "play": False})
-    assert lab.view.servers["S1"].alive
+    assert lab.servers["S1"].alive
     assert cluster.trace.to_bytes() == before
 
 
@@ -94,7 +94,7 @@ def test_a_caption_may_have_joiners_and_marks(text: str):
 
 def test_a_step_shows_the_actions_of_its_own_moment(cluster: Cluster):
     with Story("A crash", cluster, [STEPS[1], Step(400, "S2 is down.")]).lab(2) as lab:
-        assert not lab.view.servers["S2"].alive
+        assert not lab.servers["S2"].alive
 
 
 @pytest.mark.parametrize(

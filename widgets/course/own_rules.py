@@ -7,6 +7,7 @@ from typing import Any
 from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
+from raftcore.cluster.cluster import run_until_view
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.course.grading.solution import DiscardedOutput
@@ -89,7 +90,9 @@ def _other_run(run: Cluster, rules: Rules) -> Cluster | None:
 def _differs_soon(run: Cluster) -> bool:
     try:
         ahead = run.fork()
-        ahead.run_until(lambda view: ahead.rule_difference or view.at_ms >= run.now_ms + SOON_MS)
+        run_until_view(
+            ahead, lambda view: ahead.rule_difference or view.at_ms >= run.now_ms + SOON_MS
+        )
     except RuleError:  # the lab will show it
         return True
     return ahead.rule_difference is not None

@@ -67,9 +67,10 @@ class LivePlot(View):
     Args:
         run: A cluster or a recording.
         what: "logs", "kv_store" or "commit_index"; by default, all three. Or a function that takes
-            a `ClusterView` and returns a dict of labels and numbers, where None leaves a gap. It is
-            called for up to 500 evenly spaced moments, including past ones, so it should depend
-            only on the view. Zoom in for the moments between them. If it raises an error, the plot
+            the cluster at one moment, with its `servers`, `leader`, `followers`, `now_ms` and
+            `view`, and returns a dict of labels and numbers, where None leaves a gap. It is called
+            for up to 500 evenly spaced moments, including past ones, so it should depend only on
+            its argument. Zoom in for the moments between them. If it raises an error, the plot
             shows the error and the run continues.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
 
@@ -78,9 +79,9 @@ class LivePlot(View):
 
     Examples:
         >>> from raftcore import Cluster
-        >>> plot = LivePlot(Cluster(), lambda view: {"in flight": len(view.messages)})
+        >>> plot = LivePlot(Cluster(), lambda cluster: {"followers": len(cluster.followers)})
         >>> list(plot.data.columns)
-        ['at_ms', 'in flight']
+        ['at_ms', 'followers']
         >>> plot.close()
     """
 
@@ -323,7 +324,7 @@ def _plotly(what: Part | Measure | None) -> "PanelFigure":
 def _require_subject(what: object) -> None:
     if what is None or (isinstance(what, str) and what in get_args(Part)):
         return
-    example = 'lambda view: {"in flight": len(view.messages)}'
+    example = 'lambda cluster: {"followers": len(cluster.followers)}'
     if not callable(what):
         raise ConfigError(
             f'{short_repr(what)} can\'t be plotted; give "logs", "commit_index", "kv_store", '
@@ -333,7 +334,7 @@ def _require_subject(what: object) -> None:
         signature(what).bind(None)
     except (TypeError, ValueError):
         raise ConfigError(
-            f"the function must take one argument, the view of a moment, as in {example}"
+            f"the function must take one argument, the cluster at one moment, as in {example}"
         ) from None
 
 

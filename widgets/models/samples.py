@@ -1,4 +1,4 @@
-"""The values of a function of the cluster's view at evenly spaced moments of a run.
+"""The values of a function of the cluster's state at evenly spaced moments of a run.
 
 The moments are multiples of a power of two. So when the run grows, the earlier moments stay or are
 thinned out, and their number has a bound however long the run is.
@@ -12,13 +12,14 @@ from typing import SupportsFloat, TypeAlias
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
+from raftcore.cluster.servers import ClusterState
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from widgets.text.format import clip
 
-Measure: TypeAlias = Callable[[ClusterView], Mapping[str, SupportsFloat | None]]
+Measure: TypeAlias = Callable[[ClusterState], Mapping[str, SupportsFloat | None]]
 """A function to plot, usually the user's. It returns a number for each line, by name."""
 
 Span: TypeAlias = tuple[float, float]
@@ -85,16 +86,15 @@ class Sampler:
 
     def _call(self, view: ClusterView) -> Sample:
         try:
-            return Sample(view.at_ms, _numbers(self._measure(view)))
+            return Sample(view.at_ms, _numbers(self._measure(ClusterState(view))))
         except Exception as error:  # noqa: BLE001  the user's function may raise anything
             return Sample(view.at_ms, {}, _describe(error))
 
 
-def commit_indexes(view: ClusterView) -> dict[str, int | None]:
+def commit_indexes(cluster: ClusterState) -> dict[str, int | None]:
     """Each server's commit index. It is volatile, so a crashed server has none."""
-    return {
-        server.id: server.commit_index if server.alive else None for server in view.servers.values()
-    }
+    servers = cluster.view.servers.values()
+    return {server.id: server.commit_index if server.alive else None for server in servers}
 
 
 def measure_title(measure: Measure) -> str:

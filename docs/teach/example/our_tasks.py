@@ -35,7 +35,7 @@ def copies(run: Cluster) -> Answer:
     length = leader_of(run).log.last_index
     run.submit("C1", "SET x 1")
     run.run_for(500)
-    right = sum(server.log.last_index > length for server in run.view.servers.values())
+    right = sum(server.last_index > length for server in run.servers.values())
     wrong = {
         5: "Crashed servers receive nothing.",
         3: "A majority is enough to commit it, but the others get it too.",

@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader, lose_answer
 from raftcore.trace.view import ClusterView
@@ -54,10 +54,11 @@ def solve_old_value(cluster: Cluster) -> None:
     cluster.isolate(leader)
     cluster.run_until(lambda view: view.leader not in (leader, None))
     cluster.submit("C2", "SET x 1", through=cluster.view.leader)
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: any(
             done.client == "C2" and done.command == Set("x", "1") for done in view.completed
-        )
+        ),
     )
     cluster.submit("C1", "GET x", through=leader)
     cluster.run_for(100)

@@ -1,6 +1,6 @@
 """Challenges about membership changes (§6)."""
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -50,7 +50,7 @@ def judge_halfway(start: ClusterView) -> Judge:
 
 def solve_halfway(cluster: Cluster) -> None:
     cluster.change_membership((*OLD, *NEW))
-    cluster.run_until(lambda view: view.configuration.is_joint)
+    run_until_view(cluster, lambda view: view.configuration.is_joint)
     cluster.partition(OLD, NEW)
     cluster.run_for(2_000)
 
@@ -72,12 +72,13 @@ def judge_all_replaced(start: ClusterView) -> Judge:
 
 def solve_all_replaced(cluster: Cluster) -> None:
     cluster.change_membership((*OLD, *NEW))
-    cluster.run_until(
-        lambda view: len(view.configuration.voters) == 6 and not view.configuration.is_joint
+    run_until_view(
+        cluster,
+        lambda view: len(view.configuration.voters) == 6 and not view.configuration.is_joint,
     )
     cluster.run_for(100)
     cluster.change_membership(NEW)
-    cluster.run_until(lambda view: view.configuration.voters == NEW and view.leader in NEW)
+    run_until_view(cluster, lambda view: view.configuration.voters == NEW and view.leader in NEW)
     for name in OLD:
         cluster.crash(name)
     cluster.submit("C1", "SET x 1")

@@ -1,6 +1,6 @@
 """Challenges about replication and commitment (§5.3)."""
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import removed_entries
 from raftcore.staging import cluster_with_leader
@@ -61,8 +61,8 @@ def judge_missing_entry(start: ClusterView) -> Judge:
 
 def solve_missing_entry(cluster: Cluster) -> None:
     cluster.submit("C1", "SET x 1")
-    cluster.run_until(
-        lambda view: any(_has_entries(sent.message) for sent in view.messages.values())
+    run_until_view(
+        cluster, lambda view: any(_has_entries(sent.message) for sent in view.messages.values())
     )
     cluster.drop_message(
         next(number for number, sent in cluster.view.messages.items() if _has_entries(sent.message))

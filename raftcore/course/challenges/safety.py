@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from raftcore.bugs.replication import count_any_term
 from raftcore.checks.format import counted
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write, removed_entries
@@ -81,11 +81,11 @@ def judge_figure_8(start: ClusterView) -> Judge:
 
 def solve_figure_8(cluster: Cluster) -> None:
     cluster.time_out("S5")
-    cluster.run_until(lambda view: view.servers["S5"].role is LEADER)
+    run_until_view(cluster, lambda view: view.servers["S5"].role is LEADER)
     cluster.isolate("S5")
     cluster.run_for(20)
     cluster.time_out("S1")
-    cluster.run_until(lambda view: view.servers["S3"].log.last_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S3"].log.last_index == 2)
     cluster.crash("S1")
     cluster.heal()
     cluster.run_for(100)  # S5 learns that its term is over
@@ -136,7 +136,7 @@ def solve_two_commits(cluster: Cluster) -> None:
     cluster.time_out("S1")
     cluster.run_until(lambda view: view.leader == "S1")
     cluster.set_link("S1", "S5", up=False)
-    cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.isolate("S1")
     cluster.time_out("S5")
     cluster.run_for(300)

@@ -5,7 +5,7 @@ from random import Random
 
 from raftcore.checks.explain import why_no_leader
 from raftcore.checks.format import join_with_and
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, Term
 from raftcore.vocabulary.commands import Set
@@ -73,7 +73,7 @@ def elect_next(run: Cluster) -> ServerView:
     def elected(view: ClusterView) -> list[ServerView]:
         return [leader for leader in view.leaders if (leader.id, leader.current_term) not in known]
 
-    run.run_until(elected)
+    run_until_view(run, elected)
     return elected(run.view)[0]
 
 

@@ -8,6 +8,7 @@ from helpers.view_builders import cluster_view, server
 
 from raftcore import Cluster, Config, Role
 from raftcore.checks.explain import why_no_leader, why_not_committed
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import Restarted
 from raftcore.vocabulary.membership import Configuration
@@ -62,18 +63,20 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
     for name in ("S1", "S2", "S3"):
         cluster.set_disk(name, sync_ms=100)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == 2)
     assert why_not_committed(cluster.view, 2) == Mentions(
         "no … S2 and S3 … not received … S1 … not synced … disk"
     )
-    cluster.run_until(lambda view: view.servers["S1"].synced_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].synced_index == 2)
     cluster.run_for(1)
     assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … about … receive")
-    cluster.run_until(
-        lambda view: all(other.log.last_index == 2 for other in view.servers.values())
+    run_until_view(
+        cluster, lambda view: all(other.log.last_index == 2 for other in view.servers.values())
     )
     assert why_not_committed(cluster.view, 2) == Mentions("S1 … S2 and S3 … not synced … disk")
-    cluster.run_until(lambda view: all(other.synced_index == 2 for other in view.servers.values()))
+    run_until_view(
+        cluster, lambda view: all(other.synced_index == 2 for other in view.servers.values())
+    )
     cluster.run_for(1)
     assert why_not_committed(cluster.view, 2) == Mentions("S2 and S3 … stored … reply … flight")
     cluster.run_for(50)
@@ -91,11 +94,12 @@ def test_figure_8_an_entry_of_an_earlier_term_is_not_committed_by_counting() -> 
     cluster.run_until(lambda view: view.leader is not None)
     leader = cluster.view.servers[cluster.leader or ""]
     assert leader.id in ("S1", "S2"), "who lacks entry 2 can't win"
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             sum(progress.match_index >= 2 for progress in view.servers[leader.id].progress.values())
             >= 2
-        )
+        ),
     )
     term = leader.current_term
     assert why_not_committed(cluster.view, 2) == Mentions(
@@ -110,7 +114,7 @@ def test_a_joint_configuration_needs_two_majorities() -> None:
     for _ in range(2):
         cluster.create_server()
     cluster.change_membership(["S1", "S4", "S5"])
-    cluster.run_until(lambda view: view.servers["S1"].configuration.is_joint)
+    run_until_view(cluster, lambda view: view.servers["S1"].configuration.is_joint)
     cluster.partition(["S1", "S2", "S3"])
     cluster.run_for(60)
     sentence = why_not_committed(cluster.view, cluster.view.servers["S1"].configuration_index)
@@ -145,7 +149,7 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
             f"meanwhile {later} leads term {view.servers[later].current_term}"
             in why_not_committed(view, 2, "S1")
         )
-    cluster.run_until(lambda view: view.servers[later].commit_index >= 2)
+    run_until_view(cluster, lambda view: view.servers[later].commit_index >= 2)
     assert why_not_committed(cluster.view, 2, "S2") == Mentions(
         "Never … conflicts … Entry 2 of S1 and S2 … overwritten … C1 … waiting … §5.3"
     )
@@ -154,7 +158,7 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
 def test_a_follower_learns_of_a_commit_later() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     assert why_not_committed(cluster.view, 2, "S2") == Mentions(
         "Entry 2 … committed … S1 … S2 learns … message … §5.3"
     )
@@ -165,10 +169,10 @@ def test_a_follower_learns_of_a_commit_later() -> None:
 def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
     cluster = led_by_s1(3, Config(client_sessions=False, check_quorum=True))
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.isolate("S1")
     cluster.time_out("S3")
-    cluster.run_until(lambda view: view.servers["S3"].role is Role.LEADER)
+    run_until_view(cluster, lambda view: view.servers["S3"].role is Role.LEADER)
     assert cluster.view.servers["S3"].commit_index == 1
     for name in ("S2", "S3"):
         assert why_not_committed(cluster.view, 2, name) == Mentions(
@@ -180,8 +184,8 @@ def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
 def test_without_a_leader_a_follower_learns_of_no_commit() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
-    cluster.run_until(lambda view: view.servers["S2"].commit_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S2"].commit_index == 2)
     cluster.crash("S1")
     assert cluster.view.servers["S3"].commit_index == 1
     assert why_not_committed(cluster.view, 2, "S3") == Mentions(
@@ -207,7 +211,7 @@ def committed_by_a_paused_leader() -> Cluster:
     """A cluster whose leader was paused after a commit that its followers do not know of."""
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].commit_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.pause("S1")
     return cluster
 
@@ -237,7 +241,7 @@ def test_a_crash_loses_the_commit_index() -> None:
     cluster.restart("S2")
     cluster.run_until(lambda view: view.leader is not None)
     assert "together with entry 3" in why_not_committed(cluster.view, 2)
-    cluster.run_until(lambda view: view.servers["S1"].commit_index >= 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].commit_index >= 2)
     assert why_not_committed(cluster.view, 2, "S1") == Mentions(
         "Entry 2 … committed … S1 knows … §5.3"
     )
@@ -294,15 +298,16 @@ def test_an_unknown_entry_or_server_is_refused() -> None:
 def test_a_held_message_is_named() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: any(
             getattr(message.message, "entries", ()) for message in view.messages.values()
-        )
+        ),
     )
     entries = {message.target: message.id for message in cluster.view.messages.values()}
     cluster.hold_message(entries["S2"])
-    cluster.run_until(
-        lambda view: any(message.source == "S3" for message in view.messages.values())
+    run_until_view(
+        cluster, lambda view: any(message.source == "S3" for message in view.messages.values())
     )
     reply = next(message.id for message in cluster.view.messages.values() if message.source == "S3")
     cluster.hold_message(reply)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.checks.explain import why_no_leader
 from raftcore.checks.explain.election import first_election_timeout
+from raftcore.cluster.cluster import run_until_view
 from raftcore.trace.view import ClusterView
 
 
@@ -27,7 +28,9 @@ def test_a_paused_leader_is_followed_until_an_election_timeout() -> None:
         f"S1 leads term 1 … paused … majority … follows … {first[1]}'s … timer … "
         f"{first[0]:,.0f} ms … §5.2"
     )
-    cluster.run_until(lambda view: any(other.leader is None for other in view.servers.values()))
+    run_until_view(
+        cluster, lambda view: any(other.leader is None for other in view.servers.values())
+    )
     assert (cluster.view.servers[first[1]].leader, cluster.now_ms) == (None, first[0])
 
 
@@ -63,7 +66,9 @@ def test_the_election_timer_of_a_learner_is_ignored() -> None:
     cluster.change_membership(["S1", "S2", "S3"], learners=["S4"])
     cluster.run_for(200)
     cluster.crash("S1")
-    cluster.run_until(lambda view: min(deadlines(view), key=deadlines(view).__getitem__) == "S4")
+    run_until_view(
+        cluster, lambda view: min(deadlines(view), key=deadlines(view).__getitem__) == "S4"
+    )
     voter = min(("S2", "S3"), key=deadlines(cluster.view).__getitem__)
     assert why_no_leader(cluster.view) == Mentions(f"{voter}'s … timer")
 
@@ -87,8 +92,9 @@ def test_in_a_joint_configuration_only_the_group_without_a_majority_is_named() -
     for _ in range(2):
         cluster.create_server()
     cluster.change_membership(["S3", "S4", "S5"])
-    cluster.run_until(
-        lambda view: all(view.servers[name].configuration.is_joint for name in ("S2", "S3"))
+    run_until_view(
+        cluster,
+        lambda view: all(view.servers[name].configuration.is_joint for name in ("S2", "S3")),
     )
     for name in ("S1", "S4", "S5"):
         cluster.crash(name)
@@ -122,7 +128,9 @@ def test_a_split_vote() -> None:
         cluster.time_out(name)
     cluster.set_link("S1", "S4", delay_ms=(30, 30))
     cluster.set_link("S2", "S3", delay_ms=(30, 30))
-    cluster.run_until(lambda view: all(len(view.servers[name].votes) == 2 for name in ("S1", "S2")))
+    run_until_view(
+        cluster, lambda view: all(len(view.servers[name].votes) == 2 for name in ("S1", "S2"))
+    )
     cluster.run_for(30)
     assert why_no_leader(cluster.view) == Mentions(
         "vote … term 1 … split … S1 … 2 votes … S2 … 2 votes … leader … 3 of 4"
@@ -200,7 +208,7 @@ def test_a_server_lacks_pre_votes() -> None:
 def test_a_new_leader_has_no_followers_yet() -> None:
     cluster = Cluster(size=3, seed=1)
     time_out_s1(cluster)
-    cluster.run_until(lambda view: bool(view.leaders))
+    run_until_view(cluster, lambda view: bool(view.leaders))
     assert why_no_leader(cluster.view) == Mentions(
         "S1 leads term 1 … 2 of 3 … S2 and S3 … not … §5.2"
     )
@@ -249,7 +257,7 @@ def test_a_server_that_has_just_heard_from_the_leader_refuses() -> None:
     assert why_no_leader(cluster.view) == Mentions(
         "S3 refused … hearing … S1 … shortest … (thesis 4.2.3)"
     )
-    cluster.run_until(lambda view: view.servers["S3"].leader is None)
+    run_until_view(cluster, lambda view: view.servers["S3"].leader is None)
     cluster.time_out("S2")
     assert not cluster.view.servers["S2"].denied, "a new request clears the refusals"
 

@@ -12,6 +12,7 @@ from helpers.recorded_runs import SEEDS, run_of
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import Reason
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.state import NodeState
@@ -152,7 +153,7 @@ def test_a_custom_rule_may_refuse_for_an_unusual_reason() -> None:
         rules=Rules(answer_request_vote=never),
     )
     time_out_s1(cluster)
-    cluster.run_until(lambda view: len(view.servers["S1"].denied) == 2)
+    run_until_view(cluster, lambda view: len(view.servers["S1"].denied) == 2)
     denied = next(event for event in cluster.trace if isinstance(event, VoteDenied))
     assert why_refused(denied) == f"{denied.server} refused: log gap."
     assert why_no_leader(cluster.view) == Mentions(
@@ -180,8 +181,8 @@ def test_a_request_and_its_answer_are_in_flight() -> None:
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         f"request … S1 … flight … {arrives:,.0f} ms … §8"
     )
-    cluster.run_until(
-        lambda view: any(message.target == "C1" for message in view.messages.values())
+    run_until_view(
+        cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
     )
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
 
@@ -189,8 +190,8 @@ def test_a_request_and_its_answer_are_in_flight() -> None:
 def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
     cluster = led_by_s1(3, Config())
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(
-        lambda view: any(message.target == "C1" for message in view.messages.values())
+    run_until_view(
+        cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
     )
     assert cluster.view.servers["S1"].sessions
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
@@ -222,8 +223,8 @@ def test_a_request_to_a_crashed_server() -> None:
 def test_a_redirect_is_in_flight() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "SET x 1", through="S2")
-    cluster.run_until(
-        lambda view: any(message.target == "C1" for message in view.messages.values())
+    run_until_view(
+        cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
     )
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         "S2 refused (not … leader … reply … C1 … S1 … flight … §8"
@@ -266,7 +267,7 @@ def test_a_read_waits_for_a_majority() -> None:
 def test_a_read_waits_for_an_entry_of_the_leaders_own_term() -> None:
     cluster = Cluster(size=3, seed=1, config=Config(delay_ms=(20, 20)))
     time_out_s1(cluster)
-    cluster.run_until(lambda view: bool(view.leaders))
+    run_until_view(cluster, lambda view: bool(view.leaders))
     cluster.set_link("C1", "S1", delay_ms=(0, 0))
     ask_s1(cluster, "GET x", wait_ms=5)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
@@ -289,15 +290,17 @@ def test_a_client_retries_after_a_refusal() -> None:
     cluster.set_link("S1", "S2", up=False)
     cluster.transfer_leadership("S2")
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: any(
             isinstance(message.message, ClientReply) for message in view.messages.values()
-        )
+        ),
     )
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             not any(isinstance(message.message, ClientReply) for message in view.messages.values())
-        )
+        ),
     )
     cluster.run_for(10)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
@@ -322,7 +325,7 @@ def test_a_paused_leader_does_not_answer() -> None:
 def test_a_paused_leader_does_not_answer_a_read() -> None:
     cluster = led_by_s1(3)
     cluster.submit("C1", "GET x", through="S1")
-    cluster.run_until(lambda view: bool(view.servers["S1"].reads))
+    run_until_view(cluster, lambda view: bool(view.servers["S1"].reads))
     cluster.pause("S1")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         "S1 … paused … S1 … read … majority … answered … heartbeat"
@@ -333,7 +336,7 @@ def test_a_server_handles_no_request_before_its_disk_has_synced() -> None:
     cluster = led_by_s1(3)
     cluster.set_disk("S1", sync_ms=200)
     cluster.submit("C1", "SET x 1", through="S1")
-    cluster.run_until(lambda view: view.servers["S1"].log.last_index == 2)
+    run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == 2)
     cluster.submit("C2", "SET x 2", through="S1")
     cluster.run_for(60)
     assert why_pending(cluster.view, cluster.view.pending["C2"]) == Mentions(
@@ -472,8 +475,8 @@ def test_why_a_server_refuses_a_request_or_a_command_fails(reason: Reason, words
 def test_a_failed_compare_and_set_is_a_final_answer() -> None:
     cluster = led_by_s1(3, PLAIN)
     cluster.submit("C1", "CAS x 1 2", through="S1")
-    cluster.run_until(
-        lambda view: any(message.target == "C1" for message in view.messages.values())
+    run_until_view(
+        cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
     )
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions("S1's answer … C1 … flight")
 

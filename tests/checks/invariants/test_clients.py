@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.cluster.cluster import run_until_view
 from raftcore.staging import elect, settle
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
@@ -425,8 +426,8 @@ def test_a_stale_lease_read_is_no_violation_while_clocks_differ_too_much() -> No
         cluster.set_clock_rate(name, 1.1)
     cluster.run_for(1_000)
     cluster.isolate(old)
-    cluster.run_until(
-        lambda view: any(leader.id in others for leader in view.leaders), limit_ms=400
+    run_until_view(
+        cluster, lambda view: any(leader.id in others for leader in view.leaders), limit_ms=400
     )
     new = next(leader.id for leader in cluster.view.leaders if leader.id in others)
     cluster.submit("C1", Set("x", "2"), through=new)

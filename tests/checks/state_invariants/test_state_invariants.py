@@ -27,6 +27,7 @@ from raftcore.checks.state_invariants.two_state import (
     check_step,
     summarize_server,
 )
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.state import NodeState
 from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.errors import ConfigError
@@ -234,7 +235,7 @@ def test_planted_bugs_violate_state_invariants_and_raft_does_not(bug: PlantedBug
 def cluster_with(spoil: Callable[[NodeState], object]) -> Cluster:
     """A cluster some time after its leader's state was changed between two steps."""
     cluster = Cluster(3, checks="full")
-    cluster.run_until(lambda view: view.leader and view.servers[view.leader].commit_index)
+    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].commit_index)
     assert not cluster.violations
     assert cluster.leader
     spoil(cluster._world.servers[cluster.leader].node.state)

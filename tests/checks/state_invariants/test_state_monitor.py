@@ -10,6 +10,7 @@ from helpers.node_states import NOW_MS, THREE, follower, leader, leader_state
 
 from raftcore import PRODUCTION, Cluster, Config
 from raftcore.checks.state_invariants.state_monitor import StateMonitor
+from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.trace.trace import Trace
@@ -407,7 +408,9 @@ def test_violation_has_its_moment_and_its_place_in_the_trace() -> None:
 
 def test_follower_that_loses_entries_is_found_though_its_leader_did_not_change() -> None:
     cluster = Cluster(3, checks="full")
-    cluster.run_until(lambda view: all(server.commit_index for server in view.servers.values()))
+    run_until_view(
+        cluster, lambda view: all(server.commit_index for server in view.servers.values())
+    )
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster._world.servers[follower].node.state.log.replace_from(1, ())
     cluster.run_until(lambda _: bool(cluster.violations))

@@ -6,6 +6,7 @@ from contextlib import suppress
 import pytest
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.course.challenges import CHALLENGES, Judgement, verify
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.errors import RaftLabError
@@ -128,7 +129,9 @@ def test_a_halted_leader_is_not_replaced_for_its_slow_disk() -> None:
 def test_an_answer_from_before_the_disk_was_full_does_not_count() -> None:
     cluster = start("Full disk")
     cluster.submit("C1", "SET x 1")
-    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
+    run_until_view(
+        cluster, lambda view: any(sent.target == "C1" for sent in view.messages.values())
+    )
     cluster.set_disk("S2", capacity_bytes=0)
     tried(cluster, "Full disk")
 
@@ -136,7 +139,9 @@ def test_an_answer_from_before_the_disk_was_full_does_not_count() -> None:
 def test_an_answer_of_the_old_servers_is_not_one_of_the_new() -> None:
     cluster = start("All servers replaced")
     cluster.submit("C1", "SET x 1")
-    cluster.run_until(lambda view: any(sent.target == "C1" for sent in view.messages.values()))
+    run_until_view(
+        cluster, lambda view: any(sent.target == "C1" for sent in view.messages.values())
+    )
     for name in ("S1", "S2", "S3"):
         cluster.crash(name)
     tried(cluster, "All servers replaced")

@@ -126,8 +126,8 @@ def test_a_cell_is_wider_than_its_text_but_not_stretched_over_the_plot(run):
 
 
 def test_the_names_of_a_function_label_its_plot(cluster: Cluster):
-    def log_length(view):
-        return {name: server.log.last_index for name, server in view.servers.items()}
+    def log_length(state):
+        return {name: server.last_index for name, server in state.servers.items()}
 
     for function, label in ((log_length, "log length"), (lambda _: {"a < b": 1}, "a &lt; b")):
         layout = LivePlot(cluster, function).figure.layout
@@ -136,8 +136,8 @@ def test_the_names_of_a_function_label_its_plot(cluster: Cluster):
 
 
 def test_servers_have_room_for_their_shared_label_beside_a_short_name(cluster: Cluster):
-    alone = LivePlot(cluster, lambda view: dict.fromkeys(view.servers, 1))
-    mixed = LivePlot(cluster, lambda view: dict.fromkeys([*view.servers, "max"], 1))
+    alone = LivePlot(cluster, lambda state: dict.fromkeys(state.servers, 1))
+    mixed = LivePlot(cluster, lambda state: dict.fromkeys([*state.servers, "max"], 1))
     assert mixed.figure.layout.margin.r >= alone.figure.layout.margin.r
 
 
@@ -189,7 +189,7 @@ def test_a_function_is_called_for_a_bounded_number_of_moments_and_once_for_each(
     cluster.run_for(60_000)
     called = []
     plot = LivePlot(
-        cluster, lambda view: called.append(view.at_ms) or {"time": view.at_ms, "gap": None}
+        cluster, lambda state: called.append(state.now_ms) or {"time": state.now_ms, "gap": None}
     )
     cluster.run_for(1_000)
     data = plot.data
@@ -228,10 +228,13 @@ def test_frames_are_sent_only_by_its_pacer_and_only_the_latest(
 @pytest.mark.parametrize(
     "function, said",
     [
-        (lambda view: {"term": view.servers[view.leader].current_term}, "KeyError: None, in line"),
+        (
+            lambda state: {"term": state.servers[state.leader].current_term},
+            "ServerNotFound: no server None",
+        ),
         (lambda _: 3, "it returned 3; return a dict"),
         (lambda _: {"leader": "S1"}, "'leader' is 'S1'; give a number"),
-        (lambda view: {f"at {view.at_ms}": 1}, "more than 18 names"),
+        (lambda state: {f"at {state.now_ms}": 1}, "more than 18 names"),
     ],
 )
 def test_a_mistake_in_the_function_is_shown_in_place_and_the_lab_goes_on(
@@ -307,8 +310,8 @@ def test_an_endless_function_is_stopped_and_not_called_again(
     monkeypatch.setattr("widgets.models.samples.RULE_TIMEOUT_S", 0.1)
     calls = []
 
-    def endless(view):
-        calls.append(view)
+    def endless(state):
+        calls.append(state)
         while True:
             pass
 
@@ -322,7 +325,7 @@ def test_without_plotly_a_function_is_drawn_as_plain_lines(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ):
     monkeypatch.setattr(live_plot, "find_spec", lambda _name: None)
-    plot = LivePlot(cluster, lambda view: {"a < b": -2 if view.at_ms > 500 else None})
+    plot = LivePlot(cluster, lambda state: {"a < b": -2 if state.now_ms > 500 else None})
     wait_until(lambda: plot.state)
     picture = ET.fromstring(plot.state["figure"])
     assert {"a < b", "-2", "0", "1,300 ms"} <= set(picture.itertext())

@@ -18,6 +18,7 @@ from helpers.mentions import Mentions
 from raftcore import Cluster, Config, Rules, Scenario
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import run_until_view
 from raftcore.recording.recording import Recording
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import MessageDropped, MessageSent, RoleChanged
@@ -140,7 +141,7 @@ def test_each_message_and_each_drop_is_stored_once():
 
 def test_a_message_that_was_held_flies_until_it_is_released():
     cluster = Cluster(size=3, seed=1)
-    cluster.run_until(lambda view: len(view.messages) == 2)
+    run_until_view(cluster, lambda view: len(view.messages) == 2)
     released, held = sorted(cluster.view.messages)
     sent_ms = cluster.now_ms
     cluster.hold_message(released)

@@ -158,6 +158,6 @@ def test_undo_does_not_simulate_check_or_fold_a_long_run_again(monkeypatch):
         monkeypatch.setitem(FOLDS, MessageSent, counting(FOLDS[MessageSent], lambda *_: 1))
         lab.undo()
         lab._player.flush()
-        assert lab.view.servers["S1"].alive
+        assert lab.servers["S1"].alive
     assert len(work) == 5
     assert max(work.values()) < len(cluster.trace) / 5, work

@@ -70,7 +70,7 @@ def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(p
         return view
 
     assert not read("need a leader").leaders
-    assert read("S2 … vote").servers["S2"].role.value == "candidate"
+    assert read("S2 … vote").servers["S2"].role == "candidate"
     view = read("S2 … leads … no-op")
     assert [(one.id, one.log.last_index) for one in view.leaders] == [("S2", 1)]
     leader = read("SET mykey myvalue … entry 3").servers["S2"]

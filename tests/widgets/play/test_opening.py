@@ -3,6 +3,7 @@
 import pytest
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.actions import Crash
 from widgets.play.opening import LEAD_MS, skip_to_first_election
 from widgets.play.speed import DEFAULT_SPEED
@@ -16,7 +17,7 @@ def test_a_leader_appears_within_two_seconds_unless_the_vote_is_split(size: int)
         skip_to_first_election(cluster)
         opened_ms = cluster.now_ms
         assert not any(server.current_term for server in cluster.view.servers.values())
-        cluster.run_until(lambda view: view.leaders)
+        run_until_view(cluster, lambda view: view.leaders)
         if cluster.totals.term == 1:
             assert cluster.now_ms - opened_ms < 2_000 * DEFAULT_SPEED
         else:

@@ -42,7 +42,7 @@ def test_code_reaches_the_run_on_display_after_undo(lab, cluster: Cluster):
     handle_command(lab._player, {"type": "Undo"})
     wait_until(lambda: lab.cluster is not cluster)
     lab.cluster.crash("S2")
-    wait_until(lambda: [it.alive for it in lab.view.servers.values()] == [True, False, True])
+    wait_until(lambda: [it.alive for it in lab.servers.values()] == [True, False, True])
 
 
 def test_links_work_in_both_directions(lab):
@@ -52,7 +52,8 @@ def test_links_work_in_both_directions(lab):
     assert moment.value == 1_000
 
     speed.value, moment.value = 2, 300
-    assert (lab.speed, lab.shown_ms, lab.view.at_ms) == (2, 300, 300)
+    assert (lab.speed, lab.shown_ms) == (2, 300)
+    assert lab.servers == lab.cluster.fork(300).servers
 
     handle_command(lab._player, {"type": "SetSpeed", "speed": 4})
     handle_command(lab._player, {"type": "PlayRun"})

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster
 from raftcore.checks.explain import why_no_leader
+from raftcore.cluster.cluster import run_until_view
 from raftcore.staging import NO_TIMEOUTS, with_logs
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role
@@ -168,7 +169,9 @@ def test_nothing_is_alarming_from_the_start_to_the_first_commits_and_after_a_cra
 
 def test_an_isolated_leader_is_reported_before_any_timeout():
     cluster = Cluster(size=5, seed=7)
-    cluster.run_until(lambda view: view.leader and all(it.leader for it in view.servers.values()))
+    run_until_view(
+        cluster, lambda view: view.leader and all(it.leader for it in view.servers.values())
+    )
     cluster.isolate(cluster.leader)
     assert cluster_status(cluster.view).text == Mentions("no other server … can't commit")
 

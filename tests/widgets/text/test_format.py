@@ -43,6 +43,6 @@ def test_a_compare_and_set_keeps_its_arrow():
 def test_a_registration_names_its_client_without_a_command_number():
     cluster = Cluster()
     cluster.client("C1").set("city", "Oslo")
-    _, registration, write = map(entry_text, cluster.servers[cluster.leader].log)
+    _, registration, write = map(entry_text, cluster.view.servers[cluster.leader].log)
     assert registration.endswith("C1")
     assert "command 1" in write

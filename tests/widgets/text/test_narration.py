@@ -11,6 +11,7 @@ from helpers.narration_claims import CLAIMS, claims_of, is_true
 from helpers.recorded_runs import every_run, run_of
 
 from raftcore import PRODUCTION, Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.staging import by_hand
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
@@ -54,10 +55,11 @@ def led_by_s1(size: int, config: Config | None = None) -> Cluster:
     cluster = Cluster(size=size, seed=1, config=config or PRODUCTION)
     cluster.run_for(150)
     cluster.time_out("S1")
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             view.leader == "S1" and all(it.commit_index >= 1 for it in view.servers.values())
-        )
+        ),
     )
     return cluster
 
@@ -165,7 +167,7 @@ def outdated_leader() -> Cluster:
     for server in ("S2", "S3"):
         cluster.time_out(server)
         cluster.run_for(100)
-    cluster.run_until(lambda view: view.servers["S1"].role is Role.FOLLOWER)
+    run_until_view(cluster, lambda view: view.servers["S1"].role is Role.FOLLOWER)
     cluster.heal()
     for _ in range(3):
         cluster.time_out("S1")
@@ -238,7 +240,7 @@ def test_a_run_begins_with_an_explanation():
 
 def test_an_action_is_told_although_something_else_happened_at_the_same_time():
     cluster = Cluster(size=3, seed=1, config=PRODUCTION)
-    cluster.run_until(lambda view: view.leaders)
+    run_until_view(cluster, lambda view: view.leaders)
     cluster.isolate("S1")
     assert narrate(cluster.trace, len(cluster.trace)).text == Mentions(
         "S1 is cut off … majority … §5.2"
@@ -300,7 +302,7 @@ def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
     cluster.submit("C1", "SET x 1", through="S1")
     cluster.run_for(40)
     cluster.transfer_leadership("S2")
-    cluster.run_until(lambda view: view.servers["S2"].role is Role.CANDIDATE)
+    run_until_view(cluster, lambda view: view.servers["S2"].role is Role.CANDIDATE)
     assert latest(cluster).text == Mentions("S1 transfers … S2 … candidate … term 2")
 
 

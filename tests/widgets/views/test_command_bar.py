@@ -4,6 +4,7 @@ import pytest
 from helpers.mentions import Mentions
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.staging import cluster_with_leader
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.commands import Get, ReadMode, Set
@@ -44,7 +45,7 @@ def test_the_leader_is_the_running_one_of_the_latest_term():
     assert leader() == "S2"
 
     cluster.isolate("S2")
-    cluster.run_until(lambda view: len(view.leaders) == 2)
+    run_until_view(cluster, lambda view: len(view.leaders) == 2)
     [winner] = {server.id for server in cluster.view.leaders} - {"S2"}
     assert leader() == winner, "also before a majority follows it"
 

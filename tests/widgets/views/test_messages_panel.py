@@ -5,6 +5,7 @@ from dataclasses import dataclass
 import pytest
 
 from raftcore import Cluster, Config
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.messages import RequestVote
 from widgets.play.commands import parse_command
@@ -31,8 +32,9 @@ class Held:
 @pytest.fixture
 def held() -> Held:
     cluster = Cluster(size=3, seed=1)
-    cluster.run_until(
-        lambda view: any(isinstance(sent.message, RequestVote) for sent in view.messages.values())
+    run_until_view(
+        cluster,
+        lambda view: any(isinstance(sent.message, RequestVote) for sent in view.messages.values()),
     )
     last = max(cluster.view.messages)
     cluster.hold_message(last)
@@ -78,8 +80,8 @@ def test_all_messages_can_be_held_between_two_that_arrive_at_one_moment():
     cluster = Cluster(size=5, seed=1, config=Config(delay_ms=(10, 10)))
     cluster.run_until_elected()
     cluster.run_for(100)
-    cluster.run_until(lambda view: not view.messages)
-    cluster.run_until(lambda view: view.messages)
+    run_until_view(cluster, lambda view: not view.messages)
+    run_until_view(cluster, lambda view: view.messages)
     cluster.run_until(lambda _: isinstance(cluster.trace[-1], MessageDelivered))
     later = {it.id for it in cluster.view.messages.values() if it.deliver_at_ms > cluster.now_ms}
     assert later < set(cluster.view.messages)

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster
 from raftcore._support.persistent_map import Map
+from raftcore.cluster.cluster import run_until_view
 from raftcore.trace.view import ProgressView, ServerView
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Role
@@ -157,7 +158,7 @@ def test_a_leader_that_reaches_no_majority_lacks_it():
 
 def test_a_held_message_says_since_when():
     cluster = Cluster(size=3, seed=7)
-    cluster.run_until(lambda view: view.messages)
+    run_until_view(cluster, lambda view: view.messages)
     [number, *_] = cluster.view.messages
     cluster.hold_message(number)
     cluster.run_for(100)
@@ -234,8 +235,8 @@ def test_a_created_server_appears_on_the_ring():
 @pytest.fixture
 def led() -> Cluster:
     cluster = Cluster(size=3, seed=5)
-    cluster.run_until(
-        lambda view: view.leader is not None and view.servers[view.leader].commit_index > 0
+    run_until_view(
+        cluster, lambda view: view.leader is not None and view.servers[view.leader].commit_index > 0
     )
     return cluster
 
@@ -262,9 +263,9 @@ def test_changing_two_servers_needs_a_joint_configuration(led: Cluster):
     do(led, "AddServer", voter=False)
     do(led, "SetMembership", servers=["S4", "S5"], become="voter")
 
-    led.run_until(lambda view: view.configuration.is_joint)
-    led.run_until(
-        lambda view: len(view.configuration.voters) == 5 and not view.configuration.is_joint
+    run_until_view(led, lambda view: view.configuration.is_joint)
+    run_until_view(
+        led, lambda view: len(view.configuration.voters) == 5 and not view.configuration.is_joint
     )
 
 
@@ -272,11 +273,12 @@ def test_a_voter_that_becomes_a_learner_votes_until_the_joint_configuration_ends
     others = [name for name in led.server_ids if name != led.leader]
     led.create_server("S4")
     led.change_membership({led.leader, others[0], "S4"}, {others[1]})
-    led.run_until(lambda view: view.configuration.is_joint)
+    run_until_view(led, lambda view: view.configuration.is_joint)
     assert {one["id"]: one["place"] for one in draw_ring(led.view)["servers"]}[others[1]] == "voter"
 
-    led.run_until(
-        lambda view: not view.configuration.is_joint and others[1] not in view.configuration.voters
+    run_until_view(
+        led,
+        lambda view: not view.configuration.is_joint and others[1] not in view.configuration.voters,
     )
     assert {one["id"]: one["place"] for one in draw_ring(led.view)["servers"]}[
         others[1]
@@ -333,7 +335,7 @@ def test_election_timers_are_set_together(led: Cluster):
 def test_a_delayed_message_is_drawn_with_its_new_arrival():
     cluster = Cluster(3, seed=5)
     cluster.run_for(900)
-    cluster.run_until(lambda view: view.messages)
+    run_until_view(cluster, lambda view: view.messages)
     number, message = max(cluster.view.messages.items())
     with Lab(cluster, playing=False) as lab:
         [ring] = [view for view in lab._player.playhead.main.observers if isinstance(view, Ring)]

@@ -3,6 +3,7 @@
 import pytest
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from widgets.views.space_time.scene import MAX_MESSAGES, MessageFlight, scene_of
 
@@ -31,7 +32,7 @@ def test_each_message_lasts_until_it_is_delivered_or_lost(kind: type):
 
 def test_a_message_that_was_held_ends_when_it_is_released():
     cluster = Cluster(size=3, seed=1)
-    cluster.run_until(lambda view: view.messages)
+    run_until_view(cluster, lambda view: view.messages)
     message = min(cluster.view.messages)
     cluster.hold_message(message)
     cluster.run_for(300)

@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from random import Random
 
 from raftcore.checks.format import join_with_and
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
@@ -72,7 +72,9 @@ def next_candidates(run: Cluster) -> Answer:
     facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
     term = max(run.view.servers[name].current_term for name in names) + 1
     begin = len(run.trace)
-    run.run_until(lambda view: any(server.current_term >= term for server in view.servers.values()))
+    run_until_view(
+        run, lambda view: any(server.current_term >= term for server in view.servers.values())
+    )
     run.run_for(100)
     votes = {
         event.server: event.candidate
@@ -108,7 +110,7 @@ def next_election(run: Cluster) -> Answer:
     timers = {name: run.view.servers[name].timer_ms for name in running(run.view)}
     lengths = {name: (timer[0], timer[1] - timer[0]) for name, timer in timers.items() if timer}
     now_ms = run.now_ms
-    run.run_until(campaigning)
+    run_until_view(run, campaigning)
     first = campaigning(run.view)[0]
     right = round(run.now_ms)
     run.run_for(100)
@@ -203,7 +205,7 @@ def _two_candidates(
         cluster = Cluster(random.choice((4, 5, 6)), random.randrange(10**6), FIGURE_2)
         one, other = random.sample(cluster.server_ids, 2)
         cluster.set_timers({one: 20.0, other: 20.0 + random.random() * 4})
-        cluster.run_until(lambda view: wanted(voters_of(view)) or view.leaders)
+        run_until_view(cluster, lambda view: wanted(voters_of(view)) or view.leaders)
         votes = voters_of(cluster.view)
         if wanted(votes) and not cluster.view.leaders and {one, other} <= set(votes.values()):
             return cluster

@@ -2,7 +2,7 @@
 
 from random import Random
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.bank.elections import just_crashed
 from raftcore.course.predictions.bank.partitions import partitioned
@@ -98,7 +98,7 @@ def outage(run: Cluster) -> Answer:
     require_no_leader(run)
     facts = timers_text(run.view)
     begin_ms = run.now_ms
-    run.run_until(campaigning)
+    run_until_view(run, campaigning)
     candidate_ms = run.now_ms - begin_ms
     elect_next(run)
     right = round(run.now_ms - begin_ms)

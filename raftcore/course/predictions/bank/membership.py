@@ -3,7 +3,7 @@
 from random import Random
 
 from raftcore.checks.format import join_with_and
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
@@ -148,7 +148,7 @@ def joint_change(seed: int) -> Cluster:
     for name in ("S4", "S5"):
         cluster.create_server(name)
     cluster.change_membership(["S3", "S4", "S5"])
-    cluster.run_until(lambda view: view.configuration.is_joint)
+    run_until_view(cluster, lambda view: view.configuration.is_joint)
     leader = leader_of(cluster).id
     for name in random.sample(
         [name for name in cluster.server_ids if name != leader], random.randint(1, 2)
@@ -200,10 +200,11 @@ def change_begun(seed: int) -> Cluster:
     leader = leader_of(cluster).id
     cluster.remove_server(random.choice([name for name in cluster.server_ids if name != leader]))
     users = random.randint(1, 3)
-    cluster.run_until(
+    run_until_view(
+        cluster,
         lambda view: (
             sum(server.configuration_index > 0 for server in view.servers.values()) >= users
-        )
+        ),
     )
     return cluster
 

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.explain.connectivity import connected_groups
 from raftcore.checks.format import join_with_and
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
@@ -274,7 +274,9 @@ def overtaken(seed: int) -> Cluster:
     )
     cluster.partition([leader, receiver])
     cluster.submit("C1", f"SET z {random.randint(10, 99)}", through=leader)
-    cluster.run_until(lambda view: view.servers[leader].progress[receiver].match_index > length)
+    run_until_view(
+        cluster, lambda view: view.servers[leader].progress[receiver].match_index > length
+    )
     hears_candidate = random.random() < 0.5
     cluster.partition(
         [receiver, *others, *[late] * hears_candidate], [leader], *[[late]] * (not hears_candidate)
@@ -282,7 +284,7 @@ def overtaken(seed: int) -> Cluster:
     cluster.set_timers(
         {name: 10.0 if name == receiver else 300.0 for name in (receiver, late, *others)}
     )
-    cluster.run_until(lambda view: len(view.leaders) == 2)
+    run_until_view(cluster, lambda view: len(view.leaders) == 2)
     cluster.run_for(2 * cluster.view.config.delay_ms[1])
     cluster.partition([leader, late])
     return cluster

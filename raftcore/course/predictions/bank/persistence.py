@@ -3,7 +3,7 @@
 from random import Random
 
 from raftcore.checks.format import counted, join_with_and
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.bank.safety import can_win
 from raftcore.course.predictions.question import question
@@ -126,8 +126,9 @@ def still_writing(seed: int) -> Cluster:
     for number in range(random.randint(1, 4)):
         cluster.submit(f"C{number + 2}", f"SET w {number}", through=leader.id)
         cluster.run_for(random.choice([5, 30]))
-    cluster.run_until(
-        lambda view: view.servers[leader.id].log.last_index > view.servers[leader.id].synced_index
+    run_until_view(
+        cluster,
+        lambda view: view.servers[leader.id].log.last_index > view.servers[leader.id].synced_index,
     )
     return cluster
 

@@ -3,7 +3,7 @@
 from random import Random
 
 from raftcore.checks.format import counted
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
@@ -227,8 +227,8 @@ def two_writes(seed: int) -> Cluster:
     one, other = random.sample(range(10, 100), 2)
     for client, value in random.sample([("C1", one), ("C2", other)], 2):
         cluster.submit(client, f"SET x {value}", through=leader.id)
-    cluster.run_until(
-        lambda view: view.servers[leader.id].log.last_index == leader.log.last_index + 2
+    run_until_view(
+        cluster, lambda view: view.servers[leader.id].log.last_index == leader.log.last_index + 2
     )
     return cluster
 
@@ -320,7 +320,9 @@ def held_copy(seed: int) -> Cluster:
     leader = leader_of(cluster).id
     follower = random.choice([name for name in cluster.server_ids if name != leader])
     cluster.submit("C1", f"SET x {random.randint(10, 99)}", through=leader)
-    cluster.run_until(lambda view: any(sent.target == follower for sent in _sent_entries(view)))
+    run_until_view(
+        cluster, lambda view: any(sent.target == follower for sent in _sent_entries(view))
+    )
     cluster.duplicate_message(
         next(sent.id for sent in _sent_entries(cluster.view) if sent.target == follower)
     )

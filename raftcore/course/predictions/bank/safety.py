@@ -7,7 +7,7 @@ from random import Random
 
 from raftcore.checks.explain.connectivity import why_unreachable
 from raftcore.checks.format import join_with_and
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
@@ -136,7 +136,7 @@ def voters(run: Cluster) -> Answer:
     """Servers vote for whoever has the longest log, or for whoever asks."""
     require_no_leader(run)
     logs = {name: run.view.servers[name].log.end for name in running(run.view)}
-    run.run_until(campaigning)
+    run_until_view(run, campaigning)
     candidate = campaigning(run.view)[0]
     begin = len(run.trace)
     run.run_for(60)

@@ -6,7 +6,7 @@ from statistics import median
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import UnsuitableRun, leader_of
@@ -26,7 +26,7 @@ def first_leader_ms(size: int, seed: int, config: Config) -> float:
     """When the first leader is elected; 1,500 ms if none is elected by then."""
     cluster = Cluster(size, seed, config, checks=False)
     try:
-        cluster.run_until(lambda view: view.leaders, limit_ms=1_500)
+        run_until_view(cluster, lambda view: view.leaders, limit_ms=1_500)
     except ConditionNotReached:
         return 1_500.0
     return cluster.now_ms

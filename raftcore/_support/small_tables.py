@@ -1,0 +1,21 @@
+"""Tables of a few rows for `__repr__` and `_repr_html_`, without the time that pandas takes."""
+
+from collections.abc import Iterable, Sequence
+from html import escape
+
+
+def text_table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
+    """The rows below their column names, aligned on the left."""
+    lines = [list(map(str, row)) for row in (columns, *rows)]
+    widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
+    return "\n".join("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
+
+
+def html_table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
+    """The rows below their column names, with all text escaped."""
+    body = "".join(_html_row("td", row) for row in rows)
+    return f"<table><thead>{_html_row('th', columns)}</thead><tbody>{body}</tbody></table>"
+
+
+def _html_row(tag: str, cells: Iterable[object]) -> str:
+    return "<tr>" + "".join(f"<{tag}>{escape(str(cell))}</{tag}>" for cell in cells) + "</tr>"

@@ -1,0 +1,224 @@
+"""A server's log as users see it: indexed from 1, with entries like the rows of `run.log`."""
+
+import operator
+from collections.abc import Iterator
+from dataclasses import astuple, dataclass, fields
+from typing import TYPE_CHECKING, Any, Self, SupportsIndex, overload
+
+from raftcore._support.reprs import short_repr, summary
+from raftcore._support.small_tables import html_table, text_table
+from raftcore.statemachine.entry_fields import entry_fields
+from raftcore.trace.log_view import LogView
+from raftcore.vocabulary.basic_types import ClientId, Index, Term
+from raftcore.vocabulary.commands import Call
+from raftcore.vocabulary.values import decode_value
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+SHOWN_AT_EACH_END = 5
+"""A long log displays this many of its first entries, and of its last."""
+
+_COLUMNS = ("index", "term", "entry", "client")
+
+
+# This is a dataclass because pandas makes a row of each, so pd.DataFrame(log) works.
+@dataclass(frozen=True)
+class LogEntry:
+    """An entry of a log. Attributes that don't apply to it are None.
+
+    Attributes:
+        index: Its position in the log, counted from 1.
+        term: The term of the leader that created it.
+        command: The command as you would type it, such as "SET x 1".
+        operation: "set", "get", "delete", "append", "cas", "call" for a command of your own,
+            "no-op", "open session" or "configuration".
+        key: The key of the command.
+        value: The value that the command sets or appends.
+        function: The name of a command of your own.
+        arguments: The values that it was called with.
+        configuration: The new members, written as in `run.log`.
+        client: The client that sent the command.
+        sequence_num: The client's number for the command; negative if it opens a session.
+    """
+
+    # With slots=True, assigning an unknown attribute would raise an obscure TypeError.
+    __slots__ = (
+        "arguments",
+        "client",
+        "command",
+        "configuration",
+        "function",
+        "index",
+        "key",
+        "operation",
+        "sequence_num",
+        "term",
+        "value",
+    )
+
+    index: Index
+    term: Term
+    command: str | None
+    operation: str
+    key: str | None
+    value: Any
+    function: str | None
+    arguments: list[Any] | None
+    configuration: str | None
+    client: ClientId | None
+    sequence_num: int | None
+
+    def __repr__(self) -> str:
+        if self.command:
+            return summary(self, "index", "term", "command", "client")
+        content = "configuration" if self.configuration else "operation"
+        return summary(self, "index", "term", content)
+
+    def __hash__(self) -> int:
+        return hash((self.index, self.term))
+
+    def __reduce__(self) -> tuple[type[Self], tuple[Any, ...]]:
+        return type(self), astuple(self)
+
+
+class ServerLog:
+    """A server's log at one moment. As in the paper, `log[1]` is the first entry.
+
+    `log[-1]` is the last entry, and `log[2:5]` is a list of the entries 2, 3 and 4. A snapshot
+    replaces the first entries (§7), and `len` and iteration cover only the remaining ones.
+
+    Two logs are equal if they end with the same index and term, and agree on all entries that both
+    still hold. So it does not matter when each server took its snapshot.
+    """
+
+    __slots__ = ("_indexes", "_log")
+
+    def __init__(self, log: LogView) -> None:
+        self._log = log
+        self._indexes = range(log.base_index + 1, log.last_index + 1)
+
+    def __len__(self) -> int:
+        return len(self._indexes)
+
+    def __iter__(self) -> Iterator[LogEntry]:
+        return map(self._entry, self._indexes)
+
+    def __reversed__(self) -> Iterator[LogEntry]:
+        return map(self._entry, reversed(self._indexes))
+
+    def __contains__(self, entry: object) -> bool:
+        __tracebackhide__ = True
+        if not isinstance(entry, LogEntry):
+            raise TypeError(
+                f"a log contains entries, not {short_repr(entry)}; to find a command, search "
+                "[entry.command for entry in log]"
+            )
+        return entry.index in self._indexes and self._entry(entry.index) == entry
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, list):
+            return list(self) == other
+        if not isinstance(other, ServerLog):
+            return NotImplemented
+        if self._log.end != other._log.end:
+            return False
+        base = max(self._log.base_index, other._log.base_index)
+        mine = self._log.compact(base, self._log.term_at(base))
+        theirs = other._log.compact(base, other._log.term_at(base))
+        return mine == theirs
+
+    def __hash__(self) -> int:
+        return hash(self._log.end)
+
+    @overload
+    def __getitem__(self, index: SupportsIndex) -> LogEntry: ...
+    @overload
+    def __getitem__(self, index: slice) -> list[LogEntry]: ...
+    def __getitem__(self, index: SupportsIndex | slice) -> LogEntry | list[LogEntry]:
+        __tracebackhide__ = True
+        if isinstance(index, slice):
+            start = None if index.start is None else self._position(index.start)
+            stop = None if index.stop is None else self._position(index.stop)
+            return list(map(self._entry, self._indexes[start : stop : index.step]))
+        position = self._position(index)
+        if not -len(self) <= position < len(self):
+            raise IndexError(f"there is no entry {index}; this log has {self._extent()}")
+        return self._entry(self._indexes[position])
+
+    def to_pandas(self) -> "pd.DataFrame":
+        """Return a table with a row for each entry, and a column for each of its attributes."""
+        import pandas as pd  # noqa: PLC0415  it is slow to import
+
+        names = [field.name for field in fields(LogEntry)]
+        rows = map(operator.attrgetter(*names), self)
+        # as objects, since pandas would turn the value 1 into 1.0 next to a missing one
+        table = pd.DataFrame(rows, columns=names, index=self._indexes, dtype=object)
+        return table.astype(dict.fromkeys(("index", "term", "sequence_num"), "Int64"))
+
+    def __repr__(self) -> str:
+        title = f"A log with {self._extent()}"
+        return f"{title}\n{text_table(_COLUMNS, self._rows())}" if self else title
+
+    def _repr_html_(self) -> str:
+        return f"<p>A log with {self._extent()}</p>{html_table(_COLUMNS, self._rows())}"
+
+    def _position(self, index: SupportsIndex) -> int:
+        """Convert a log index to a position in `_indexes`. Negative ones count from the end."""
+        __tracebackhide__ = True
+        if not hasattr(index, "__index__"):
+            raise TypeError(f"a log index is an integer, such as 1 or -1, not {short_repr(index)}")
+        number = operator.index(index)
+        if number < 0:
+            return number
+        if number == 0:
+            raise IndexError(
+                f"a log is indexed from 1, as in the paper; this one has {self._extent()}"
+            )
+        if number < self._indexes.start:
+            raise IndexError(f"entry {number} was compacted; this log has {self._extent()}")
+        return number - self._indexes.start
+
+    def _entry(self, index: Index) -> LogEntry:
+        entry = self._log[index]
+        row = entry_fields(entry)
+        arguments = None
+        if isinstance(entry.command, Call):
+            arguments = list(map(decode_value, entry.command.arguments))
+        return LogEntry(
+            index=index,
+            term=row.term,
+            command=row.command,
+            operation=row.operation,
+            key=row.key,
+            value=None if row.value is None else decode_value(row.value),
+            function=row.function,
+            arguments=arguments,
+            configuration=row.configuration,
+            client=row.client,
+            sequence_num=row.sequence_num,
+        )
+
+    def _extent(self) -> str:
+        if not self:
+            held = "no entries"
+        elif len(self) == 1:
+            held = f"entry {self._indexes[0]}"
+        else:
+            held = f"entries {self._indexes[0]} to {self._indexes[-1]}"
+        base = self._log.base_index
+        return f"{held} after a snapshot up to index {base}" if base else held
+
+    def _rows(self) -> list[tuple[object, ...]]:
+        if len(self) <= 2 * SHOWN_AT_EACH_END:
+            return list(map(self._row, self._indexes))
+        first = map(self._row, self._indexes[:SHOWN_AT_EACH_END])
+        last = map(self._row, self._indexes[-SHOWN_AT_EACH_END:])
+        return [*first, ("...",) * len(_COLUMNS), *last]
+
+    def _row(self, index: Index) -> tuple[object, ...]:
+        entry = self._entry(index)
+        content = entry.command or entry.operation
+        if entry.configuration:
+            content += f" {entry.configuration}"
+        return index, entry.term, short_repr(content, show=str), entry.client or ""

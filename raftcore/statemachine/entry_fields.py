@@ -1,0 +1,83 @@
+"""The fields of a log entry, which the tables and a server's `log` both show."""
+
+import json
+from typing import Any, NamedTuple
+
+from raftcore.statemachine.command_text import format_command
+from raftcore.vocabulary.basic_types import ClientId, Term
+from raftcore.vocabulary.commands import Call, Command, KeyCommand, value_argument
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import Entry
+
+
+class EntryFields(NamedTuple):
+    """The columns that are the same on all servers."""
+
+    term: Term
+    command: str | None
+    configuration: str | None
+    client: ClientId | None
+    sequence_num: int | None
+    proposed_at_ms: float | None
+    operation: str
+    key: str | None = None
+    value: str | None = None
+    function: str | None = None
+    arguments: str | None = None
+
+
+def entry_fields(entry: Entry) -> EntryFields:
+    """The entry as a row of a table."""
+    command = entry.command
+    if command is None:
+        return EntryFields(entry.term, None, None, None, None, entry.at_ms, "no-op")
+    if isinstance(command, Configuration):
+        return EntryFields(
+            entry.term,
+            None,
+            compact_configuration(command),
+            None,
+            None,
+            entry.at_ms,
+            "configuration",
+        )
+    return EntryFields(
+        entry.term,
+        format_command(command),
+        None,
+        entry.client_id or None,
+        entry.sequence_num,
+        entry.at_ms,
+        **command_columns(command),
+    )
+
+
+def command_columns(command: Command) -> dict[str, Any]:
+    """The operation of a command, with its key and value or its function and arguments."""
+    if isinstance(command, Call):
+        arguments = json.dumps(command.arguments, ensure_ascii=False)
+        return {"operation": "call", "function": command.name, "arguments": arguments}
+    return {
+        "operation": str(command.__struct_config__.tag).replace("_", " "),
+        "key": command.key if isinstance(command, KeyCommand) else None,
+        "value": value_argument(command) if isinstance(command, KeyCommand) else None,
+    }
+
+
+def compact_configuration(configuration: Configuration) -> str:
+    """A cluster configuration as short text.
+
+    The form is `voters | next voters + learners > voters that become learners`, without the parts
+    that are empty.
+
+    >>> compact_configuration(Configuration(("S1", "S2"), ("S1", "S3"), ("S4",), ("S2",)))
+    'S1 S2 | S1 S3 + S4 > S2'
+    """
+    parts = (
+        (" | ", configuration.next_voters),
+        (" + ", configuration.learners),
+        (" > ", configuration.learners_next),
+    )
+    return " ".join(configuration.voters) + "".join(
+        mark + " ".join(names) for mark, names in parts if names
+    )

@@ -1,0 +1,188 @@
+"""The servers, logs and entries that users hold."""
+
+import pickle
+
+import pandas as pd
+import pytest
+from helpers.opaque_raft import OpaqueRaft
+from helpers.recorded_runs import plain, run_of
+
+from raftcore import Cluster
+from raftcore.cluster.servers import ClusterState, Servers
+from raftcore.recording.server_tables import STATE
+from raftcore.vocabulary.actions import Crash
+from raftcore.vocabulary.errors import (
+    ConditionNotReached,
+    ConfigError,
+    ControlError,
+    ServerNotFound,
+)
+from raftcore.vocabulary.values import decode_value
+
+some_runs = pytest.mark.parametrize("seed", range(8))
+
+
+@pytest.fixture
+def cluster() -> Cluster:
+    """Each log has a no-op, a session, and two writes."""
+    cluster = Cluster(size=3)
+    cluster.client().set("city", "Oslo")
+    cluster.client().run("SET seats [1,2]")
+    cluster.run_for(200)
+    return cluster
+
+
+def check_server_rows(cluster: Cluster) -> None:
+    for at_ms, name, *state in plain(cluster.recording.servers[["at_ms", "server", *STATE]]):
+        server = Servers(cluster.trace.view_at(at_ms))[name]
+        assert [getattr(server, column) for column in STATE] == state, (at_ms, name)
+    assert cluster.followers == ClusterState(cluster.view).followers
+
+
+@some_runs
+def test_servers_agree_with_their_rows(seed):
+    check_server_rows(run_of(seed))
+
+
+@some_runs
+def test_logs_and_stores_agree_with_their_rows(seed):
+    run = run_of(seed).recording
+    columns = ["index", "term", "command", "operation", "key", "configuration", "client"]
+    for name, server in run_of(seed).servers.items():
+        stored = plain(run.stores.query("open and server == @name")[["key", "value"]])
+        assert server.kv_store == {key: decode_value(text) for key, text in stored}, name
+        rows = run.log.query("server == @name and removed_by.isna()").sort_values("index")
+        rows = rows[rows["index"] > server.snapshot_index]
+        assert plain(server.log.to_pandas()[columns]) == plain(rows[columns])
+        values = [text and decode_value(text) for (text,) in plain(rows[["value"]])]
+        assert [entry.value for entry in server.log] == values
+
+
+def test_a_removed_server_is_no_member_even_if_it_does_not_know(cluster):
+    removed, kept = cluster.followers
+    cluster.isolate(removed)
+    cluster.change_membership([cluster.leader, kept])
+    cluster.run_for(200)
+    cluster.crash(cluster.leader)
+    assert not cluster.servers[removed].member
+    check_server_rows(cluster)
+
+
+def test_what_a_node_does_not_report_is_unknown():
+    cluster = Cluster(size=3, node=OpaqueRaft)
+    cluster.client().set("city", "Oslo")
+    cluster.run_for(200)
+    server = cluster.servers[cluster.followers[0]]
+    assert {server.role, server.commit_index, server.last_index, server.log} == {None}
+    assert server.kv_store == {"city": "Oslo"}
+    cluster.crash(server.id)
+    cluster.run_for(100)
+    check_server_rows(cluster)
+
+
+def test_a_server_shows_one_moment_and_cannot_be_changed(cluster):
+    leader = cluster.servers[cluster.leader]
+    assert leader == cluster.servers[leader.id] == pickle.loads(pickle.dumps(leader))
+    assert leader.match_index == dict.fromkeys(cluster.followers, 4)
+    leader.kv_store["seats"].append(3)
+    cluster.crash(leader.id)
+    assert leader.kv_store == {"city": "Oslo", "seats": [1, 2]}
+    assert (leader.role, cluster.servers[leader.id].role) == ("leader", "down")
+    assert leader.id not in cluster.followers
+    for owner in (cluster.servers, leader, leader.log, leader.log[1]):
+        for name in ("term", "unknown"):
+            with pytest.raises(AttributeError):
+                setattr(owner, name, 1)
+
+
+def test_servers_are_a_mapping(cluster):
+    assert "S4" not in cluster.servers
+    assert cluster.servers.get("S4") is None
+    for name in ("S4", None, 0, ["S1"]):
+        with pytest.raises(ServerNotFound, match="S1, S2, S3"):
+            cluster.servers[name]
+
+
+def test_indexes_and_equality_of_a_log_do_not_depend_on_snapshots(cluster):
+    shorter = cluster.servers["S1"].log
+    cluster.take_snapshot("S1")
+    for city in ("Rome", "Bern"):
+        cluster.client().set("city", city)
+    cluster.run_for(200)
+    compacted, whole, _ = (server.log for server in cluster.servers.values())
+    assert compacted == whole != shorter
+    assert (len(compacted), len(whole)) == (2, 6)
+    for log in (compacted, whole):
+        assert [entry.value for entry in log[5:]] == ["Rome", "Bern"]
+        assert log[5:6] == log[-2:-1] == [log[5]] == [log[-2]]
+        assert log[::-1] == list(reversed(log))
+        assert pickle.loads(pickle.dumps(log[6])) in log
+        for index in (0, slice(0, 2), 7, -7):
+            with pytest.raises(IndexError, match="to 6"):
+                log[index]
+    for index in (4, slice(4, None), -3):
+        with pytest.raises(IndexError, match="snapshot"):
+            compacted[index]
+
+
+def test_logs_with_different_commands_differ():
+    one, other = Cluster(size=1), Cluster(size=1)
+    one.client().set("city", "Oslo")
+    other.client().set("city", "Rome")
+    assert one.servers["S1"].log != other.servers["S1"].log
+
+
+def test_a_log_becomes_a_table(cluster):
+    log = cluster.servers["S1"].log
+    assert plain(pd.DataFrame(log)) == plain(log.to_pandas())
+    assert list(log.to_pandas()["value"]) == [None, None, "Oslo", [1, 2]]
+    assert list(Cluster().servers["S1"].log.to_pandas()) == list(log.to_pandas())
+
+
+def test_displays_are_brief_and_show_the_content(cluster):
+    for number in range(40):
+        cluster.client().set(f"key{number}", "<b>" * 500)
+    server = cluster.servers[cluster.leader]
+    for shown, content in [
+        (repr(cluster.servers), "leader"),
+        (cluster.servers._repr_html_(), "leader"),
+        (repr(server), "Oslo"),
+        (repr(server.log), "Oslo"),
+        (server.log._repr_html_(), "&lt;b&gt;"),
+        (repr(server.log[-1]), "key39"),
+    ]:
+        assert content in shown
+        assert len(shown) < 3_000
+
+
+def test_an_action_on_several_servers_affects_all_or_none(cluster):
+    for method in (cluster.pause, cluster.resume, cluster.crash, cluster.restart):
+        method("S3")
+        before = cluster.servers
+        for names, error in [
+            ((), ConfigError),
+            (("S1", "S1"), ConfigError),
+            ((["S1", "S2"],), ConfigError),
+            (("S1", "S4"), ServerNotFound),
+            (("S1", "S3"), ControlError),
+        ]:
+            with pytest.raises(error):
+                method(*names)
+            assert cluster.servers == before
+        method("S1", "S2")
+        assert len({(server.alive, server.paused) for server in cluster.servers.values()}) == 1
+
+
+def test_a_condition_takes_the_cluster_or_nothing(cluster):
+    old = cluster.leader
+    cluster.act(Crash(cluster.now_ms + 10, old))
+    cluster.run_until(lambda given: given is cluster and given.servers[old].role == "down")
+    cluster.run_until(lambda old=old: old in cluster.servers and cluster.leader)
+    assert cluster.leader not in (old, None)
+
+
+def test_the_limit_holds_for_a_condition_that_lets_time_pass(cluster):
+    start_ms = cluster.now_ms
+    with pytest.raises(ConditionNotReached):
+        cluster.run_until(lambda: cluster.run_for(100), limit_ms=50)
+    assert cluster.now_ms == start_ms + 100

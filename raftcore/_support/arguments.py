@@ -1,7 +1,8 @@
 """Helpers for passing arguments to functions."""
 
+from collections.abc import Callable
 from inspect import signature
-from typing import Any
+from typing import Any, TypeGuard
 
 
 def takes_one_argument(function: object) -> bool:
@@ -9,7 +10,7 @@ def takes_one_argument(function: object) -> bool:
     return _accepts(function, None)
 
 
-def takes_no_arguments(function: object) -> bool:
+def takes_no_arguments(function: object) -> TypeGuard[Callable[[], object]]:
     """Whether this can be called without arguments, as far as Python can tell."""
     return _accepts(function)
 

@@ -18,7 +18,7 @@ from functools import partial
 from html import escape
 from itertools import count
 from operator import attrgetter
-from typing import TYPE_CHECKING, Self, TypeAlias
+from typing import TYPE_CHECKING, Self, TypeAlias, cast
 
 from msgspec.structs import replace
 
@@ -603,9 +603,9 @@ class Cluster(ActionMethods):
         limit_ms = check_time("wait for", limit_ms)
         # This comes first, so that the cluster never replaces a default, as in `lambda old=old: …`.
         if takes_no_arguments(condition):
-            is_reached = partial(condition)
+            is_reached = condition
         elif takes_one_argument(condition):
-            is_reached = partial(condition, self)
+            is_reached = partial(cast("Callable[[Cluster], object]", condition), self)
         else:
             raise ConfigError(
                 f"{short_repr(condition)} is not a condition; pass a function of the cluster: "

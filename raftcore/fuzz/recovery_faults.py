@@ -113,7 +113,8 @@ class RecoveryFaults(LastFaults):
             LEADERSHIP,
         )
         cluster.run_for(self.random.choice([0, 4]) * self.round_ms)
-        fault = self.random.choice([cluster.crash, cluster.isolate])
+        faults: list[Callable[[ServerId], None]] = [cluster.crash, cluster.isolate]
+        fault = self.random.choice(faults)
         fault(leader)
 
     def _send_snapshot_under_load(self, leader: ServerId, follower: ServerId) -> None:

@@ -346,15 +346,14 @@ class RandomRun(FaultInjector):
         if random.random() < 0.5:
             self.cluster.submit(random.choice(WRITERS), self._draw_command(), leader)
             self.cluster.run_for(self._short_time_ms())
-        fault = random.choice(
-            [
-                self.cluster.crash,
-                self.cluster.isolate,
-                self.block_outgoing,
-                self.block_incoming,
-                self.delay_incoming,
-            ]
-        )
+        faults: list[Callable[[ServerId], None]] = [
+            self.cluster.crash,
+            self.cluster.isolate,
+            self.block_outgoing,
+            self.block_incoming,
+            self.delay_incoming,
+        ]
+        fault = random.choice(faults)
         fault(leader)
 
     def _hit_new_leader(self) -> None:
@@ -380,7 +379,8 @@ class RandomRun(FaultInjector):
             self.delay_link(leader, target)
             self.cluster.transfer_leadership(target)
             self.cluster.run_for(self._short_time_ms())
-            fault = self.random.choice([self.cluster.crash, self.cluster.isolate])
+            faults: list[Callable[[ServerId], None]] = [self.cluster.crash, self.cluster.isolate]
+            fault = self.random.choice(faults)
             fault(leader)
 
     def _transfer_to_unheard_server(self) -> None:

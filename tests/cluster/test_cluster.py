@@ -4,7 +4,6 @@ import pytest
 
 from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.cluster.cluster import run_until_view
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
@@ -78,9 +77,9 @@ def test_run_until_stops_at_the_event_that_makes_it_true() -> None:
 def test_run_until_checks_only_after_events_of_the_given_types() -> None:
     cluster, asked = Cluster(3), []
 
-    def has_leader(view: ClusterView) -> bool:
+    def has_leader(cluster: Cluster) -> bool:
         asked.append(len(cluster.trace))
-        return view.leader is not None
+        return cluster.leader is not None
 
     cluster.run_until(has_leader, after={RoleChanged, LeaderRecognized})
     often = Cluster(3)

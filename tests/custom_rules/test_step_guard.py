@@ -12,7 +12,6 @@ from helpers.needs import needs_posix
 from helpers.replayed import is_repeatable
 
 from raftcore import Cluster, Rules
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.errors import ControlError, IncompleteStepError, RuleError
 
@@ -20,8 +19,8 @@ MOMENTS = 30
 """Lines at which each method is interrupted, spread over all that it executes."""
 
 
-def has_leader(view: ClusterView) -> bool:
-    return view.leader is not None
+def has_leader(cluster: Cluster) -> bool:
+    return cluster.leader is not None
 
 
 def act_in_many_ways(cluster: Cluster) -> None:
@@ -37,7 +36,7 @@ WAYS: dict[str, Callable[[Cluster], object]] = {
     "run_to": lambda cluster: cluster.run_to(cluster.now_ms + 400),
     "step": lambda cluster: [cluster.step() for _ in range(40)],
     "run_until": lambda cluster: cluster.run_until(
-        lambda view: has_leader(view) and view.at_ms > 900
+        lambda: has_leader(cluster) and cluster.now_ms > 900
     ),
     "a client": lambda cluster: cluster.client("C1").set("x", "1"),
     "actions": act_in_many_ways,

@@ -303,7 +303,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "for ever": (lambda c: c.run_for(inf), ConfigError, "can't run for inf ms"),
     "for a text": (lambda c: c.run_for("5"), ConfigError, "can't run for '5' ms"),
     "until nan": (
-        lambda c: c.run_until(lambda _view: False, limit_ms=nan),
+        lambda c: c.run_until(lambda: False, limit_ms=nan),
         ConfigError,
         "can't wait for nan ms",
     ),
@@ -313,12 +313,12 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
         "'leader' is not a condition; pass a function",
     ),
     "until after a word": (
-        lambda c: c.run_until(lambda _view: False, after="Crashed"),
+        lambda c: c.run_until(lambda: False, after="Crashed"),
         ConfigError,
         "'Crashed' is not a set of event types",
     ),
     "until after texts": (
-        lambda c: c.run_until(lambda _view: False, after={"Crashed"}),
+        lambda c: c.run_until(lambda: False, after={"Crashed"}),
         ConfigError,
         "is not a set of event types",
     ),
@@ -330,7 +330,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "beyond the end": (lambda c: c.run_for(1e12), ConfigError, r"can't go past 1e\+12 ms"),
     "to beyond the end": (lambda c: c.run_to(1e17), ConfigError, r"can't run to 1e\+17 ms"),
     "a wait beyond the end": (
-        lambda c: c.run_until(lambda _view: False, limit_ms=1e17),
+        lambda c: c.run_until(lambda: False, limit_ms=1e17),
         ConfigError,
         r"can't wait for 1e\+17 ms",
     ),
@@ -636,7 +636,7 @@ def test_a_planned_action_that_does_not_fit_at_its_time_is_refused_then_and_the_
 def test_an_error_of_a_condition_comes_through_and_the_run_goes_on() -> None:
     cluster = Cluster(3)
     with pytest.raises(ZeroDivisionError):
-        cluster.run_until(lambda view: 1 / view.servers["S1"].current_term and 0)
+        cluster.run_until(lambda: 1 / cluster.servers["S1"].current_term and 0)
     cluster.run_for(2_000)
     assert cluster.leader
 

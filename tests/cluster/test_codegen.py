@@ -184,7 +184,7 @@ def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() ->
     for server in cluster.server_ids:
         cluster.isolate(server)
     cluster.run_for(1_000)
-    assert "view.leader is None" in assertions(cluster)
+    assert "cluster.leader is None" in assertions(cluster)
     assert "kv_store == {'x': '1'}" in assertions(cluster)
 
 

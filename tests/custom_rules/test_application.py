@@ -90,7 +90,7 @@ def test_a_command_changes_all_its_keys_or_none() -> None:
     assert failed.value == Mentions(f"KeyError … cy … line {transfer.__code__.co_firstlineno + 4}")
     assert violated(cluster) == []
     for server in cluster.servers.values():
-        assert dict(server.kv_store) == {"ada": "70", "bo": "130"}
+        assert server.kv_store == {"ada": 70, "bo": 130}
 
 
 @pytest.mark.parametrize(
@@ -222,7 +222,7 @@ def test_a_new_server_has_the_commands() -> None:
     cluster.client().run("TRANSFER ada bo 30")
     added = cluster.add_server()
     assert violated(cluster) == []
-    assert cluster.servers[added].kv_store["bo"] == "130"
+    assert cluster.servers[added].kv_store["bo"] == 130
 
 
 # ---- invariants

@@ -25,7 +25,7 @@ def test_election(cluster):
 
 
 def test_replication(cluster):
-    assert cluster.client().set("city", "Oslo").ok
+    assert cluster.client().set("city", "Oslo")
     cluster.run_for(200)  # followers learn of the commit with the leader's next message
     for server in cluster.servers.values():
         assert server.kv_store == {"city": "Oslo"}
@@ -36,15 +36,16 @@ def test_failover(cluster):
     old = cluster.leader
     cluster.crash(old)
     assert cluster.run_until_elected() != old
-    assert cluster.client().get("city").value == "Oslo"
+    assert cluster.client().get("city") == "Oslo"
 
 
 def test_partition(cluster):
     old = cluster.run_until_elected()
     others = set(cluster.server_ids) - {old}
     cluster.partition({old, "C1"}, {*others, "C2"})
-    assert not cluster.client("C1").set("city", "Berlin").ok  # the minority can't commit
-    assert cluster.client("C2").set("city", "Rome").ok
+    with pytest.raises(TimeoutError):  # the minority can't commit
+        cluster.client("C1").set("city", "Berlin")
+    assert cluster.client("C2").set("city", "Rome")
 
     cluster.heal()
     cluster.run_for(1_000)

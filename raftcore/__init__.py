@@ -14,10 +14,10 @@ and the messages of Figure 2. Its packages form these groups:
 Examples:
     >>> from raftcore import Cluster
     >>> cluster = Cluster(size=5, seed=7)
-    >>> cluster.client().set("city", "Paris").ok
+    >>> cluster.client().set("city", "Paris")
     True
     >>> cluster.crash(cluster.leader)
-    >>> cluster.client().get("city").value
+    >>> cluster.client().get("city")
     'Paris'
 """
 
@@ -29,6 +29,7 @@ from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
 from raftcore.vocabulary.errors import (
+    CommandFailedError,
     ConditionNotReached,
     ConfigError,
     ControlError,
@@ -80,6 +81,7 @@ __all__ = [
     "AppendEntries",
     "AppendEntriesReply",
     "Cluster",
+    "CommandFailedError",
     "ConditionNotReached",
     "Config",
     "ConfigError",

@@ -92,7 +92,7 @@ def run_to_next_election(cluster: Cluster) -> None:
 )
 def leader_crash() -> Cluster:
     cluster = led_by_s1()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.crash("S1")
     run_to_next_election(cluster)
     return cluster
@@ -118,7 +118,7 @@ def s5_returns(config: Config) -> Cluster:
     """S5 was isolated while the others committed an entry, and now all links work again."""
     cluster = led_by_s1(config=config)
     cluster.isolate("S5")
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(900)
     cluster.heal()
     return cluster
@@ -162,11 +162,11 @@ def pre_vote() -> Cluster:
 def minority_leader() -> Cluster:
     cluster = led_by_s1(config=Config(pre_vote=True, leader_guard=True))
     for client in ("C1", "C2"):
-        cluster.client(client).set("x", "0")
+        cluster.client(client).set("x", 0)
     cluster.partition(["S1", "S2", "C1"], ["S3", "S4", "S5", "C2"])
     cluster.run_until(lambda view: view.leader not in ("S1", None))
-    cluster.submit("C1", "SET x 1", through="S1")
-    cluster.submit("C2", "SET x 2", through=cluster.leader)
+    cluster.submit("SET x 1", client="C1", through="S1")
+    cluster.submit("SET x 2", client="C2", through=cluster.leader)
     return cluster
 
 
@@ -180,10 +180,10 @@ def minority_leader() -> Cluster:
 )
 def one_way_partition() -> Cluster:
     cluster = led_by_s1()
-    cluster.client("C1").set("x", "0")
+    cluster.client("C1").set("x", 0)
     for other in ("S2", "S3", "S4", "S5"):
         cluster.set_link(other, "S1", up=False)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     return cluster
 
 
@@ -214,14 +214,14 @@ def flapping_link() -> Cluster:
 def late_entries() -> Cluster:
     cluster = led_by_s1()
     for client in ("C1", "C2"):
-        cluster.client(client).set("x", "0")
-    cluster.submit("C1", "SET x 1")
+        cluster.client(client).set("x", 0)
+    cluster.submit("SET x 1", client="C1")
     run_until_view(cluster, entries_in_flight)
     for message in entries_in_flight(cluster.view):
         cluster.delay_message(message, 600)
     cluster.isolate("S1")
     cluster.run_until(lambda view: view.leader not in ("S1", None))
-    cluster.client("C2").set("x", "2")
+    cluster.client("C2").set("x", 2)
     cluster.heal()
     return cluster
 
@@ -248,10 +248,10 @@ def entries_in_flight(view: ClusterView) -> list[int]:
 )
 def slow_follower() -> Cluster:
     cluster = led_by_s1()
-    cluster.client("C1").set("x", "0")
+    cluster.client("C1").set("x", 0)
     cluster.set_disk("S5", sync_ms=100)
     for value in "12345":
-        cluster.submit("C1", f"SET x {value}")
+        cluster.submit(f"SET x {value}")
     return cluster
 
 
@@ -293,7 +293,7 @@ def snapshot_for_a_follower() -> Cluster:
     cluster = led_by_s1(3, replace(PRODUCTION, snapshot_every=5, snapshot_chunk_bytes=64))
     cluster.crash("S3")
     for number in range(8):
-        cluster.client("C1").set(f"x{number}", "1")
+        cluster.client("C1").set(f"x{number}", 1)
     cluster.restart("S3")
     return cluster
 
@@ -312,7 +312,7 @@ def snapshot_for_a_follower() -> Cluster:
 def lost_answer() -> Cluster:
     cluster = led_by_s1(3, replace(PRODUCTION, client_retry_ms=100))
     cluster.client("C1").append("x", "a")
-    cluster.submit("C1", "APPEND x b")
+    cluster.submit("APPEND x b")
     lose_answer(cluster)
     return cluster
 
@@ -328,11 +328,11 @@ def lost_answer() -> Cluster:
 def stale_lease_read() -> Cluster:
     cluster = led_by_s1(3, replace(PRODUCTION, reads=ReadMode.LEASE))
     for client in ("C1", "C2"):
-        cluster.client(client).set("x", "1")
+        cluster.client(client).set("x", 1)
     cluster.set_clock_rate("S1", 0.1)
     cluster.partition(["S1", "C1"], ["S2", "S3", "C2"])
-    cluster.client("C2").set("x", "2")
-    cluster.submit("C1", "GET x")
+    cluster.client("C2").set("x", 2)
+    cluster.submit("GET x", client="C1")
     return cluster
 
 
@@ -370,9 +370,9 @@ def partition_in_a_joint_change() -> Cluster:
 )
 def full_disk() -> Cluster:
     cluster = led_by_s1(3)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.set_disk("S1", capacity_bytes=0)
-    cluster.submit("C1", "SET x 2")
+    cluster.submit("SET x 2")
     return cluster
 
 
@@ -386,8 +386,8 @@ def full_disk() -> Cluster:
 )
 def power_failure() -> Cluster:
     cluster = led_by_s1(3)
-    cluster.client("C1").set("x", "1")
-    cluster.submit("C1", "SET x 2")
+    cluster.client("C1").set("x", 1)
+    cluster.submit("SET x 2")
     run_until_view(
         cluster, lambda view: view.servers["S1"].log.last_index > view.servers["S1"].synced_index
     )
@@ -411,7 +411,7 @@ def disk_that_loses_writes() -> Cluster:
     cluster = led_by_s1(3)
     for name in ("S2", "S3"):
         cluster.set_disk(name, loses_writes=True)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     for name in cluster.server_ids:
         cluster.crash(name)
     for name in ("S2", "S3"):

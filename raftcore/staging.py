@@ -84,7 +84,7 @@ def cluster_with_leader(
         lambda view: view.leader and len(view.followers_of(view.servers[view.leader])) == size,
     )
     for number in range(1, clients + 1):
-        cluster.client(f"C{number}").set("x", "0")
+        cluster.client(f"C{number}").set("x", 0)
     cluster.run_for(2 * config.heartbeat_ms)  # all know what is committed
     return cluster
 
@@ -96,7 +96,7 @@ def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGUR
     cluster = Cluster(random.choice(tuple(sizes)), seed, config)
     cluster.run_until(lambda view: view.leader is not None)
     for number in range(random.randint(1, 3)):
-        cluster.client("C1").set("xyz"[number], str(random.randint(1, 9)))
+        cluster.client("C1").set("xyz"[number], random.randint(1, 9))
     cluster.run_for(2 * config.heartbeat_ms)
     return cluster
 

@@ -39,8 +39,8 @@ from widgets.example_stories import raft_in_five_minutes  # noqa: E402
 LAPTOP = ViewportSize(width=1366, height=657)
 ANIMATION = [
     *["cluster.run_for(4)"] * 20,
-    'cluster.submit("C1", "SET city Paris", through="S2")',
-    'cluster.submit("C2", "SET color red", through="S2")',
+    'cluster.submit("SET city Paris", client="C1", through="S2")',
+    'cluster.submit("SET color red", client="C2", through="S2")',
     *["cluster.run_for(7)"] * 35,
     'cluster.crash("S2")',
     *["cluster.run_for(10)"] * 32,
@@ -48,8 +48,8 @@ ANIMATION = [
     *["cluster.run_for(10)"] * 12,
     'old = cluster.leader; cluster.partition({old, "S2", "C1"})',
     *["cluster.run_for(12)"] * 36,
-    'cluster.submit("C1", "SET city Berlin", through=old)',
-    'cluster.submit("C2", "SET color green", through=cluster.leader)',
+    'cluster.submit("SET city Berlin", client="C1", through=old)',
+    'cluster.submit("SET color green", client="C2", through=cluster.leader)',
     *["cluster.run_for(4)"] * 45,
     "cluster.heal()",
     *["cluster.run_for(10)"] * 35,

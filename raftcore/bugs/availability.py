@@ -99,7 +99,7 @@ def connect_leader_to_bridge_only(cluster: Cluster) -> None:
         ("S4", "S5"),
     ):
         cluster.cut(one, other)
-    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.submit("SET x 1", through="S2")
     cluster.run_for(30_000)
 
 
@@ -111,7 +111,7 @@ def cut_replies_during_change(cluster: Cluster) -> None:
     for name in ("S2", "S3", "S4", "S5"):
         cluster.set_link(name, "S1", up=False)
     cluster.change_membership(["S1", "S2", "S3"])
-    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.submit("SET x 1", through="S2")
     cluster.run_for(30_000)
 
 
@@ -119,7 +119,7 @@ def submit_to_leader(cluster: Cluster) -> None:
     """Submit a command to the leader S1."""
     elect(cluster, "S1")
     settle(cluster)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(2_000)
 
 
@@ -127,7 +127,7 @@ def read_from_new_leader(cluster: Cluster) -> None:
     """Ask the leader S1 for a read, while nobody writes."""
     elect(cluster, "S1")
     settle(cluster)
-    cluster.submit("C1", Get("x", ReadMode.READ_INDEX), through="S1")
+    cluster.submit(Get("x", ReadMode.READ_INDEX), through="S1")
     cluster.run_for(2_000)
 
 

@@ -163,23 +163,23 @@ def read_from_new_leader(cluster: Cluster) -> None:
     Its successor S2 has that entry, but does not know that it is committed.
     """
     elect(cluster, "S1")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     settle(cluster)
-    cluster.submit("C1", "SET x 2")
+    cluster.submit("SET x 2", client="C1")
     cluster.run_for(45)
     cluster.crash("S1")
     elect(cluster, "S2")
     cluster.cut("S2", "S3")
     cluster.run_for(15)
     cluster.mend("S2", "S3")
-    cluster.submit("C2", "GET x", through="S2")
+    cluster.submit("GET x", client="C2", through="S2")
     cluster.run_for(1_000)
 
 
 def delay_heartbeat_replies(cluster: Cluster) -> None:
     """S1 receives replies to its last round long after S2 was elected and has set x to 2."""
     elect(cluster, "S1")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     cluster.run_for(900)
     for name in ("S2", "S3"):
         cluster.set_link(name, "S1", delay_ms=(400, 400))
@@ -188,13 +188,13 @@ def delay_heartbeat_replies(cluster: Cluster) -> None:
     cluster.set_link("S1", "S3", up=False)
     elect(cluster, "S2")
     set_x_to_2(cluster)
-    cluster.submit("C3", "GET x", through="S1")
+    cluster.submit("GET x", client="C3", through="S1")
     cluster.run_for(1_000)
 
 
 def set_x_to_2(cluster: Cluster) -> None:
     """Set x to 2 through S2, and wait for the reply."""
-    cluster.submit("C2", "SET x 2", through="S2")
+    cluster.submit("SET x 2", client="C2", through="S2")
     cluster.run_for(80)
 
 
@@ -206,7 +206,7 @@ def read_after_a_transfer(cluster: Cluster) -> None:
         cluster.set_link(name, "S1", up=False)
     cluster.run_for(50)
     set_x_to_2(cluster)
-    cluster.submit("C3", "GET x", through="S1")
+    cluster.submit("GET x", client="C3", through="S1")
     cluster.run_for(100)
 
 
@@ -214,7 +214,7 @@ def lead_with_lease(cluster: Cluster) -> None:
     """S1 leads and x is 1. All servers have waited for an election timeout since their start."""
     cluster.run_for(1_000)
     elect(cluster, "S1")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     settle(cluster)
 
 
@@ -226,7 +226,7 @@ def read_by_a_slow_clock(cluster: Cluster) -> None:
     cluster.run_for(1_020)
     elect(cluster, "S2")
     set_x_to_2(cluster)
-    cluster.submit("C3", "GET x", through="S1")
+    cluster.submit("GET x", client="C3", through="S1")
     cluster.run_for(100)
 
 
@@ -244,7 +244,7 @@ def read_after_late_answers(cluster: Cluster) -> None:
     cluster.run_for(1_010)
     elect(cluster, "S2")
     set_x_to_2(cluster)
-    cluster.submit("C3", "GET x", through="S1")
+    cluster.submit("GET x", client="C3", through="S1")
     cluster.run_for(100)
 
 
@@ -267,9 +267,9 @@ def learn_term_from_late_reply(cluster: Cluster) -> None:
     cluster.isolate("S1")
     cluster.set_link("S3", "S2", delay_ms=(10, 10))
     cluster.run_for(170)
-    cluster.submit("C2", "SET x 2", through="S3")
+    cluster.submit("SET x 2", client="C2", through="S3")
     cluster.run_for(80)
-    cluster.submit("C3", "GET x", through="S1")
+    cluster.submit("GET x", client="C3", through="S1")
     cluster.run_for(100)
 
 
@@ -292,7 +292,7 @@ def delay_timeout_now_by_one_term(cluster: Cluster) -> None:
     cluster.set_link("S1", "S2", delay_ms=(10, 10))
     cluster.run_for(70)
     set_x_to_2(cluster)
-    cluster.submit("C3", "GET x", through="S3")
+    cluster.submit("GET x", client="C3", through="S3")
     cluster.run_for(100)
 
 
@@ -302,7 +302,7 @@ def refuse_after_reelection(cluster: Cluster) -> None:
     S2 refuses it, and is then elected while S1 is isolated.
     """
     elect(cluster, "S1")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     cluster.run_for(1_000)
     cluster.set_link("S1", "S2", delay_ms=(400, 400))
     cluster.run_for(110)
@@ -317,7 +317,7 @@ def refuse_after_reelection(cluster: Cluster) -> None:
     cluster.set_link("S3", "S1", up=False)
     elect(cluster, "S2")
     set_x_to_2(cluster)
-    cluster.submit("C3", "GET x", through="S1")
+    cluster.submit("GET x", client="C3", through="S1")
     cluster.run_for(1_000)
 
 
@@ -335,7 +335,7 @@ def change_clock_rate_during_timeout(cluster: Cluster) -> None:
     cluster.set_clock_rate("S1", 0.67)
     cluster.run_for(750)
     set_x_to_2(cluster)
-    cluster.submit("C3", "GET x", through="S1")
+    cluster.submit("GET x", client="C3", through="S1")
     cluster.run_for(100)
 
 
@@ -345,7 +345,7 @@ def exceed_remembered_rounds(cluster: Cluster) -> None:
     settle(cluster)
     for _ in range(15):
         for number in range(1, 21):
-            cluster.submit(f"C{number}", Get("x", ReadMode.READ_INDEX), through="S1")
+            cluster.submit(Get("x", ReadMode.READ_INDEX), client=f"C{number}", through="S1")
             cluster.run_for(2)
 
 

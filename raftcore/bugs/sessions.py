@@ -62,10 +62,10 @@ class ServerWithoutSessions(Server):
 def lose_reply(cluster: Cluster) -> None:
     """The reply to C1's command is lost, and C1 retries."""
     elect(cluster, "S1")
-    cluster.submit("C1", "SET x -")
+    cluster.submit("SET x -", client="C1")
     settle(cluster)
     cluster.set_link("S1", "C1", up=False)
-    cluster.submit("C1", "APPEND x +", through="S1")
+    cluster.submit("APPEND x +", client="C1", through="S1")
     settle(cluster)
     cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
@@ -74,10 +74,10 @@ def lose_reply(cluster: Cluster) -> None:
 def retry_after_snapshot_restart(cluster: Cluster) -> None:
     """The reply to C1 is lost, and C1 retries at a leader that has restarted from a snapshot."""
     elect(cluster, "S1")
-    cluster.submit("C1", "SET x -")
+    cluster.submit("SET x -", client="C1")
     settle(cluster)
     cluster.set_link("S1", "C1", up=False)
-    cluster.submit("C1", "APPEND x +", through="S1")
+    cluster.submit("APPEND x +", client="C1", through="S1")
     settle(cluster)
     cluster.take_snapshot("S2")
     cluster.run_for(10)

@@ -58,7 +58,7 @@ def delay_snapshot(cluster: Cluster) -> None:
     settle(cluster)
     cluster.isolate("S3")
     for client in ("C1", "C2", "C3", "C4"):
-        cluster.submit(client, "SET x 1", through="S1")
+        cluster.submit("SET x 1", client=client, through="S1")
     settle(cluster)
     cluster.take_snapshot("S1")
     cluster.heal()
@@ -68,7 +68,7 @@ def delay_snapshot(cluster: Cluster) -> None:
     cluster.set_link("S1", "S3", delay_ms=(10, 10))
     cluster.run_for(100)
     cluster.isolate("S2")
-    cluster.submit("C5", "SET x 2", through="S1")
+    cluster.submit("SET x 2", client="C5", through="S1")
     cluster.run_for(500)
     cluster.crash("S1")
     cluster.heal()
@@ -85,10 +85,10 @@ def send_snapshot_to_divergent_log(cluster: Cluster) -> None:
     settle(cluster)
     cluster.isolate("S3")
     for client in ("C1", "C2", "C3", "C4"):
-        cluster.submit(client, "SET x mine", through="S3")
+        cluster.submit("SET x mine", client=client, through="S3")
     elect(cluster, "S1")
     for client in ("C5", "C6"):
-        cluster.submit(client, "SET x 1", through="S1")
+        cluster.submit("SET x 1", client=client, through="S1")
     settle(cluster)
     cluster.take_snapshot("S1")
     settle(cluster)
@@ -107,7 +107,7 @@ def restart_follower_under_load(cluster: Cluster) -> None:
     for number in range(120):
         if number == 60:
             cluster.restart("S3")
-        cluster.submit(f"C{number % 5 + 1}", f"SET x {number}", through="S1")
+        cluster.submit(f"SET x {number}", client=f"C{number % 5 + 1}", through="S1")
         cluster.run_for(20)
     cluster.run_for(60)
 
@@ -118,7 +118,7 @@ def restart_follower_between_chunks(cluster: Cluster) -> None:
     settle(cluster)
     cluster.crash("S3")
     for client in ("C1", "C2", "C3", "C4"):
-        cluster.submit(client, "SET x 1", through="S1")
+        cluster.submit("SET x 1", client=client, through="S1")
     settle(cluster)
     cluster.take_snapshot("S1")
     cluster.restart("S3")

@@ -210,7 +210,7 @@ def crash_before_entry_is_synced(cluster: Cluster) -> None:
     settle(cluster)
     for name in ("S2", "S3"):
         cluster.set_disk(name, sync_ms=500)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(60)
     for name in cluster.server_ids:
         cluster.crash(name)
@@ -240,7 +240,7 @@ def tear_two_logs(cluster: Cluster) -> None:
     settle(cluster)
     for name in ("S2", "S3"):
         cluster.set_disk(name, sync_ms=50)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(ROUND_TRIP_MS)
     for name in ("S2", "S3"):
         cluster.crash(name)
@@ -254,7 +254,7 @@ def flip_bit_of_acknowledged_entry(cluster: Cluster) -> None:
     settle(cluster)
     cluster.isolate("S3")
     for client in ("C1", "C2", "C3"):
-        cluster.submit(client, "SET x 1", through="S1")
+        cluster.submit("SET x 1", client=client, through="S1")
         settle(cluster)
     cluster.crash("S2")
     cluster.flip_bit("S2")
@@ -271,7 +271,7 @@ def crash_while_catching_up(cluster: Cluster) -> None:
     settle(cluster)
     cluster.partition({"S4", "S5"})
     for client in ("C1", "C2"):
-        cluster.submit(client, "SET x 1", through="S1")
+        cluster.submit("SET x 1", client=client, through="S1")
     settle(cluster)
     for name in ("S4", "S5"):
         cluster.set_disk(name, sync_ms=50)
@@ -283,7 +283,7 @@ def crash_while_catching_up(cluster: Cluster) -> None:
         cluster.crash(name)
         cluster.restart(name)
     cluster.crash("S3")
-    cluster.submit("C3", "SET x 2", through="S1")
+    cluster.submit("SET x 2", client="C3", through="S1")
     cluster.run_for(30_000)
 
 
@@ -296,7 +296,7 @@ def kill_process_then_lose_power(cluster: Cluster) -> None:
     settle(cluster)
     cluster.isolate("S3")
     cluster.set_disk("S2", sync_ms=5_000)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(ROUND_TRIP_MS)
     cluster.crash("S2", power_loss=False)
     cluster.restart("S2")
@@ -310,7 +310,7 @@ def fail_one_sync(cluster: Cluster) -> None:
     settle(cluster)
     cluster.isolate("S3")
     cluster.set_disk("S2", sync_fails=True)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(ROUND_TRIP_MS)
     cluster.set_disk("S2", sync_fails=False)
     settle(cluster)

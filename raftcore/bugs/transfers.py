@@ -64,7 +64,7 @@ def step_down_during_transfer(cluster: Cluster) -> None:
     settle(cluster)
     elect(cluster, "S1")
     settle(cluster)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(2_000)
 
 

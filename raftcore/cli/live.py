@@ -19,7 +19,7 @@ from msgspec.structs import asdict
 
 from raftcore._support.reprs import shortened
 from raftcore.cli.subcommands import Subcommands
-from raftcore.live.client import Client
+from raftcore.live.client import Client, execute
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
 from raftcore.live.wire import Status
@@ -36,6 +36,7 @@ from raftcore.vocabulary.commands import (
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.values import encode_value
 
 if TYPE_CHECKING:
     from raftcore.live.live_cluster import LiveCluster
@@ -326,7 +327,7 @@ def _execute(wanted: argparse.Namespace) -> int:
 async def _ask(wanted: argparse.Namespace, command: Command) -> int:
     async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
         try:
-            answer = await client.run(command)
+            answer = await execute(client, command)
         except OSError as error:  # of its recording
             _print_error(f"{error}{_unknown_effect(command)}")
             return NO_ANSWER
@@ -398,15 +399,17 @@ def _watch(wanted: argparse.Namespace) -> int:
 
 
 async def _print_values(wanted: argparse.Namespace) -> int:
+    absent = object()
     async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
         try:
             async with asyncio.timeout(wanted.limit) as limit:
-                async for value in client.watch(wanted.key, _print_error):
+                async for value in client.watch(wanted.key, _print_error, default=absent):
                     limit.reschedule(None)
+                    text = None if value is absent else encode_value(value)
                     if wanted.json:
-                        _print(json.dumps({"key": wanted.key, "value": value}, ensure_ascii=False))
+                        _print(json.dumps({"key": wanted.key, "value": text}, ensure_ascii=False))
                     else:
-                        _print(value if value is not None else "(no value)")
+                        _print(text if text is not None else "(no value)")
         except TimeoutError:
             _print_error(_no_answer(Get(wanted.key), await client.status()))
             return NO_ANSWER

@@ -1,11 +1,12 @@
 """The public class `Client`, whose methods run the cluster until the answer arrives."""
 
-from collections.abc import Callable
+from typing import Any
 
 from raftcore._support.reprs import summary
-from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.vocabulary.basic_types import ClientId
-from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.cluster.client_calls import cas_command, get_command, result_of
+from raftcore.cluster.simulation import Simulation
+from raftcore.vocabulary.basic_types import ClientId, ServerId
+from raftcore.vocabulary.commands import Append, Call, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.keywords import checks_keywords
@@ -15,54 +16,58 @@ from raftcore.vocabulary.values import encode_value
 class Client:
     """A client of the key-value store. Get one from `cluster.client()`.
 
-    Keys and values are strings. Each method runs the cluster until the command ends, and returns an
-    answer (`Completed`) with `ok`, `value` and `latency_ms`.
+    Keys are strings, and a value is anything that JSON has. Each method runs the cluster until the
+    answer arrives, and returns the result. Invalid arguments raise `CommandError`.
 
-    `ok` is False if the command failed, such as a compare-and-set that found a different value. It
-    is None if the outcome is unknown: no server answered in time, or the session had expired.
-    `if answer:` tests `ok`, and raises `UnknownOutcomeError` if the outcome is unknown.
+    Without a usable answer in `Config.client_limit_ms`, a method raises `UnknownOutcomeError`,
+    which is a `TimeoutError`. A write may then have taken effect, or may still.
+
+    Examples:
+        >>> from raftcore import Cluster
+        >>> client = Cluster(size=3).client()
+        >>> client.set("city", "Oslo")
+        True
+        >>> client.get("city")
+        'Oslo'
     """
 
-    def __init__(
-        self,
-        client_id: ClientId,
-        submit: Callable[[ClientId, Command | str], SubmittedCommand],
-        finish: Callable[[SubmittedCommand], Completed],
-    ) -> None:
-        self.id = client_id
-        self._submit = submit
-        self._finish = finish
+    __slots__ = ("_id", "_simulation")
+
+    def __init__(self, client_id: ClientId, simulation: Simulation) -> None:
+        self._id = client_id
+        self._simulation = simulation
 
     def __repr__(self) -> str:
         return summary(self, "id")
 
-    def run(self, command: Command | str) -> Completed:
-        """Execute a command, and wait for the answer.
+    @property
+    def id(self) -> ClientId:
+        """The client's name, such as "C1"."""
+        return self._id
+
+    def run(self, command: Command | str, *, through: ServerId | None = None) -> Any:
+        """Execute a command as you would type it in the lab.
 
         Args:
-            command: A command such as `Set("city", "Oslo")`, or text such as "SET city Oslo".
+            command: Text such as "SET city Oslo".
+            through: The server to try first; by default the leader that the client knows.
 
         Returns:
-            The answer. Its `ok` is True, False, or None if the outcome is unknown.
-
-        Raises:
-            CommandError: The command is invalid or too large.
+            What the method for this command returns, such as `get` for "GET city". It also raises
+            the same errors.
         """
-        return self._finish(self._submit(self.id, command))
+        return result_of(self._execute(command, through))
 
-    def call(self, name: str, *arguments: object) -> Completed:
-        """Execute one of your own commands, and wait for the answer.
+    def call(self, name: str, *arguments: object) -> Any:
+        """Execute one of your own commands, and return what its function returned.
 
         Args:
             name: The name of a function in `Cluster(commands=[…])`, such as "transfer".
-            *arguments: Its arguments after the store. Those that are not text are sent as JSON,
-                and the function's annotations convert them back.
-
-        Returns:
-            The answer. Its `value` is what the function returned, as text or JSON. If the function
-            refused or raised an exception, `ok` is False and `value` says why.
+            *arguments: Its arguments after the store.
 
         Raises:
+            Refused: The function refused. The store is unchanged.
+            CommandFailedError: The function raised another exception. The store is unchanged.
             CommandError: There is no such command, or the arguments do not fit it.
         """
         if function_name := getattr(name, "__name__", None):
@@ -70,51 +75,35 @@ class Client:
         return self.run(Call(name, tuple(map(encode_value, arguments))))
 
     @checks_keywords
-    def set(self, key: str, value: str) -> Completed:
-        """Set a key to a value, and wait for the answer.
-
-        Returns:
-            The answer. Its `ok` is True, or None if the outcome is unknown.
-
-        Raises:
-            CommandError: The key or the value is not a string, or is too large.
-
-        Examples:
-            >>> from raftcore import Cluster
-            >>> Cluster(size=3).client().set("city", "Oslo").ok
-            True
-        """
-        return self.run(Set(key, value))
+    def set(self, key: str, value: object) -> bool:
+        """Set a key to a value, and return True."""
+        return bool(self.run(Set(key, encode_value(value))))
 
     @checks_keywords
-    def get(self, key: str, mode: ReadMode | None = None) -> Completed:
-        """Read a key, and wait for the answer.
+    def get(self, key: str, default: object = None, *, mode: ReadMode | str | None = None) -> Any:
+        """Return the value of a key.
 
         Args:
             key: The key to read.
-            mode: How the read is answered. The default is `Config.reads`.
-
-        Returns:
-            The answer. Its `value` is None if the key is absent. If the client gave up, both `ok`
-            and `value` are None.
+            default: What to return if the key is absent.
+            mode: "log", "read index", "lease" or "stale". The default is `Config.reads`.
         """
-        return self.run(Get(key, mode))
+        return result_of(self._execute(get_command(key, default, mode)), default)
 
-    def delete(self, key: str) -> Completed:
-        """Remove a key, and wait for the answer. This succeeds even if the key is absent."""
-        return self.run(Delete(key))
+    def delete(self, key: str) -> None:
+        """Remove a key if it exists. The servers don't report whether it did."""
+        self.run(Delete(key))
 
-    def append(self, key: str, value: str) -> Completed:
-        """Append text to a key's value, and wait for the answer. An absent key counts as empty.
+    def append(self, key: str, value: str) -> str:
+        """Append text to a key's value, and return the new value. An absent key counts as empty.
 
-        Returns:
-            The answer, with the new `value`. Its `ok` is False if the value would be too large, and
-            None if the outcome is unknown.
+        Raises:
+            CommandError: The value would be too large. It is unchanged.
         """
-        return self.run(Append(key, value))
+        return str(self.run(Append(key, encode_value(value))))
 
-    def cas(self, key: str, expected: str | None, value: str) -> Completed:
-        """Set a key only if it has the expected value (compare-and-set), and wait for the answer.
+    def cas(self, key: str, expected: object, value: object) -> bool:
+        """Set a key only if it has the expected value (compare-and-set).
 
         Args:
             key: The key to set.
@@ -122,13 +111,16 @@ class Client:
             value: The new value.
 
         Returns:
-            The answer. Its `ok` says whether the key was set, and `value` is the key's value
-            afterwards. Both are None if the outcome is unknown.
+            Whether the key was set.
 
         Examples:
             >>> from raftcore import Cluster
             >>> client = Cluster(size=3).client()
-            >>> client.cas("lock", None, "Ada").ok, client.cas("lock", None, "Grace").ok
+            >>> client.cas("lock", None, "Ada"), client.cas("lock", None, "Grace")
             (True, False)
         """
-        return self.run(Cas(key, expected, value))
+        return bool(self.run(cas_command(key, expected, value)))
+
+    def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
+        submitted = self._simulation.submit(command, client=self._id, through=through)
+        return self._simulation.finish(submitted)

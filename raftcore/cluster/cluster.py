@@ -29,20 +29,20 @@ from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.apply_action import ProcessAction
 from raftcore.cluster.client_api import Client
+from raftcore.cluster.client_operation import ClientOperation
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint, has_same_past
 from raftcore.cluster.servers import Servers
 from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
-from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import RequestedAction, Simulation
-from raftcore.cluster.world import SimWorld, Totals, client_not_found
+from raftcore.cluster.world import SimWorld, Totals
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.application import AnyCommands, AnyInvariants
 from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
 from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
-from raftcore.statemachine.command_text import parse_action, parse_command
+from raftcore.statemachine.command_text import parse_action
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions
@@ -53,20 +53,17 @@ from raftcore.vocabulary.basic_types import (
     ClientId,
     ServerId,
     Term,
-    is_client_name,
 )
-from raftcore.vocabulary.commands import Command, Get
+from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config, takes_settings, with_settings
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import (
-    ClientNotFound,
     ConfigError,
     ControlError,
     FileError,
-    NotSendableError,
     RuleError,
 )
-from raftcore.vocabulary.events import Completed, Event
+from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.scalars import LONGEST_MS
@@ -121,10 +118,10 @@ class Cluster(ActionMethods):
     Examples:
         >>> cluster = Cluster(size=3)
         >>> client = cluster.client()
-        >>> client.set("city", "Oslo").ok
+        >>> client.set("city", "Oslo")
         True
         >>> cluster.crash(cluster.leader)
-        >>> client.get("city").value
+        >>> client.get("city")
         'Oslo'
     """
 
@@ -348,11 +345,7 @@ class Cluster(ActionMethods):
         return tuple(alive)
 
     def __reduce__(self) -> str:
-        raise NotSendableError(
-            "a cluster can't be pickled or copied; send cluster.scenario, "
-            "which repeats the run (Cluster.from_scenario(scenario)), or "
-            "cluster.recording, which is its data; cluster.fork() makes a copy in this process"
-        )
+        return self._simulation.__reduce__()  # raises, also for a shallow copy
 
     # ---- state
 
@@ -638,16 +631,13 @@ class Cluster(ActionMethods):
 
     # ---- actions
 
-    def act(self, action: Action) -> SubmittedCommand | None:
+    def act(self, action: Action) -> None:
         """Take an action now, or schedule it if its `at_ms` is in the future.
 
         Events that are due now come first. A refused action has no other effect.
 
         Args:
             action: One of `raftcore.actions`, such as `Crash(at_ms=500, server="S1")`.
-
-        Returns:
-            The submitted command for a `Submit` that is taken now, and otherwise None.
 
         Raises:
             ServerNotFound: The action names an unknown server.
@@ -656,11 +646,11 @@ class Cluster(ActionMethods):
             ConfigError: A value is invalid.
             CommandError: The command is invalid or too large.
         """
-        return self._simulation.act(action)
+        self._simulation.act(action)
 
-    def _act_now(self, action: Action) -> SubmittedCommand | None:
+    def _act_now(self, action: Action) -> None:
         """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
-        return self._simulation.act_now(action)
+        self._simulation.act_now(action)
 
     def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
         self._simulation.act_on_servers(planned)
@@ -798,21 +788,18 @@ class Cluster(ActionMethods):
 
     @checks_keywords
     def submit(
-        self,
-        client: ClientId | Command = "C1",
-        command: Command | str | None = None,
-        through: ServerId | None = None,
-    ) -> SubmittedCommand:
+        self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None
+    ) -> ClientOperation:
         """Submit a client's command without waiting for the answer. No time passes.
 
         Args:
-            client: The client's name. If you pass only a command, the client is C1.
-            command: A command such as `Set("city", "Oslo")`, or text such as "SET city Oslo".
+            command: Text such as "SET city Oslo".
+            client: The client's name. A client sends its commands one at a time, in order.
             through: The server to try first; by default the leader that the client knows. A client
                 that needs a session still opens it at the server that it asked last.
 
         Returns:
-            The submitted command. Its `answer` is None until the command ends.
+            The operation, with `done()`, `result()`, and attributes such as `latency_ms`.
 
         Raises:
             CommandError: The command is invalid or too large.
@@ -820,25 +807,13 @@ class Cluster(ActionMethods):
         Examples:
             >>> cluster = Cluster(size=3)
             >>> write = cluster.submit("SET city Oslo")
-            >>> cluster.run_for(1_000)
-            >>> write.answer.ok
+            >>> write.done()
+            False
+            >>> write.result()
             True
         """
-        if command is None:
-            command = client  # the only argument
-            client = "C1"
-        if not isinstance(client, str):
-            raise client_not_found(client)
-        if isinstance(command, str):
-            if not is_client_name(client):  # it may be a key, followed by its value
-                raise ClientNotFound(
-                    f"{client_not_found(client)}. Pass a command as one text: "
-                    'cluster.submit("SET city Oslo"), with through="S1" to choose the server'
-                )
-            command = parse_command(command, self._world.scenario.commands)
-        operation = self._act_now(actions.Submit(0.0, client, command, through))
-        assert operation is not None  # a Submit that is not refused always begins one
-        return operation
+        submitted = self._simulation.submit(command, client=client, through=through)
+        return ClientOperation(client, submitted, self._simulation, lambda: self.recording)
 
     @checks_keywords
     def client(self, name: ClientId = "C1") -> Client:
@@ -852,12 +827,7 @@ class Cluster(ActionMethods):
         """
         with self._lock, Uninterrupted(), self._simulation.step_guard:
             self._world.client(name)
-        return Client(name, self.submit, self._finish)
-
-    def _finish(self, submitted: SubmittedCommand) -> Completed:
-        if isinstance(submitted.command, Get):
-            self._simulation.warn_without_leases(submitted.command.mode or self.config.reads)
-        return self._simulation.finish(submitted)
+        return Client(name, self._simulation)
 
 
 def begin_fork(

@@ -185,6 +185,8 @@ def _call(action: Action, rule_names: RuleNames) -> str:
     method = method_name(type(action))
     if isinstance(action, act.Partition):
         return f"{method}({', '.join(map(repr, action.groups))})"
+    if isinstance(action, act.Submit):
+        return _submit_call(action)
     arguments = []
     for field in fields(type(action))[1:]:  # the first one is at_ms
         value = getattr(action, field.name)
@@ -197,9 +199,14 @@ def _call(action: Action, rule_names: RuleNames) -> str:
     return f"{method}({', '.join(arguments)})"
 
 
+def _submit_call(action: act.Submit) -> str:
+    arguments = [repr(format_command(action.command)), f"client={action.client!r}"]
+    if action.through is not None:
+        arguments.append(f"through={action.through!r}")
+    return f"submit({', '.join(arguments)})"
+
+
 def _argument(field: str, value: Any, rule_names: RuleNames) -> str:
-    if field == "command":
-        return repr(format_command(value))
     if field == "requests":
         return repr([format_command(request) for request in value])
     return table_code(value, rule_names) if field == "rules" else repr(value)

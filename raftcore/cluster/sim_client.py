@@ -12,7 +12,6 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from math import inf
 
-from raftcore._support.reprs import summary
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import (
@@ -24,7 +23,6 @@ from raftcore.vocabulary.commands import (
     value_bytes,
 )
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.errors import UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, Event, Invoked, Queued
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.reasons import Reason
@@ -41,33 +39,22 @@ MAX_DOUBLINGS = 2
 class SubmittedCommand:
     """A command that was submitted to a client.
 
-    `if command:` tests its answer, and raises `UnknownOutcomeError` while there is none.
-
     Attributes:
+        called_at_ms: When the client began it, or None while it is queued.
         answer: The outcome, or None until the command ends.
     """
 
-    __slots__ = ("answer", "command", "sequence_num", "through")
+    __slots__ = ("answer", "called_at_ms", "command", "sequence_num", "submitted_at_ms", "through")
 
-    def __init__(self, sequence_num: int, command: Command, through: ServerId | None) -> None:
+    def __init__(
+        self, sequence_num: int, command: Command, through: ServerId | None, submitted_at_ms: float
+    ) -> None:
         self.sequence_num = sequence_num
         self.command = command
         self.through = through
+        self.submitted_at_ms = submitted_at_ms
+        self.called_at_ms: float | None = None
         self.answer: Completed | None = None
-
-    def __bool__(self) -> bool:
-        if self.answer is None:
-            raise UnknownOutcomeError(
-                "this command has no answer yet; let time pass until its `answer` is not None, or "
-                "use cluster.client(), which waits for the answer"
-            )
-        return bool(self.answer)
-
-    def __repr__(self) -> str:
-        if self.answer is None:
-            return summary(self, "command", outcome="pending")
-        outcome = {True: "ok", False: "failed", None: "unknown"}[self.answer.ok]
-        return summary(self, "command", outcome=outcome, value=self.answer.value)
 
 
 class SimClient:
@@ -181,7 +168,7 @@ class SimClient:
     def submit(self, command: Command, through: ServerId | None) -> SubmittedCommand:
         """Submit a command, first to `through`, or to the leader that this client knows."""
         self._submitted += 1
-        operation = SubmittedCommand(self._submitted, command, through)
+        operation = SubmittedCommand(self._submitted, command, through, self._clock.now_ms)
         self._waiting.append(operation)
         if self._current is None:
             self._begin()
@@ -236,6 +223,7 @@ class SimClient:
     def _begin(self) -> None:
         operation = self._current = self._waiting.popleft()
         self._invoked_at_ms = self._clock.now_ms
+        operation.called_at_ms = self._invoked_at_ms
         self._attempts = 0
         if self._emit:
             self._emit(

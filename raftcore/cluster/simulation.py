@@ -28,6 +28,7 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import summary
 from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.apply_action import Handler, ProcessAction, apply_action, check_process_action
+from raftcore.cluster.client_calls import short_command
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
@@ -46,16 +47,17 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.custom_rules.step_guard import StepGuard, is_refusal
 from raftcore.custom_rules.supervisor import RuleSupervisor
 from raftcore.server import Server
-from raftcore.statemachine.command_text import parse_action
+from raftcore.statemachine.command_text import parse_action, parse_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload
-from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
-from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload, Submit
+from raftcore.vocabulary.basic_types import LEADER, ClientId, ServerId, Term
+from raftcore.vocabulary.commands import Command, Get, ReadMode
 from raftcore.vocabulary.errors import (
     ConditionNotReached,
     ControlError,
     IncompleteStepError,
+    NotSendableError,
     RaftLabError,
 )
 from raftcore.vocabulary.events import Completed, Event
@@ -190,6 +192,13 @@ class Simulation:
 
     def __repr__(self) -> str:
         return summary(self, now_ms=round(self.world.now_ms, 1))
+
+    def __reduce__(self) -> str:
+        raise NotSendableError(
+            "a cluster can't be pickled or copied; send cluster.scenario, "
+            "which repeats the run (Cluster.from_scenario(scenario)), or "
+            "cluster.recording, which is its data; cluster.fork() makes a copy in this process"
+        )
 
     @property
     def has_trace(self) -> bool:
@@ -332,16 +341,31 @@ class Simulation:
             "or pass a longer limit_ms"
         )
 
+    def submit(
+        self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None
+    ) -> SubmittedCommand:
+        """Give a client a command, or the text of one, now."""
+        if isinstance(command, str):
+            command = parse_command(command, self.world.scenario.commands)
+        submitted = self.act_now(Submit(0.0, client, command, through))
+        assert submitted is not None  # a Submit that is not refused always begins one
+        return submitted
+
     def finish(self, submitted: SubmittedCommand) -> Completed:
         """Let time pass until the client knows the outcome, or has given up.
 
         Raises ControlError if the run ends first.
         """
+        if submitted.answer:
+            return submitted.answer
+        self.before_change()
+        if isinstance(submitted.command, Get):
+            self.warn_without_leases(submitted.command.mode or self.world.config.reads)
         answer = self._wait_for(lambda: submitted.answer, LONGEST_MS)
         if answer is None:
             raise ControlError(
                 f"the run has reached its time limit, {LONGEST_MS:g} ms, and "
-                f"{submitted.command} has no answer yet"
+                f"{short_command(submitted.command)} has no answer yet"
             )
         return answer
 
@@ -350,7 +374,7 @@ class Simulation:
         until_ms = self.world.now_ms + limit_ms
 
         def is_found() -> bool:
-            return find() is not None  # the answer to a failed compare-and-set is falsy
+            return find() is not None
 
         while True:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
@@ -523,7 +547,7 @@ class Simulation:
         if self._scheduled and self._scheduled[0].due_ms <= self.world.now_ms:
             self._run_due_steps()
 
-    def act(self, action: Action) -> SubmittedCommand | None:
+    def act(self, action: Action) -> None:
         """Take an action now, or schedule it for a later `at_ms`.
 
         Events that are due now come first, even if it is refused.
@@ -541,8 +565,9 @@ class Simulation:
             if action.at_ms > world.now_ms:
                 # otherwise a fork could take an action that this run never scheduled
                 with Uninterrupted():
-                    return self._request(RequestedAction(world.now_ms, action))
-            return self._take(action)
+                    self._request(RequestedAction(world.now_ms, action))
+            else:
+                self._take(action)
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`."""
@@ -594,15 +619,15 @@ class Simulation:
         scheduled = _Scheduled(due_ms, request.requested_ms, self._last_order, request)
         heappush(self._scheduled, scheduled)
 
-    def _request(self, request: RequestedAction) -> SubmittedCommand | None:
+    def _request(self, request: RequestedAction) -> None:
         """Record a request, and then apply its action or schedule it for its time."""
         self.requested_actions.append(request)
         if request.is_void:
-            return None
+            return
         if request.action.at_ms > self.world.now_ms:
             self._schedule(request, request.action.at_ms)
-            return None
-        return self._apply(request)
+        else:
+            self._apply(request)
 
     def _apply(self, request: RequestedAction) -> SubmittedCommand | None:
         """Apply an action. It counts as taken unless it is refused, even if a rule then fails."""

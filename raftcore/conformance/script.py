@@ -23,7 +23,7 @@ from raftcore.checks.causes import (
     furthest_behind,
 )
 from raftcore.checks.liveness.convergence import uncommitted_on_majority
-from raftcore.cluster.cluster import Cluster, repeat_run
+from raftcore.cluster.cluster import Cluster, repeat_run, simulation_of
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.conformance.premises import is_reply
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
@@ -465,16 +465,18 @@ class Script:
             key = f"k{number % 3}"
             is_read = number % 5 == 0 and not padding
             command = Get(key) if is_read else Append(key, f"{number};{'.' * padding}")
-            self._submitted.append(self.cluster.submit(f"C{client}", command, through))
+            self._submitted.append(
+                simulation_of(self.cluster).submit(command, client=f"C{client}", through=through)
+            )
 
     def add_clients(self, clients: int, leader: ServerId) -> list[ClientId]:
         """Submit one command from each new client without waiting. Returns the clients' names."""
         names = [f"C{next(self._client_numbers)}" for _ in range(clients)]
         for name in names:
             if self.is_opaque:  # it can't redirect a client, and a session is opened at a guess
-                self.cluster.submit(name, Get(name.lower()), leader)
+                self.cluster.submit(Get(name.lower()), client=name, through=leader)
             else:
-                self.cluster.submit(name, "SET x 1")
+                self.cluster.submit("SET x 1", client=name)
         return names
 
     def commit(self, rounds: int = 1, among: Group = (), clients: int = 1) -> None:
@@ -563,7 +565,7 @@ class Script:
         size = 2_000
         for number in range(commands):
             command = Set("large", str(number).ljust(size, "."))
-            self._submitted.append(self.cluster.submit("C1", command))
+            self._submitted.append(simulation_of(self.cluster).submit(command))
             self._expect_answers()
         self.expect_applied()
         self.compact(*self.servers)

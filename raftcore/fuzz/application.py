@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from raftcore.checks.invariants.commands import DeterministicCommands
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
 from raftcore.custom_rules.application import CommandSet
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.statemachine.command_text import format_command, parse_commands
@@ -60,7 +60,9 @@ def run_setup(cluster: Cluster, commands: Sequence[Command]) -> None:
     """Run the commands in order. Raises RuleError if one fails and no violation explains that."""
     if not commands:
         return
-    submitted = [cluster.submit(SETUP_CLIENT, command) for command in commands]
+    submitted = [
+        simulation_of(cluster).submit(command, client=SETUP_CLIENT) for command in commands
+    ]
     limit_ms = len(commands) * cluster.config.client_limit_ms
     with suppress(ConditionNotReached):
         run_until_view(cluster, lambda _: submitted[-1].answer is not None, limit_ms, {Completed})

@@ -23,7 +23,7 @@ from raftcore.checks.liveness.convergence import (
     works_off_backlog,
 )
 from raftcore.checks.liveness.overdue import gave_up
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
@@ -178,7 +178,9 @@ def _submit_and_lose_reply(
         return type(event) is MessageDropped and event.target == client
 
     cluster.set_link(leader, client, up=False)
-    operation = cluster.submit(client, Set(PROBE_KEY, "again"), leader)
+    operation = simulation_of(cluster).submit(
+        Set(PROBE_KEY, "again"), client=client, through=leader
+    )
     with suppress(ConditionNotReached):
         run_until_view(cluster, is_lost, convergence_limit_ms(cluster.config), {MessageDropped})
     cluster.set_link(leader, client, up=True)
@@ -196,7 +198,9 @@ class ProbeClients:
             self._submit(next(clients), command)
 
     def _submit(self, client: ClientId, command: Command) -> None:
-        self._waiting.append((client, command, self._cluster.submit(client, command)))
+        self._waiting.append(
+            (client, command, simulation_of(self._cluster).submit(command, client=client))
+        )
 
     def all_answered(self) -> bool:
         return not self._waiting

@@ -69,17 +69,19 @@ class FaultInjector:
             command = self.random.choice(self.requests)
         else:
             command = Set(key, self.random.choice("abc"))
-        self.cluster.submit(client, command, leader)
+        self.cluster.submit(command, client=client, through=leader)
         return client
 
     def read(self, leader: ServerId, key: str, mode: ReadMode) -> None:
-        self.cluster.submit(self._idle(READERS), Get(key, mode), leader)
+        self.cluster.submit(Get(key, mode), client=self._idle(READERS), through=leader)
 
     def flood_with_reads(self, leader: ServerId, times: int) -> None:
         """Submit `times` reads in one round trip, so that many heartbeat rounds are pending."""
         key = self.random.choice("xyz")
         for number in range(times):
-            self.cluster.submit(f"C{11 + number}", Get(key, ReadMode.READ_INDEX), leader)
+            self.cluster.submit(
+                Get(key, ReadMode.READ_INDEX), client=f"C{11 + number}", through=leader
+            )
             self.cluster.run_for(2 * self.round_ms / times)
 
     def _idle(self, clients: tuple[ClientId, ...]) -> ClientId:

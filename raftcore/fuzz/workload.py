@@ -255,9 +255,8 @@ class RandomRun(FaultInjector):
 
     def _submit_command(self) -> None:
         through = self.random.choice([None, self._target_server()])
-        self.cluster.submit(
-            self.random.choice(["C1", "C2", "C3", "C4", "C5"]), self._draw_command(), through
-        )
+        client = self.random.choice(["C1", "C2", "C3", "C4", "C5"])
+        self.cluster.submit(self._draw_command(), client=client, through=through)
 
     def _split(self) -> None:
         names = list(self.cluster.server_ids)
@@ -344,7 +343,8 @@ class RandomRun(FaultInjector):
         leader = self.any_leader()
         random = self.random
         if random.random() < 0.5:
-            self.cluster.submit(random.choice(WRITERS), self._draw_command(), leader)
+            client = random.choice(WRITERS)
+            self.cluster.submit(self._draw_command(), client=client, through=leader)
             self.cluster.run_for(self._short_time_ms())
         faults: list[Callable[[ServerId], None]] = [
             self.cluster.crash,

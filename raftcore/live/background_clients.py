@@ -7,7 +7,7 @@ import asyncio
 from pathlib import Path
 from threading import Thread
 
-from raftcore.live.client import Client
+from raftcore.live.client import Client, execute
 from raftcore.live.wire import ServerAction
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import ClientId
@@ -57,7 +57,7 @@ class BackgroundClients:
         task.add_done_callback(self._running.discard)
 
     async def _run(self, action: Submit) -> None:
-        await self._clients[action.client].run(action.command, action.through)
+        await execute(self._clients[action.client], action.command, action.through)
 
     async def _act(self, action: ServerAction, force: bool) -> None:
         async with Client(self._data, limit_ms=LEADER_LIMIT_MS) as client:

@@ -8,8 +8,9 @@ from statistics import quantiles
 
 from msgspec import Struct
 
-from raftcore.live.client import Client
+from raftcore.live.client import Client, execute
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed
 
 
@@ -52,9 +53,9 @@ async def measure(
     loop = asyncio.get_running_loop()
 
     async def write(client: Client, key: str) -> list[Completed]:
-        answers = [await client.set(key, "x" * 16)]
+        answers = [await execute(client, Set(key, "x" * 16))]
         while loop.time() < until_s:
-            answers.append(await client.set(key, "x" * 16))
+            answers.append(await execute(client, Set(key, "x" * 16)))
         return answers
 
     async with AsyncExitStack() as stack:
@@ -63,7 +64,7 @@ async def measure(
             for number in range(clients)
         }
         # opens connections and sessions
-        await asyncio.gather(*(client.set(key, "") for key, client in writers.items()))
+        await asyncio.gather(*(execute(client, Set(key, "")) for key, client in writers.items()))
         synced_before = await syncs(data)
         began_s = loop.time()
         until_s = began_s + seconds

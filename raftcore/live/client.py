@@ -11,12 +11,13 @@ from contextlib import nullcontext, suppress
 from functools import partial
 from pathlib import Path
 from types import TracebackType
-from typing import Self, cast
+from typing import Any, Self, cast
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, summary
+from raftcore.cluster.client_calls import cas_command, get_command, result_of, value_or_default
 from raftcore.cluster.sim_client import SimClient
 from raftcore.live.cluster_file import new_client_name, open_cluster, start_clock, trace_file
 from raftcore.live.outgoing import Outgoing
@@ -38,7 +39,7 @@ from raftcore.live.wire import (
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, is_client_name
-from raftcore.vocabulary.commands import Append, Call, Cas, Command, Delete, Get, ReadMode, Set
+from raftcore.vocabulary.commands import Append, Call, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import (
     NO_LIVE_COMMANDS,
     CommandError,
@@ -57,6 +58,7 @@ from raftcore.vocabulary.validation import (
     names_in_action,
     sorted_names,
 )
+from raftcore.vocabulary.values import encode_value
 
 LOG = logging.getLogger("raftcore.live")
 
@@ -111,8 +113,8 @@ class _Watch(Struct, eq=False):
 class Client:
     """An asyncio client of a live cluster.
 
-    It executes one command at a time; further ones wait. Every command returns a Completed, as in a
-    simulated cluster: `ok` is False if the command failed, and None if no server answered in time.
+    It executes one command at a time; further ones wait. Its methods return and raise the same as
+    in a simulated cluster: without an answer in time, they raise `UnknownOutcomeError`.
     A cancelled call sends nothing more, but its command may still be executed. Use it like this::
 
         async with Client("raft-data") as client:
@@ -225,19 +227,26 @@ class Client:
 
     # ---- commands
 
-    async def run(self, command: Command | str, through: ServerId | None = None) -> Completed:
-        """Execute a command, and wait for its outcome.
+    async def run(self, command: Command | str, *, through: ServerId | None = None) -> Any:
+        """Execute a command as you would type it in the lab.
 
         Args:
-            command: A command, or its text such as "SET colour red".
+            command: Text such as "SET colour red".
             through: The server to ask first.
 
+        Returns:
+            What the method for this command returns, such as `get` for "GET colour".
+
         Raises:
+            UnknownOutcomeError: There was no usable answer. A write may still take effect.
             CommandError: The command is not valid. Nothing was sent.
             ServerNotFound: `through` is not in this cluster. Nothing was sent.
             ControlError: This client is closed.
             OSError: The command can't be recorded in the trace. Its outcome is unknown.
         """
+        return result_of(await self._execute(command, through))
+
+    async def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         if through is not None:
             self._address_of(through)
         checked = parse_command(command) if isinstance(command, str) else check_command(command)
@@ -261,28 +270,31 @@ class Client:
             for parcel in link.take_back():
                 self._post.lose(server, parcel, Reason.SERVER_DOWN)
 
-    async def set(self, key: str, value: str) -> Completed:
-        """Set the key to this value."""
-        return await self.run(Set(key, value))
+    async def set(self, key: str, value: object) -> bool:
+        """Set a key to a value, and return True."""
+        return bool(await self.run(Set(key, encode_value(value))))
 
-    async def get(self, key: str, mode: ReadMode | None = None) -> Completed:
-        """Read a key. The result's `value` is None if the key is absent.
+    async def get(
+        self, key: str, default: object = None, *, mode: ReadMode | str | None = None
+    ) -> Any:
+        """Return the value of a key.
 
         Args:
             key: The key to read.
-            mode: How the read is served. By default, as the cluster is configured.
+            default: What to return if the key is absent.
+            mode: "log", "read index", "lease" or "stale". The default is `Config.reads`.
         """
-        return await self.run(Get(key, mode))
+        return result_of(await self._execute(get_command(key, default, mode)), default)
 
-    async def delete(self, key: str) -> Completed:
-        """Remove the key."""
-        return await self.run(Delete(key))
+    async def delete(self, key: str) -> None:
+        """Remove a key if it exists. The servers don't report whether it did."""
+        await self.run(Delete(key))
 
-    async def append(self, key: str, value: str) -> Completed:
-        """Append text to the key's value."""
-        return await self.run(Append(key, value))
+    async def append(self, key: str, value: str) -> str:
+        """Append text to a key's value, and return the new value. An absent key counts as empty."""
+        return str(await self.run(Append(key, encode_value(value))))
 
-    async def cas(self, key: str, expected: str | None, value: str) -> Completed:
+    async def cas(self, key: str, expected: object, value: object) -> bool:
         """Set a key only if it has the expected value (compare-and-set).
 
         Args:
@@ -291,13 +303,13 @@ class Client:
             value: The new value.
 
         Returns:
-            The outcome, whose `ok` is True if the key was set.
+            Whether the key was set.
         """
-        return await self.run(Cas(key, expected, value))
+        return bool(await self.run(cas_command(key, expected, value)))
 
     async def watch(
-        self, key: str, on_gap: Callable[[str], None] = LOG.warning
-    ) -> AsyncIterator[str | None]:
+        self, key: str, on_gap: Callable[[str], None] = LOG.warning, *, default: object = None
+    ) -> AsyncIterator[Any]:
         """Follow the value of a key.
 
         If the server that reports the changes fails or falls behind, the watch continues at another
@@ -307,9 +319,10 @@ class Client:
         Args:
             key: The key to watch.
             on_gap: Called with a message when values may have been missed. By default it is logged.
+            default: What to yield when the key is absent.
 
         Yields:
-            The current value, and then each new one. None means that the key is absent.
+            The current value, and then each new one.
 
         Raises:
             CommandError: The key is not valid.
@@ -323,16 +336,16 @@ class Client:
         try:
             while True:
                 await self._start_watch(watch)
-                now = await self.get(key, ReadMode.READ_INDEX)  # not older than the watch
+                now = await self._execute(Get(key, ReadMode.READ_INDEX))  # not older than the watch
                 if now.ok is None:  # there is no leader; later changes would not tell the value now
                     continue
                 if now.value != latest:
                     latest = now.value
-                    yield now.value
+                    yield value_or_default(now.value, default)
                 while change := await watch.changes.get():
                     if change.index > now.index:
                         latest = change.value
-                        yield change.value
+                        yield value_or_default(change.value, default)
                 self._refuse_if_closed()
                 on_gap(
                     f"values of {short_repr(key)} may be missing from here on, since "
@@ -577,3 +590,10 @@ class Client:
             self._trace.emit(event)
         if isinstance(event, Completed) and self._answer and not self._answer.done():
             self._answer.set_result(event)
+
+
+async def execute(
+    client: Client, command: Command | str, through: ServerId | None = None
+) -> Completed:
+    """Like `client.run`, but return the event that ends the command, whatever its outcome."""
+    return await client._execute(command, through)  # noqa: SLF001  private to this module

@@ -10,9 +10,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.entry_fields import command_columns
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId
-from raftcore.vocabulary.commands import Get
-
-OUTCOMES = {True: "ok", False: "failed", None: "unknown"}
+from raftcore.vocabulary.commands import OUTCOMES, Get
 
 
 def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:

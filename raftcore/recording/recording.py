@@ -69,7 +69,8 @@ class Recording:
     Examples:
         >>> from raftcore import Cluster
         >>> cluster = Cluster(size=3)
-        >>> answer = cluster.client().set("city", "Oslo")
+        >>> cluster.client().set("city", "Oslo")
+        True
         >>> cluster.recording.operations[["client", "key"]].to_dict("records")
         [{'client': 'C1', 'key': 'city'}]
     """

@@ -175,6 +175,9 @@ VERBS: Mapping[str, type[KeyCommand]] = {kind.verb.name: kind for kind in get_ar
 EXAMPLES = ", ".join(kind.verb.example for kind in VERBS.values())
 """An example of each verb, for error messages."""
 
+OUTCOMES = {True: "ok", False: "failed", None: "unknown"}
+"""The outcome of a command that has ended, by the `ok` of its answer."""
+
 LARGE_BYTES = 16 << 10
 """A command is large if its values have more bytes than this. Its size then determines its cost."""
 

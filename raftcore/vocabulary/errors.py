@@ -41,7 +41,14 @@ class CommandError(RaftLabError, ValueError):
 class Refused(Exception):
     """Raise this in a command of your own to refuse it: `raise Refused("not enough money")`.
 
-    The store stays unchanged. The client's answer has `ok` False, and the message as its `value`.
+    The store stays unchanged, and the client raises `Refused` with the same message.
+    """
+
+
+class CommandFailedError(RaftLabError, RuntimeError):
+    """A command failed at the servers, as when its function raised an exception.
+
+    Unlike `Refused`, this points to a mistake in the code. The store is unchanged.
     """
 
 
@@ -49,10 +56,10 @@ class ControlError(RaftLabError, RuntimeError):
     """An operation that is not possible in the current state of the server or the run."""
 
 
-class UnknownOutcomeError(ControlError):
+class UnknownOutcomeError(ControlError, TimeoutError):
     """The outcome of a command, of a request to a live cluster or of a check is not known.
 
-    A command or a request may have been carried out, or may still be.
+    A write or a request may have been carried out, or may still be.
     """
 
 

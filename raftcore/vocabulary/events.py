@@ -21,7 +21,6 @@ from raftcore.vocabulary.basic_types import (
 from raftcore.vocabulary.commands import Changes, Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import UnknownOutcomeError
 from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
@@ -574,27 +573,6 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     index: Index
     attempts: int
     latency_ms: float
-
-    def __eq__(self, other: object) -> bool:
-        """Compare two events. Raises TypeError for a text, which could only be meant as a value."""
-        if isinstance(other, str):
-            raise TypeError("an answer is not its value; compare answer.value with the text")
-        return Event.__eq__(self, other)
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    def __hash__(self) -> int:
-        return Event.__hash__(self)
-
-    def __bool__(self) -> bool:
-        """Whether the command succeeded. Raises UnknownOutcomeError if that is unknown."""
-        if self.ok is None:
-            raise UnknownOutcomeError(
-                f"the outcome of {self.client}'s command is unknown: it may have taken effect, or "
-                "may still; check `answer.ok is None` before you use the answer as a condition"
-            )
-        return self.ok
 
 
 AnyEvent: TypeAlias = (

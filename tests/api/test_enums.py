@@ -23,7 +23,7 @@ def test_all_public_enums_are_text():
 def test_views_and_tables_take_the_member_and_its_text_alike():
     cluster = Cluster(size=3)
     leader = cluster.run_until_elected()
-    cluster.client().get("x", ReadMode.READ_INDEX)
+    cluster.client().get("x", mode=ReadMode.READ_INDEX)
     server = cluster.view.servers[leader]
     assert server.role == "leader"
     assert "replicate" in [progress.state for progress in server.progress.values()]

@@ -40,9 +40,9 @@ from widgets import Lab
 cluster = Cluster(size=5, seed=1)
 cluster.run_until(lambda view: view.leader is not None)
 leader = cluster.leader
-cluster.client("C1").set("x", "1")
+cluster.client("C1").set("x", 1)
 cluster.partition([leader, "S1" if leader != "S1" else "S2"])
-cluster.submit("C1", "SET y 7", through=leader)
+cluster.submit("SET y 7", through=leader)
 cluster.run_for(60)
 lab = Lab(cluster, playing=False)
 lab

@@ -12,7 +12,7 @@ def buy(store, item: str, amount: int):
     raise Refused("sold out")
 
 cluster = Cluster(size=3, seed=1, commands=[buy])
-cluster.client("C1").set("tea", "0")
+cluster.client("C1").set("tea", 0)
 lab = Lab(cluster)
 lab
 """

@@ -175,7 +175,7 @@ def test_the_warning_below_the_logs_is_whole(notebook: Page):
         notebook,
         WRITTEN.format(5) + "old = cluster.leader\n"
         "cluster.partition({old, 'C1'}, {*cluster.server_ids, 'C2'} - {old})\n"
-        "cluster.submit('C1', 'SET city Berlin', through=old)\n"
+        "cluster.submit('SET city Berlin', client='C1', through=old)\n"
         "cluster.client('C2').set('color', 'green')\nlab = Lab(cluster, playing=False)",
     )
     expect_whole(notebook, ".rl-log .rl-fate")

@@ -53,11 +53,11 @@ def failover() -> Cluster:
     """A leader crashes at 2,000 ms; a command before, and one after."""
     cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_500)
-    cluster.submit("C1", "SET colour <b>green</b>")
+    cluster.submit("SET colour <b>green</b>")
     cluster.run_for(500)
     cluster.crash(cluster.leader)
     cluster.run_for(1_500)
-    cluster.submit("C1", "SET colour blue")
+    cluster.submit("SET colour blue")
     cluster.run_for(800)
     return cluster
 
@@ -302,7 +302,7 @@ def test_the_scenario_can_be_copied_and_the_theme_changed(open_page, failover):
 def test_a_run_of_100_000_events_opens_and_can_be_navigated(open_page):
     cluster = Cluster(size=5, seed=7)
     while len(cluster.trace) < 100_000:
-        cluster.submit("C1", "SET x 1")
+        cluster.submit("SET x 1")
         cluster.run_for(1_000)
     page = open_page(cluster)
     page.keyboard.press("End")

@@ -14,11 +14,11 @@ from raftcore.vocabulary.commands import Get, ReadMode
 from widgets import Lab
 cluster = Cluster(size=5, seed=7)
 cluster.run_for(1000)
-cluster.client("C1").set("x", "1")
+cluster.client("C1").set("x", 1)
 cluster.run_for(200)
 cluster.take_snapshot(cluster.leader)
 lab = Lab(cluster)
-cluster.submit("C1", Get("x", ReadMode.READ_INDEX))
+cluster.submit(Get("x", ReadMode.READ_INDEX))
 lab"""
 LONG_LOG = """
 from raftcore.staging import by_hand

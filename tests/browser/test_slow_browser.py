@@ -12,7 +12,7 @@ from widgets.assets import read_assets
 WRITE = """
 def write(*numbers):
     for number in numbers:
-        cluster.submit("C1", f"SET k{number % 3} {number}")
+        cluster.submit(f"SET k{number % 3} {number}")
         cluster.run_for(500)  # until the followers have applied it too
 """
 LAB = f"""

@@ -187,10 +187,10 @@ def test_a_flood_of_messages_leads_to_the_step_that_began_it():
 
     def play(_stop):
         cluster.crash("S3")
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         cluster.run_for(200)
         cluster.time_out("S1" if cluster.leader == "S2" else "S2")
-        cluster.client("C1").set("x", "2")
+        cluster.client("C1").set("x", 2)
         cluster.restart("S3")
         cluster.run_for(5_000)
 
@@ -265,7 +265,7 @@ def test_an_error_among_the_messages_of_a_pause_is_not_replaced():
 
     cluster = Cluster(3, node=FailsWithEntries, config=Config(sync_ms=0))
     cluster.pause("S3")
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(300)
     with pytest.raises(RuleError, match="the first error"):
         cluster.resume("S3")

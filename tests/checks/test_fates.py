@@ -67,11 +67,11 @@ def test_an_overwritten_entry_says_where_its_command_is_committed() -> None:
     cluster.run_for(100)
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
     cluster.run_for(500)
-    request = cluster.submit("C1", "SET city Berlin", through="S2")
+    request = cluster.submit("SET city Berlin", through="S2")
     cluster.run_for(1_500)
     cluster.client("C1").set("color", "blue")
-    assert request.answer
-    index = request.answer.index
+    assert request.outcome == "ok"
+    index = request.index
     assert entry_fate(cluster.view, "S2", 4) is Fate.WILL_BE_OVERWRITTEN
     assert committed_as(cluster.view, "S2", 4) == index
     assert fate_text(cluster.view, "S2", 4) == Mentions(
@@ -86,7 +86,7 @@ def test_a_repeated_command_is_skipped() -> None:
     assert leader
     first = cluster.view.servers[leader].log.last_index + 1
     cluster.set_link(leader, "C1", up=False)
-    cluster.submit("C1", "APPEND x b")
+    cluster.submit("APPEND x b", client="C1")
     cluster.run_for(100)
     cluster.heal()
     cluster.run_for(1_000)
@@ -106,7 +106,7 @@ def leader_crashed_after_commit() -> Cluster:
     """S1 has committed entry 2 with S2 and S3, which don't know that."""
     cluster = led_by_s1()
     cluster.partition({"S1", "S2", "S3"}, {"S4", "S5"})
-    cluster.submit("C1", "SET city Rome", through="S1")
+    cluster.submit("SET city Rome", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.crash("S1")
     cluster.run_for(30)
@@ -137,7 +137,7 @@ def test_no_winner_is_named_while_entries_in_flight_may_change_the_answer() -> N
     cluster = led_by_s1(3)
     assert can_win(cluster.view) is None
     cluster.set_link("S1", "S3", up=False)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].synced_index == 2)
     cluster.crash("S1")
     assert can_win(cluster.view) is None
@@ -211,7 +211,7 @@ def test_an_unknown_entry_or_server_is_refused() -> None:
 
 def test_a_crashed_server_is_not_said_to_keep_an_entry_that_it_had_not_synced() -> None:
     cluster = led_by_s1(3)
-    cluster.client().set("x", "1")
+    cluster.client().set("x", 1)
     cluster.set_disk("S1", sync_ms=200)
     cluster.cut("S1", "S2")
     cluster.cut("S1", "S3")
@@ -224,7 +224,7 @@ def test_a_crashed_server_is_not_said_to_keep_an_entry_that_it_had_not_synced() 
 
 def test_why_says_who_can_win_while_a_cut_off_leader_is_still_followed() -> None:
     cluster = Cluster(seed=2)
-    cluster.client().set("x", "1")
+    cluster.client().set("x", 1)
     cluster.run_for(100)
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
     cluster.run_for(60)

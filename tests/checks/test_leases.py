@@ -65,9 +65,9 @@ def stale_lease_read(slow: float, fast: float) -> Cluster:
         cluster, lambda view: any(leader.id != old for leader in view.leaders), limit_ms=400
     )
     new = next(leader.id for leader in cluster.view.leaders if leader.id != old)
-    cluster.submit("C1", "SET x 2", through=new)
+    cluster.submit("SET x 2", client="C1", through=new)
     cluster.run_for(1.5)
-    cluster.submit("C2", Get("x"), through=old)
+    cluster.submit(Get("x"), client="C2", through=old)
     cluster.run_for(2)
     return cluster
 
@@ -349,7 +349,7 @@ def test_a_playing_lab_reports_unchecked_lease_reads_without_a_contradiction() -
 
 def test_checked_reads_and_stale_reads_are_not_reported() -> None:
     cluster = stale_lease_read(1.0, 1.0)
-    cluster.submit("C3", Get("x", ReadMode.STALE))
+    cluster.submit(Get("x", ReadMode.STALE), client="C3")
     cluster.run_for(50)
     assert pause_at(cluster, len(cluster.trace))["unchecked"] is None
 

@@ -171,7 +171,7 @@ def test_why_not_converged() -> None:
     assert why_not_converged(cluster.view) == ""
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.isolate(follower)
-    cluster.submit("C1", "SET x 1", cluster.leader)
+    cluster.submit("SET x 1", through=cluster.leader)
     run_until_view(cluster, lambda view: view.servers[view.leader].kv_store)
     log_end = cluster.view.servers[cluster.leader].log.last_index
     assert Mentions(

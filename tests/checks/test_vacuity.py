@@ -39,7 +39,7 @@ def names(trace: TraceBuilder) -> set[str]:
 def test_a_single_server_exercises_few_properties() -> None:
     cluster = Cluster(1)
     cluster.run_for(2_000)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     properties = set(exercised(INVARIANTS, cluster.situations))
     assert {"Election Safety", "Client Integrity", "Terms Ordered"} <= properties
     assert (

@@ -12,7 +12,7 @@ from helpers.needs import needs_posix
 
 from raftcore import Cluster
 from raftcore.cluster.action_methods import ActionMethods
-from raftcore.vocabulary.actions import Action, SetDisk, method_name
+from raftcore.vocabulary.actions import Action, SetDisk, Submit, method_name
 
 
 def public_methods(kind: type) -> set[str]:
@@ -51,7 +51,10 @@ def test_the_method_of_an_action_takes_its_fields(kind: type[Action]) -> None:
     parameters = inspect.signature(getattr(Cluster, method_name(kind))).parameters
     named = [name for name, it in parameters.items() if it.kind is not it.VAR_KEYWORD]
     named = ["server" if name == "servers" else name for name in named]  # as in crash(*servers)
-    assert named[1:] == list(kind.__struct_fields__[1:])
+    fields = list(kind.__struct_fields__[1:])
+    if kind is Submit:  # its client is optional, so the command comes first
+        fields[:2] = "command", "client"
+    assert named[1:] == fields
 
 
 def test_the_capacity_of_a_disk_changes_only_if_it_is_given() -> None:

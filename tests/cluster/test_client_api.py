@@ -1,15 +1,35 @@
-"""Clients without a name, answers as conditions, and a compare-and-set that expects absence."""
+"""What clients and operations return and raise."""
 
+from inspect import signature
 from pathlib import Path
+from random import Random
 
+import pandas as pd
 import pytest
+from helpers.mentions import Mentions
 from helpers.needs import needs_pysyncobj
 
-from raftcore import Cluster, Recording, Scenario
+from raftcore import Cluster, Config, ReadMode, Recording, Refused, Scenario
 from raftcore.checks.linearizability import Verdict, check, history
+from raftcore.cluster.client_api import Client
+from raftcore.cluster.client_operation import ClientOperation
+from raftcore.live import Client as LiveClient
 from raftcore.nodes import Node, PySyncObj
-from raftcore.vocabulary.commands import Cas, Set
-from raftcore.vocabulary.errors import RaftLabError, UnknownOutcomeError
+from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Cas, Set
+from raftcore.vocabulary.errors import (
+    CommandError,
+    CommandFailedError,
+    RaftLabError,
+    UnknownOutcomeError,
+)
+from raftcore.vocabulary.values import decode_value
+
+
+def divide(store, divisor: int):
+    if divisor < 0:
+        raise Refused("DIVIDE raised an objection: it is negative")
+    store["share"] = 12 // divisor
+    return store["share"]
 
 
 def test_the_default_client_is_c1():
@@ -17,16 +37,18 @@ def test_the_default_client_is_c1():
     cluster.submit("SET x 1")
     cluster.submit(Set("y", "2"), through="S2")
     cluster.submit(command="SET z 3")
-    assert cluster.client().get("x").value == "1"
+    assert cluster.client().get("x") == 1
     assert {answer.client for answer in cluster.view.completed} == {"C1"}
-    assert cluster.servers[cluster.leader].kv_store == {"x": "1", "y": "2", "z": "3"}
+    assert cluster.servers[cluster.leader].kv_store == {"x": 1, "y": 2, "z": 3}
 
 
 @pytest.mark.parametrize(
     "mistake, choices",
     [
         (lambda cluster: cluster.submit("C1"), "SET x 1, GET x"),
-        (lambda cluster: cluster.submit(Set("x", "1"), "C1"), "C1, C2"),
+        (lambda cluster: cluster.submit("SET x 1", client="S1"), "C1, C2"),
+        (lambda cluster: cluster.client().get("x", mode="fast"), "lease"),
+        (lambda cluster: cluster.client().get("x", ReadMode.STALE), "mode="),
         (lambda cluster: cluster.servers["S4"], "S1, S2, S3"),
     ],
 )
@@ -47,18 +69,74 @@ def test_only_one_client_gets_a_lock(node: type[Node] | None):
     assert check(history(cluster)).verdict is Verdict.LINEARIZABLE
 
 
-def test_an_unknown_outcome_is_neither_true_nor_false():
-    cluster = Cluster(size=1)
+@pytest.mark.parametrize(
+    "method, arguments",
+    [
+        ("get", ["x"]),
+        ("set", ["x", 1]),
+        ("delete", ["x"]),
+        ("append", ["x", "a"]),
+        ("cas", ["x", 1, 2]),
+        ("call", ["divide", 1]),
+        ("run", ["SET x 1"]),
+    ],
+)
+def test_every_call_without_an_answer_raises(method: str, arguments: list[object]):
+    cluster = Cluster(size=1, commands=[divide])
     cluster.crash("S1")
-    answer = cluster.client().cas("lock", None, "C1")
-    with pytest.raises(UnknownOutcomeError, match=r"\.ok"):
-        bool(answer)
+    with pytest.raises(UnknownOutcomeError) as caught:
+        getattr(cluster.client(), method)(*arguments)
+    assert isinstance(caught.value, TimeoutError)
+    assert ("effect" in str(caught.value)) == (method != "get")
+    event = cluster.view.completed[-1]
+    assert event, "an event is plain data"
+    assert event != "text"
+
+
+def test_the_default_is_only_for_an_absent_key():
+    client = Cluster(size=1).client()
+    for value in (None, 0, "", False):
+        assert client.set("x", value) is True
+        assert client.get("x", "default") == value
+    assert client.delete("x") is None
+    assert client.get("x", "default") == "default"
+
+
+@pytest.mark.parametrize("mode", ["read index", "READ_INDEX", ReadMode.READ_INDEX])
+def test_a_read_mode_may_be_a_string(mode: str):
+    cluster = Cluster(size=1)
+    cluster.client().get("x", mode=mode)
+    assert cluster.view.completed[-1].command.mode is ReadMode.READ_INDEX
+
+
+def test_only_a_refusal_raises_refused():
+    client = Cluster(size=1, commands=[divide]).client()
+    assert client.call("divide", 4) == 3
+    with pytest.raises(Refused, match="negative"):
+        client.call("divide", -1)
+    with pytest.raises(CommandFailedError, match="ZeroDivisionError"):
+        client.call("divide", 0)
+    client.set("x", "a" * MAX_VALUE_BYTES)
+    with pytest.raises(CommandError):
+        client.append("x", "a")
+
+
+def test_a_command_that_the_leader_lacks_is_not_a_refusal():
+    cluster = Cluster(size=3, commands={"S1": [divide]})
+    cluster.crash("S1")
+    with pytest.raises(CommandFailedError):
+        cluster.client().call("divide", 1)
+
+
+@pytest.mark.parametrize("method", ["run", "set", "get", "delete", "append", "cas"])
+def test_a_live_client_has_the_same_signatures(method: str):
+    assert signature(getattr(LiveClient, method)) == signature(getattr(Client, method))
 
 
 @pytest.mark.parametrize("expected", [None, "", "ABSENT"])
 def test_files_and_links_keep_what_is_expected(expected: str | None, tmp_path: Path):
     cluster = Cluster(size=3)
-    cluster.client().cas("x", expected, "1")
+    cluster.client().cas("x", expected, 1)
     cluster.recording.save(tmp_path / "run.parquet")
     linked = Cluster.from_url(cluster.to_url("https://example.org/"))
     for run in (Recording.load(tmp_path / "run.parquet"), linked):
@@ -66,11 +144,50 @@ def test_files_and_links_keep_what_is_expected(expected: str | None, tmp_path: P
     assert Scenario.from_json(cluster.scenario.to_json()) == cluster.scenario
 
 
-def test_a_submitted_command_is_true_only_if_it_succeeded():
-    cluster = Cluster(size=3)
+def test_an_operation_waits_only_until_it_is_done():
+    cluster = Cluster(size=3, trace=False)
     first, second = (cluster.submit("CAS lock ABSENT mine") for _ in range(2))
-    with pytest.raises(UnknownOutcomeError):
-        bool(first)
-    cluster.run_for(2_000)
-    assert first
-    assert not second
+    assert not first.done()
+    assert second.result() is False
+    assert first.done()
+    assert first.result() is True
+    assert cluster.now_ms == second.returned_at_ms
+
+
+def test_an_operation_shows_its_command_and_result_briefly():
+    cluster = Cluster(size=3)
+    write = cluster.submit(f"SET city {'Oslo,' * 1_000}")
+    read = cluster.submit("GET city")
+    read.result()
+    assert repr(read) == Mentions(f"GET city … C1 … ok … {read.latency_ms:.0f} ms … Oslo")
+    assert max(len(repr(write)), len(repr(read))) < 200
+
+
+def assert_equal_to_rows(operations: list[ClientOperation], table: pd.DataFrame) -> None:
+    for operation, row in zip(operations, table.to_dict("records"), strict=True):
+        for column in row.keys() - {"result", "value"}:
+            expected = None if pd.isna(row[column]) else row[column]
+            assert getattr(operation, column) == expected, column
+            assert type(getattr(operation, column)) is type(expected), column
+        assert operation.outcome in repr(operation)
+        if row["outcome"] == "ok" and row["operation"] != "cas" and pd.notna(row["result"]):
+            assert operation.result() == decode_value(row["result"])
+
+
+def test_operations_agree_with_their_rows_in_random_runs():
+    commands = ["SET x 1", "GET x", "GET x LOG", "CAS x 1 2", "APPEND x a", "DIVIDE 0", "DIVIDE 2"]
+    outcomes = set()
+    for seed in range(3):
+        random = Random(seed)
+        config = Config(loss=0.15, client_limit_ms=800, client_sessions=seed > 0)
+        cluster = Cluster(size=3, seed=seed, config=config, commands=[divide])
+        cluster.start_nemesis()
+        operations = []
+        for _ in range(2):
+            for _ in range(12):
+                cluster.run_for(random.uniform(0, 400))
+                client = random.choice(["C1", "C2"])
+                operations.append(cluster.submit(random.choice(commands), client=client))
+            assert_equal_to_rows(operations, cluster.recording.operations)
+            outcomes |= {operation.outcome for operation in operations}
+    assert outcomes == {"unsent", "pending", "ok", "failed", "unknown"}

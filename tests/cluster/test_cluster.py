@@ -1,6 +1,7 @@
 """The public interface of Cluster, and the effect of each action."""
 
 import pytest
+from helpers.answers import answer_to
 
 from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.cluster.cluster import run_until_view
@@ -109,12 +110,12 @@ def test_a_condition_that_never_holds_raises_an_error_and_the_run_can_continue()
 
 def test_a_crashed_leader_is_replaced_and_restarts_as_a_follower() -> None:
     cluster, leader = led()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.crash(leader)
     assert (cluster.view.servers[leader].alive, cluster.leader) == (False, None)
     cluster.run_until(lambda view: view.leader is not None)
     assert cluster.leader != leader
-    cluster.client("C1").set("y", "2")
+    cluster.client("C1").set("y", 2)
 
     cluster.restart(leader)
     cluster.run_for(500)
@@ -131,7 +132,7 @@ def test_the_restart_event_shows_which_entries_were_lost() -> None:
     cluster, leader = led(3, config=Config(sync_ms=40))
     cluster.run_for(500)
     kept = cluster.view.servers[leader].log.last_index
-    cluster.submit("C1", Set("x", "lost"), leader)
+    cluster.submit(Set("x", "lost"), through=leader)
     run_until_view(cluster, lambda view: view.servers[leader].log.last_index == kept + 1)
     cluster.crash(leader)
     assert cluster.view.servers[leader].log.last_index == kept + 1
@@ -146,7 +147,7 @@ def test_the_restart_event_shows_which_entries_were_lost() -> None:
 
 def test_a_cluster_without_a_majority_stops_and_recovers_after_restarts() -> None:
     cluster, leader = led()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     for name in [leader, *others(cluster, leader)[:2]]:
         cluster.crash(name)
     cluster.run_for(3_000)
@@ -155,7 +156,7 @@ def test_a_cluster_without_a_majority_stops_and_recovers_after_restarts() -> Non
         if not cluster.view.servers[name].alive:
             cluster.restart(name)
     cluster.run_until(lambda view: view.leader is not None)
-    assert cluster.client("C1").get("x").value == "1"
+    assert cluster.client("C1").get("x") == 1
 
 
 def test_a_paused_server_processes_its_messages_when_it_resumes() -> None:
@@ -163,7 +164,7 @@ def test_a_paused_server_processes_its_messages_when_it_resumes() -> None:
     follower = others(cluster, leader)[0]
     cluster.run_for(300)
     cluster.pause(follower)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(1_000)
     assert dict(cluster.view.servers[follower].kv_store) == {}
     assert cluster.view.servers[follower].paused
@@ -206,10 +207,10 @@ def test_a_minority_commits_nothing_and_its_entries_are_truncated() -> None:
     cluster, leader = led(config=Config(pre_vote=True, leader_guard=True))
     minority = [leader, others(cluster, leader)[0]]
     cluster.partition(minority)
-    cluster.submit("C1", Set("x", "minority"), leader)
+    cluster.submit(Set("x", "minority"), client="C1", through=leader)
     cluster.run_until(lambda view: view.leader not in (None, leader))
     assert cluster.view.servers[leader].role is Role.LEADER  # it has not heard of the new term
-    cluster.submit("C2", Set("x", "majority"), cluster.leader)
+    cluster.submit(Set("x", "majority"), client="C2", through=cluster.leader)
     cluster.run_for(200)
     assert dict(cluster.view.servers[leader].kv_store) == {}
 
@@ -308,7 +309,7 @@ def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
         cluster.crash("S1")
     cluster.run_for(10)
     cluster.restart("S1")
-    cluster.submit("C1", Set("x", "1"))
+    cluster.submit(Set("x", "1"))
     assert cluster.scenario.actions == (
         act.Crash(10.0, "S1"),
         act.Restart(20.0, "S1"),
@@ -321,7 +322,7 @@ def test_the_scenario_contains_applied_actions_but_no_refused_ones() -> None:
 
 def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
     cluster = Cluster(3, trace=False)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     assert cluster.leader in cluster.server_ids
     for look in (lambda: cluster.view, lambda: cluster.trace):
         with pytest.raises(ControlError, match=r"no trace.*trace=False"):
@@ -333,21 +334,20 @@ def test_a_cluster_without_a_trace_runs_but_has_no_view() -> None:
 
 def test_a_client_reads_what_it_wrote() -> None:
     client = Cluster(3).client("C1")
-    assert client.set("x", "1").ok
-    assert client.append("x", "2").value == "12"
-    assert client.cas("x", "12", "3").ok
-    missed = client.cas("x", "12", "4")
-    assert (missed.ok, missed.value) == (False, "3")
-    assert client.run("GET x").value == "3"
-    assert client.delete("x").ok
-    assert client.get("x").value is None
+    assert client.set("x", 1)
+    assert client.append("x", "2") == "12"
+    assert client.cas("x", "12", 3)
+    assert client.cas("x", "12", 4) is False
+    assert client.run("GET x") == 3
+    client.delete("x")
+    assert client.get("x") is None
 
 
 def test_without_an_answer_the_outcome_is_unknown() -> None:
     cluster = Cluster(3, config=Config(client_limit_ms=1_000))
     for name in cluster.server_ids:
         cluster.crash(name)
-    answer = cluster.client("C1").set("x", "1")
+    answer = answer_to(cluster, "SET x 1")
     assert (answer.ok, answer.index) == (None, 0)
 
 

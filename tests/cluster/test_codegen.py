@@ -28,7 +28,7 @@ def everything_done() -> Cluster:
     )
     cluster.run_until(lambda view: view.leader)
     cluster.client("C1").set("x", 'it\'s "1"')
-    cluster.submit("C2", Get("x y", ReadMode.STALE), through="S2")
+    cluster.submit(Get("x y", ReadMode.STALE), client="C2", through="S2")
     cluster.set_link("S1", "S2", loss=0.25, delay_ms=(5, 40.125))
     cluster.partition({"S1"}, {"S2", "S3", "C1"})
     cluster.run_for(100 / 3)
@@ -117,11 +117,11 @@ def assertions(cluster: Cluster) -> str:
 def test_generated_test_asserts_leader_committed_entries_and_answers() -> None:
     cluster = Cluster(5, seed=7)
     cluster.run_until(lambda view: view.leader)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.client("C1").get("x")
     cluster.crash(cluster.leader)
     cluster.run_for(500)
-    cluster.submit("C2", "SET y 2")
+    cluster.submit("SET y 2", client="C2")
     assert "def test_s1_leads_term_2_at_948_ms() -> None:" in cluster.as_test()
     assert (
         assertions(cluster)
@@ -180,7 +180,7 @@ def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() ->
     cluster = Cluster(3, seed=7)
     assert assertions(cluster) == "assert cluster.leader is None\n"
     cluster.run_until(lambda view: view.leader)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     for server in cluster.server_ids:
         cluster.isolate(server)
     cluster.run_for(1_000)

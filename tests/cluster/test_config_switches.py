@@ -1,13 +1,14 @@
 """Each switch of Config prevents a problem that occurs without it."""
 
 import pytest
+from helpers.answers import answer_to
 from msgspec.structs import replace
 
 from raftcore import Cluster
 from raftcore.vocabulary.basic_types import LEADER, ServerId
-from raftcore.vocabulary.commands import Append, Command, Get, ReadMode
+from raftcore.vocabulary.commands import Append, Get, ReadMode
 from raftcore.vocabulary.config import PRODUCTION, Config
-from raftcore.vocabulary.events import Completed, SnapshotInstalled
+from raftcore.vocabulary.events import SnapshotInstalled
 
 off_and_on = pytest.mark.parametrize("on", [False, True], ids=["off", "on"])
 
@@ -15,7 +16,7 @@ off_and_on = pytest.mark.parametrize("on", [False, True], ids=["off", "on"])
 def led(config: Config, seed: int = 7) -> tuple[Cluster, ServerId, list[ServerId]]:
     """A cluster of three with x = 1 everywhere, its leader, and its followers."""
     cluster = Cluster(3, seed, config)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     leader = cluster.leader
     assert leader
@@ -32,14 +33,6 @@ def another_leads(cluster: Cluster, than: ServerId) -> ServerId:
     leader = cluster.leader
     assert leader
     return leader
-
-
-def finish(cluster: Cluster, client: str, command: Command, through: ServerId) -> Completed:
-    """The value that a client reads, first from this server."""
-    operation = cluster.submit(client, command, through)
-    while operation.answer is None:
-        cluster.step()
-    return operation.answer
 
 
 @off_and_on
@@ -79,12 +72,12 @@ def test_the_leader_guard_keeps_a_server_that_hears_no_leader_from_deposing_it(o
 def test_sessions_keep_a_retry_from_being_applied_again(on: bool) -> None:
     cluster, leader, _ = led(Config(client_sessions=on))
     cluster.set_link(leader, "C1", up=False)
-    cluster.submit("C1", Append("x", "+"), leader)
+    cluster.submit(Append("x", "+"), client="C1", through=leader)
     cluster.run_for(100)
     cluster.set_link(leader, "C1", up=True)
     cluster.run_for(3_000)
 
-    assert cluster.client("C2").get("x").value == ("1+" if on else "1++")
+    assert cluster.client("C2").get("x") == ("1+" if on else "1++")
 
 
 @off_and_on
@@ -92,7 +85,7 @@ def test_snapshots_keep_the_log_short_and_replace_entries_for_a_slow_follower(on
     cluster, leader, (laggard, _) = led(Config(snapshot_every=10 if on else 0))
     cluster.crash(laggard)
     for number in range(60):
-        cluster.client("C1").set("x", str(number))
+        cluster.client("C1").set("x", number)
     longest = max(
         len(cluster._world.servers[name].node.state.log.entries)
         for name in cluster.server_ids
@@ -132,8 +125,8 @@ def test_a_stale_read_or_a_lease_with_a_slow_clock_misses_a_write(
     assert cluster.leader == old
     cluster.isolate(old)
     new = another_leads(cluster, old)
-    assert finish(cluster, "C2", Append("x", "+"), new).ok
-    answer = finish(cluster, "C1", Get("x"), old)
+    assert answer_to(cluster, Append("x", "+"), "C2", new).ok
+    answer = answer_to(cluster, Get("x"), "C1", old)
 
     assert answer.value == ("1" if old_value else "1+")
 
@@ -147,13 +140,13 @@ def test_a_disk_that_syncs_keeps_acknowledged_writes(on: bool) -> None:
     cluster, _, _ = led(Config())
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=not on)
-    assert cluster.client("C1").set("x", "2").ok
+    assert cluster.client("C1").set("x", 2)
     for name in cluster.server_ids:
         cluster.crash(name)
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=False)
         cluster.restart(name)
-    answer = cluster.client("C2").get("x", ReadMode.LOG)
+    answer = answer_to(cluster, "GET x LOG", "C2")
 
     assert answer.ok
     assert (answer.value == "2") is on

@@ -58,7 +58,7 @@ def test_settings_that_a_scenario_file_omits_have_their_defaults():
 @pytest.mark.parametrize(
     "reads, read",
     [
-        (ReadMode.READ_INDEX, lambda cluster: cluster.client().get("x", ReadMode.LEASE)),
+        (ReadMode.READ_INDEX, lambda cluster: cluster.client().get("x", mode=ReadMode.LEASE)),
         (ReadMode.READ_INDEX, lambda cluster: cluster.client().run("GET x LEASE")),
         (ReadMode.LEASE, lambda cluster: cluster.client().get("x")),
         (ReadMode.LEASE, lambda cluster: cluster.start_workload()),

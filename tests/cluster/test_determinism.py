@@ -82,7 +82,7 @@ def test_actions_between_events_of_one_instant_come_last_in_it(config: Config) -
     for number in range(400):
         cluster.step()
         if number % 20 == 0:
-            cluster.submit("C1", Set("x", str(number)))
+            cluster.submit(Set("x", str(number)))
             cluster.set_link("S1", "S2", loss=number / 1_000)
         if number % 90 == 30:
             cluster.crash("S3")

@@ -194,7 +194,7 @@ def test_a_run_is_repeated_with_its_logs(tmp_path: Path) -> None:
 
 def test_clients_may_read_what_the_logs_contain(tmp_path: Path) -> None:
     cluster = drawn("8e")
-    assert cluster.client("C1").get("x2").value == "2"
+    assert cluster.client("C1").get("x2") == 2
     assert check(history(cluster)).verdict is Verdict.LINEARIZABLE
     cluster.recording.to_edn(tmp_path / "run.edn")
     assert check(read_edn(tmp_path / "run.edn")).verdict is Verdict.LINEARIZABLE

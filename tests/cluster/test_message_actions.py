@@ -26,9 +26,9 @@ def with_entries_in_flight() -> tuple[Cluster, int]:
     )
     cluster.time_out("S1")
     cluster.run_until(lambda view: view.leader)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
-    cluster.submit("C1", "SET x 2")
+    cluster.submit("SET x 2")
     run_until_view(cluster, lambda view: entries_to(view, "S2"))
     return cluster, entries_to(cluster.view, "S2")[0]
 
@@ -79,7 +79,7 @@ def test_a_held_message_waits_until_it_is_released() -> None:
 def test_messages_are_released_in_any_order() -> None:
     cluster, first = with_entries_in_flight()
     cluster.hold_message(first)
-    cluster.submit("C2", "SET y 1")
+    cluster.submit("SET y 1", client="C2")
     run_until_view(cluster, lambda view: len(entries_to(view, "S2")) > 1)
     later = max(entries_to(cluster.view, "S2"))
     cluster.release_message(later)  # which nobody held

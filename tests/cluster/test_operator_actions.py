@@ -6,6 +6,7 @@ What can't be is refused with a sentence, and changes nothing.
 from collections.abc import Callable
 
 import pytest
+from helpers.answers import answer_to
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Rules
@@ -170,7 +171,7 @@ def test_a_cluster_has_nine_servers_at_most() -> None:
 
 def test_an_added_server_receives_the_log_then_votes_and_can_lead() -> None:
     cluster = led()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     name = cluster.add_server()
     cluster.run_for(1_000)
     assert cluster.view.configuration == Configuration(("S1", "S2", "S3", "S4"))
@@ -196,14 +197,14 @@ def test_all_voters_can_be_replaced_in_one_joint_change() -> None:
     cluster = led(3)
     for name in ("S4", "S5", "S6"):
         cluster.create_server(name)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.change_membership({"S4", "S5", "S6"})
     run_until_view(cluster, lambda view: view.configuration.is_joint)
     cluster.run_for(3_000)
     assert cluster.view.configuration == Configuration(("S4", "S5", "S6"))
     for name in ("S1", "S2", "S3"):
         cluster.crash(name)
-    assert cluster.client("C1").get("x").value == "1"
+    assert cluster.client("C1").get("x") == 1
 
 
 # ---- disks
@@ -211,10 +212,10 @@ def test_all_voters_can_be_replaced_in_one_joint_change() -> None:
 
 def test_a_slow_disk_slows_its_server_and_not_the_others() -> None:
     cluster = led(config=Config(delay_ms=(10, 10)))
-    cluster.client("C1").set("x", "0")
-    healthy = cluster.client("C1").set("x", "1").latency_ms
+    cluster.client("C1").set("x", 0)
+    healthy = answer_to(cluster, "SET x 1").latency_ms
     cluster.set_disk(follower(cluster), sync_ms=100)
-    assert cluster.client("C1").set("x", "2").latency_ms == healthy
+    assert answer_to(cluster, "SET x 2").latency_ms == healthy
 
 
 # ---- a follower that is away
@@ -226,7 +227,7 @@ def test_a_follower_catches_up_by_a_snapshot_and_no_log_grows_meanwhile() -> Non
     cluster.crash(name)
     longest = 0
     for number in range(400):
-        cluster.submit("C1", f"SET k{number % 3} {number}")
+        cluster.submit(f"SET k{number % 3} {number}")
     while cluster.view.pending:
         cluster.run_for(500)
         longest = max(
@@ -254,7 +255,7 @@ def test_a_sole_voter_answers_reads_while_its_learner_is_down() -> None:
     cluster.change_membership({"S1"}, {"S2"})
     cluster.run_for(3_000)
     assert cluster.view.servers["S1"].current_term == 1
-    assert cluster.client("C1").get("x").ok
+    cluster.client("C1").get("x")
 
 
 def test_a_sole_voter_still_leads_after_a_pause_and_with_a_slow_disk() -> None:
@@ -264,7 +265,7 @@ def test_a_sole_voter_still_leads_after_a_pause_and_with_a_slow_disk() -> None:
     cluster.resume("S1")
     assert cluster.leader == "S1"
     cluster.set_disk("S1", sync_ms=400)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     assert cluster.view.servers["S1"].current_term == 1
 
 
@@ -316,9 +317,9 @@ def test_a_lease_holds_when_all_clocks_change_by_the_same_rate() -> None:
         cluster.set_clock_rate(name, 4.0)
     cluster.run_until(lambda view: view.leader not in (None, old))
     cluster.client("C1").set("x", "new")
-    operation = cluster.submit("C2", "GET x", through=old)
+    operation = cluster.submit("GET x", client="C2", through=old)
     cluster.run_for(50)
-    assert operation.answer is None
+    assert not operation.done()
 
 
 def test_a_server_with_a_full_disk_halts_and_can_restart_when_there_is_space() -> None:
@@ -326,7 +327,7 @@ def test_a_server_with_a_full_disk_halts_and_can_restart_when_there_is_space() -
         cluster = led(3, seed, Config(check_quorum=True))
         name = follower(cluster)
         cluster.pause(name)
-        cluster.submit("C1", "SET x 1")
+        cluster.submit("SET x 1")
         cluster.run_for(1_000)
         cluster.set_disk(name, capacity_bytes=1)
         cluster.resume(name)

@@ -146,7 +146,7 @@ def test_a_slow_round_of_catching_up_does_not_count_as_fast_after_a_change() -> 
     cluster.pause("S2")
     cluster.add_server("S2")
     for number in range(60):
-        cluster.submit("C1", f"SET x {number}")
+        cluster.submit(f"SET x {number}")
     cluster.run_for(2_500)
     cluster.set_config(heartbeat_ms=49)
     cluster.resume("S2")

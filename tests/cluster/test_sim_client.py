@@ -409,8 +409,7 @@ def test_without_sessions_no_command_has_one() -> None:
 def test_any_server_of_a_cluster_redirects_to_the_leader(through: str) -> None:
     cluster = Cluster(3, seed=4)
     cluster.run_until(lambda view: view.leader is not None)
-    operation = cluster.submit("C1", Set("x", "1"), through)
+    operation = cluster.submit(Set("x", "1"), through=through)
     cluster.run_for(200)
-    assert operation.answer is not None
-    assert operation.answer.attempts == (1 if through == cluster.leader else 2)
-    assert cluster.client("C1").run(Get("x")).value == "1"
+    assert operation.attempts == (1 if through == cluster.leader else 2)
+    assert cluster.client("C1").run(Get("x")) == 1

@@ -37,7 +37,7 @@ def forget_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
 
 def running_cluster(**options: Any) -> Cluster:
     cluster = Cluster(3, seed=7, checks="full", **options)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     return cluster
 
 
@@ -51,7 +51,7 @@ def test_the_state_stays_and_the_next_message_is_handled_by_the_new_rule() -> No
     assert cluster.leader is None
     cluster.swap_rules(Rules())
     cluster.run_until(lambda view: view.leader)
-    assert cluster.client("C1").get("x").value == "1"
+    assert cluster.client("C1").get("x") == 1
     assert not cluster.violations
 
 

@@ -29,7 +29,7 @@ def test_actions_while_another_thread_runs_the_cluster_are_all_applied() -> None
             cluster.run_for(20)
 
     def ask(client: str) -> list[object]:
-        return [cluster.client(client).set("x", str(number)).ok for number in range(25)]
+        return [cluster.client(client).set("x", number) for number in range(25)]
 
     def disturb() -> None:
         for _ in range(10):
@@ -69,7 +69,7 @@ def test_the_scenario_repeats_a_run_of_two_threads() -> None:
 
     def submit(client: str) -> None:
         for number in range(100):
-            cluster.submit(client, Set(client, str(number)))
+            cluster.submit(Set(client, str(number)), client=client)
             cluster.run_for(3)
 
     with ThreadPoolExecutor(3) as pool:

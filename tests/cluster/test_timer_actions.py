@@ -39,7 +39,7 @@ def test_a_forced_timeout_comes_before_what_waits_for_the_disk() -> None:
     slow = next(name for name in cluster.server_ids if name != leader)
     cluster.run_for(500)
     cluster.set_disk(slow, sync_ms=1_000)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(200)
     begin = len(cluster.trace)
     cluster.time_out(slow)

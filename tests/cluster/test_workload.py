@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from helpers.answers import answer_to
 
 from raftcore import Cluster, Config, ConfigError, ControlError, ReadMode, Recording
 from raftcore.actions import StartWorkload, Submit
@@ -39,7 +40,7 @@ def test_the_latest_settings_hold_until_it_is_stopped():
     assert {action.client for action in submitted(cluster)} == {"C101", "C102"}
     values = [command.value for command in commands if isinstance(command, Set)]
     assert len(set(values)) == len(values)
-    assert cluster.client("C1").set("x", "1").latency_ms < 300, "it does not wait for the backlog"
+    assert answer_to(cluster, "SET x 1").latency_ms < 300, "it does not wait for the backlog"
 
 
 @pytest.mark.parametrize(
@@ -94,7 +95,7 @@ def test_an_action_without_clients_keeps_its_ten_also_in_generated_code():
 def test_forks_links_code_and_recordings_repeat_load_and_faults(tmp_path):
     cluster = busy()
     cluster.run_for(700)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_to(3_100)
     cluster.recording.save(tmp_path / "run.parquet")
     url, cell = cluster.to_url("https://example.org"), {}

@@ -30,7 +30,7 @@ def results_of(node, *only):
 @pytest.mark.parametrize("node", [PlainRaft, OpaqueRaft])
 def test_a_run_without_faults_has_only_an_election_and_commands(node):
     cluster = Cluster(3, seed=1, node=node)
-    cluster.client().set("x", "1")
+    cluster.client().set("x", 1)
     cluster.run_for(500)
     assert set(premises_in(cluster.trace)) - {Premise.RIVALS} == {Premise.ELECTED, Premise.APPLIED}
 

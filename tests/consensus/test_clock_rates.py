@@ -220,7 +220,7 @@ def test_view_converts_the_transfer_deadline_after_a_clock_rate_change(
     leader = cluster.leader or ""
     target = next(name for name in cluster.server_ids if name != leader)
     cluster.isolate(target)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(30)  # what the target lacks
     cluster.transfer_leadership(target)
     for rate in rates:
@@ -284,7 +284,7 @@ def test_lease_is_safe_while_clocks_drift_within_the_limit(
 ) -> None:
     """Thesis 6.4.1: the rates of two clocks never differ by more than a tenth."""
     cluster = led_by_s1()
-    assert cluster.client("C1").run("SET x old").ok
+    cluster.client("C1").run("SET x old")
     cluster.set_clock_rate(voter, first)
     cluster.cut("S1", "S3")
     cluster.run_for(1_500)
@@ -300,8 +300,8 @@ def test_lease_is_safe_while_clocks_drift_within_the_limit(
         )
 
     run_until_view(cluster, another_leads)
-    written = cluster.submit("C2", "SET x new", "S2")
-    cluster.run_until(lambda _: written.answer is not None)
+    written = cluster.submit("SET x new", client="C2", through="S2")
+    cluster.run_until(written.done)
     state = cluster.view.servers["S1"]
 
     assert state.role is not LEADER or cluster.now_ms > state.lease_until_ms
@@ -333,9 +333,9 @@ def test_time_does_not_go_back_to_a_deadline_that_passed_during_a_sync(
 ) -> None:
     cluster = Cluster(3, trace=False)
     leader = cluster.run_until_elected()
-    cluster.client("C1").set("x", "0")
+    cluster.client("C1").set("x", 0)
     cluster.set_disk(leader, sync_ms=5_000)
-    cluster.submit("C1", "SET x 1", leader)
+    cluster.submit("SET x 1", through=leader)
     cluster.run_to(2_000)
     act(cluster, leader)
     cluster.step()

@@ -177,7 +177,7 @@ def test_created_server_keeps_its_configuration_after_a_restart() -> None:
     )
     cluster.run_until(lambda view: view.leader)
     for number in range(40):
-        cluster.submit("C1", f"SET x {number}")
+        cluster.submit(f"SET x {number}")
         cluster.run_for(50)
     cluster.create_server("S4")
     cluster.change_membership(("S1", "S2", "S3"), learners=("S4",))

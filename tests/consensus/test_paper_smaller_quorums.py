@@ -66,10 +66,10 @@ def test_promoted_learner_commits_an_entry_at_once() -> None:
     cluster.run_for(300)
     voter, learner = (name for name in cluster.server_ids if name != leader)
     cluster.change_membership([leader, voter], [learner])
-    cluster.client("C1").set("x", "0")
+    cluster.client("C1").set("x", 0)
     cluster.run_for(300)
     cluster.crash(voter)
-    cluster.submit("C1", "SET x 1", leader)
+    cluster.submit("SET x 1", through=leader)
     run_until_view(
         cluster,
         lambda view: view.servers[leader].log.last_index > view.servers[leader].commit_index,

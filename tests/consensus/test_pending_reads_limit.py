@@ -125,7 +125,7 @@ def test_leader_stays_leader_with_many_rounds_in_flight(heartbeat_ms: float) -> 
     term = cluster.view.servers[leader].current_term
     for _ in range(8):
         for number in range(1, 61):
-            cluster.submit(f"C{number}", Get("x", ReadMode.READ_INDEX), through=leader)
+            cluster.submit(Get("x", ReadMode.READ_INDEX), client=f"C{number}", through=leader)
             cluster.run_for(0.5)
     cluster.run_for(2_000)
 
@@ -157,7 +157,7 @@ def test_leader_stays_leader_after_a_burst_of_reads_on_slow_links(seed: int) -> 
     cluster.run_for(4_000)
     leader, term = cluster.leader, cluster.totals.term
     for number in range(1, 501):
-        cluster.submit(f"C{number}", "GET x", leader)
+        cluster.submit("GET x", client=f"C{number}", through=leader)
     cluster.run_for(900)
     assert (cluster.leader, cluster.totals.term) == (leader, term)
 
@@ -250,11 +250,12 @@ def test_clients_retry_refused_reads() -> None:
     cluster = Cluster(3, seed=1)
     cluster.run_until(lambda view: view.leader)
     reading = [
-        cluster.submit(f"C{number}", Get("x", ReadMode.READ_INDEX)) for number in range(1, 30)
+        cluster.submit(Get("x", ReadMode.READ_INDEX), client=f"C{number}")
+        for number in range(1, 30)
     ]
     cluster.run_for(5_000)
 
-    assert all(read.answer and read.answer.ok for read in reading)
+    assert all(read.outcome == "ok" for read in reading)
     assert any(
         getattr(getattr(event, "message", None), "reason", None) is Reason.TOO_MANY_REQUESTS
         for event in cluster.trace

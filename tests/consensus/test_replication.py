@@ -185,7 +185,7 @@ def test_server_whose_disk_lied_catches_up_under_the_same_leader(compacts: bool)
     cluster.run_until(lambda view: view.leader is not None)
     leader, term = cluster.leader, cluster.view.servers["S1"].current_term
     for number in range(8):
-        cluster.client("C1").set("x", str(number))
+        cluster.client("C1").set("x", number)
     cluster.crash("S3")
     if compacts:
         cluster.take_snapshot(leader)

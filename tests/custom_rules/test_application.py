@@ -4,6 +4,7 @@ from itertools import count
 from typing import Literal
 
 import pytest
+from helpers.answers import answer_to
 from helpers.needs import needs_pysyncobj
 
 from raftcore import (
@@ -21,7 +22,7 @@ from raftcore.checks.monitor import check_trace
 from raftcore.cluster.cluster import run_until_view
 from raftcore.nodes import Etcd, PySyncObj
 from raftcore.vocabulary.commands import Call
-from raftcore.vocabulary.errors import CommandError, UnknownRulesError
+from raftcore.vocabulary.errors import CommandError, CommandFailedError, UnknownRulesError
 from raftcore.vocabulary.events import Applied, Called, SnapshotInstalled
 from tests.helpers.mentions import Mentions
 from tests.helpers.needs import needs
@@ -55,8 +56,8 @@ def money_is_kept(store):
 
 def bank(commands=(transfer, stamp, tick), invariants=(money_is_kept,), **options) -> Cluster:
     cluster = Cluster(size=3, commands=commands, invariants=invariants, **options)
-    cluster.client().set("bo", "100")
-    cluster.client().set("ada", "100")
+    cluster.client().set("bo", 100)
+    cluster.client().set("ada", 100)
     return cluster
 
 
@@ -82,12 +83,14 @@ def test_a_function_in_place_of_its_name_is_an_error_that_shows_the_name() -> No
 def test_a_command_changes_all_its_keys_or_none() -> None:
     cluster = bank()
     client = cluster.client()
-    assert client.call("transfer", "ada", "bo", 30).value == "70"
-    refused = client.run("TRANSFER ada bo 71")
-    assert (refused.ok, refused.value, refused.attempts) == (False, "not enough money", 1)
-    failed = client.run("TRANSFER ada cy 1")
-    assert failed.ok is False
-    assert failed.value == Mentions(f"KeyError … cy … line {transfer.__code__.co_firstlineno + 4}")
+    assert client.call("transfer", "ada", "bo", 30) == 70
+    refused = cluster.submit("TRANSFER ada bo 71")
+    with pytest.raises(Refused, match=r"^not enough money$"):
+        refused.result()
+    assert refused.attempts == 1
+    line = transfer.__code__.co_firstlineno + 4
+    with pytest.raises(CommandFailedError, match=f"KeyError.*cy.*line {line}"):
+        client.run("TRANSFER ada cy 1")
     assert violated(cluster) == []
     for server in cluster.servers.values():
         assert server.kv_store == {"ada": 70, "bo": 130}
@@ -119,7 +122,7 @@ def test_a_command_changes_all_its_keys_or_none() -> None:
 )
 def test_annotations_and_defaults_convert_arguments(parameters, words, answer) -> None:
     mine = defined_in_cell(f"def mine(store: 'Unknown', {parameters}): return f'={{a!r}}'", "cell")
-    assert Cluster(size=1, commands=[mine]).client().run(f"mine {words}").value == f"={answer}"
+    assert Cluster(size=1, commands=[mine]).client().run(f"mine {words}") == f"={answer}"
 
 
 @pytest.mark.parametrize(
@@ -185,7 +188,7 @@ def run_with_faults(cluster: Cluster, *texts: str) -> None:
     cluster.start_nemesis(every_ms=500)
     for _ in range(15):
         for number, text in enumerate(texts, 1):
-            cluster.submit(f"C{number}", text)
+            cluster.submit(text, client=f"C{number}")
         cluster.run_for(250)
     cluster.stop_nemesis()
     cluster.run_for(3_000)
@@ -239,7 +242,7 @@ def looks_up(store):
 @pytest.mark.parametrize("invariant", [money_is_kept, asserts, looks_up])
 def test_an_invariant_is_reported_each_time_it_turns_false(invariant) -> None:
     cluster = bank(invariants=[invariant])
-    indexes = [cluster.client().set("bo", value).index for value in ("1", "2", "100", "3")]
+    indexes = [answer_to(cluster, f"SET bo {value}").index for value in ("1", "2", "100", "3")]
     assert violated(cluster) == [invariant.__name__] * 2
     assert [violation.index for violation in cluster.violations] == [indexes[0], indexes[3]]
     assert cluster.violations[0].sentence == Mentions("SET bo 1 … bo = 1")
@@ -274,9 +277,9 @@ def test_versions_diverge_only_when_their_results_do() -> None:
 
     cluster = bank({"*": [transfer], "S3": {"transfer": with_overdraft}})
     cluster.client().run("TRANSFER ada bo 30")
-    cluster.client().run("TRANSFER ada cy 30")
+    answer_to(cluster, "TRANSFER ada cy 30")
     assert violated(cluster) == []
-    answer = cluster.client().run("TRANSFER ada bo 99")
+    answer = answer_to(cluster, "TRANSFER ada bo 99")
     assert violated(cluster) == [DIVERGENCE]
     assert cluster.violations[0].index == answer.index
 
@@ -318,7 +321,7 @@ def test_a_fork_is_refused_at_the_very_moment_of_a_nondeterministic_call() -> No
 def test_a_scenario_repeats_with_the_function_from_another_cell() -> None:
     source = "def mine(store): raise ValueError(object())"
     cluster = bank([defined_in_cell(source, "first")])
-    cluster.client().run("MINE")
+    answer_to(cluster, "MINE")
     scenario = Scenario.from_json(cluster.scenario.to_json())
     commands = [defined_in_cell(source, "second")]
     with pytest.raises(UnknownRulesError, match="MINE"):

@@ -184,10 +184,10 @@ def test_a_rule_that_changes_its_arguments_does_not_change_what_its_reference_se
     cluster = Cluster(
         3, seed=7, config=FIGURE_2_CONFIG, rules=compared(answer_request_vote=raise_term)
     )
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     leader = cluster.leader
     cluster.isolate("S3" if leader != "S3" else "S2")
-    cluster.client("C1").set("x", "2")
+    cluster.client("C1").set("x", 2)
     cluster.heal()
     cluster.time_out("S3" if leader != "S3" else "S2")
     cluster.run_for(100)
@@ -198,7 +198,7 @@ def test_a_reference_may_be_a_custom_rule_too_and_one_that_raises_is_named() -> 
     rules = Rules(answer_append_entries=FIGURE_2["answer_append_entries"])
     config = replace(FIGURE_2_CONFIG, reads=ReadMode.LOG)
     cluster = Cluster(3, seed=7, config=config, rules=Rulebook(everywhere=rules, reference=rules))
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     assert cluster.rule_difference is None
 
     def broken(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
@@ -208,7 +208,7 @@ def test_a_reference_may_be_a_custom_rule_too_and_one_that_raises_is_named() -> 
     cluster = Cluster(
         3, seed=7, config=config, rules=Rulebook(everywhere=rules, reference=reference)
     )
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     assert str(cluster.rule_difference) == Mentions(
         "no error … reference … answer_append_entries (broken) raised LookupError"
     )
@@ -245,7 +245,7 @@ def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     cluster = Cluster(3, seed=7)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     me = cluster._world.servers["S1"].node.state
     before = list(me.log.entries)
     assert copy_state(me).log.entries[::-1] == before[::-1], (

@@ -118,7 +118,7 @@ def test_a_rule_that_does_not_return_is_stopped_in_any_thread(rule) -> None:
 
     def run() -> None:
         try:
-            Cluster(size=3, seed=1, rules=elections(rule)).client("C1").set("x", "1")
+            Cluster(size=3, seed=1, rules=elections(rule)).client("C1").set("x", 1)
         except RuleError as error:
             said.append(str(error))
 
@@ -305,7 +305,7 @@ def believing_every_reply():
     for source, target in permutations(cluster.server_ids, 2):
         cluster.set_link(source, target, duplication=0.5, reordering=0.5)
     for number in range(1, 30):
-        cluster.submit(f"C{number}", "SET x 1")
+        cluster.submit("SET x 1", client=f"C{number}")
         cluster.run_for(100)
     return cluster, lowered
 

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.answers import answer_to
 from helpers.figure_2_rules import start_election
 from msgspec.structs import replace
 
@@ -84,7 +85,7 @@ def test_messages_need_only_what_the_paper_and_the_thesis_give_them() -> None:
     """Heartbeats confirm the leader, a transfer succeeds, and pre-votes count."""
     cluster = Cluster(3, rules=Rules(**RULES), config=PRODUCTION)
     leader = cluster.run_until_elected()
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     cluster.run_for(1_000)
     assert (cluster.leader, cluster.totals.term) == (leader, 1)
     target = next(name for name in cluster.server_ids if name != leader)
@@ -104,7 +105,7 @@ def with_outdated_follower(rules: Rules) -> Cluster:
     follower = next(name for name in cluster.server_ids if name != leader)
     cluster.crash(follower)
     for number in range(40):
-        cluster.client("C1").set("x", str(number))
+        cluster.client("C1").set("x", number)
     cluster.restart(follower)
     cluster.run_for(1_000)
     return cluster
@@ -128,7 +129,7 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
 
 def test_a_follower_continues_with_entries_after_a_snapshot() -> None:
     cluster = with_outdated_follower(Rules(answer_install_snapshot=answer_install_snapshot))
-    assert cluster.client("C1").set("x", "40").ok
+    assert cluster.client("C1").set("x", 40)
     cluster.run_for(200)
     assert {server.kv_store["x"] for server in cluster.view.servers.values()} == {"40"}
     assert sum(isinstance(event, SnapshotInstalled) for event in cluster.trace) == 1
@@ -142,7 +143,7 @@ def test_a_leader_that_refuses_what_it_appends_is_found() -> None:
         return replication.answer_client_request(me, request) or refusal
 
     cluster = Cluster(3, rules=Rules(answer_client_request=append_and_refuse))
-    assert not cluster.client("C1").set("x", "1").ok
+    assert not answer_to(cluster, "SET x 1").ok
     assert [violation.property for violation in cluster.violations] == ["Client Integrity"]
 
 
@@ -170,7 +171,7 @@ def test_entries_in_flight_are_not_sent_again() -> None:
         cluster = Cluster(5, rules=rules)
         cluster.run_until_elected()
         for number in range(20):
-            cluster.submit(f"C{number + 1}", "SET x 1")
+            cluster.submit("SET x 1", client=f"C{number + 1}")
             cluster.run_for(5)
         sent.append(len(cluster.recording.messages))
     assert sent[0] == sent[1]
@@ -222,7 +223,7 @@ def test_a_leader_continues_after_a_refusal_from_an_earlier_term() -> None:
         cluster.run_for(100)
     cluster.release_message(late)
     cluster.run_for(100)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
 
 
 def decrement_and_retry(me: NodeState, reply: AppendEntriesReply) -> None:

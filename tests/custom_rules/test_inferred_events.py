@@ -55,7 +55,7 @@ def test_assigned_fields_produce_the_same_view_as_methods(names: list[str]) -> N
     cluster.crash(cluster.leader)
     cluster.run_for(1_500)
     client = cluster.client("C1")
-    assert client.set("x", "1").ok
+    assert client.set("x", 1)
     cluster.run_for(500)
 
     assert cluster.violations == ()
@@ -215,7 +215,7 @@ def take_back(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
 def test_decreasing_commit_index_is_found() -> None:
     cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=take_back))
     cluster.run_until(lambda view: view.leader is not None)
-    cluster.submit("C1", Set("x", "1"))
+    cluster.submit(Set("x", "1"))
     cluster.run_for(500)
     violation = next(found for found in cluster.violations if found.property == "Monotonic Commit")
     assert re.fullmatch("S. committed index 1 after index 2", violation.sentence)

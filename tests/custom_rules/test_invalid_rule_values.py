@@ -120,7 +120,7 @@ def test_an_invalid_value_is_reported_and_the_run_before_it_is_kept(name: str, t
     rules, sentence = MISTAKES[name]
     cluster = Cluster(size=3, rules=rules, config=Config(snapshot_every=3), checks="full")
     for number in range(8):
-        cluster.submit("C1", f"SET x {number}")
+        cluster.submit(f"SET x {number}")
     with pytest.raises(RuleError, match=sentence):
         cluster.run_for(8_000)
     cluster.recording.save(tmp_path / "run.parquet")

@@ -38,7 +38,7 @@ WAYS: dict[str, Callable[[Cluster], object]] = {
     "run_until": lambda cluster: cluster.run_until(
         lambda: has_leader(cluster) and cluster.now_ms > 900
     ),
-    "a client": lambda cluster: cluster.client("C1").set("x", "1"),
+    "a client": lambda cluster: cluster.client("C1").set("x", 1),
     "actions": act_in_many_ways,
     "a fork": lambda cluster: cluster.fork().run_for(100),
     "violations": lambda cluster: (cluster.run_for(200), cluster.violations),
@@ -173,8 +173,8 @@ def test_a_broken_run_refuses_to_continue_and_says_why(broken: Cluster):
         lambda: broken.run_to(broken.now_ms),
         broken.step,
         lambda: broken.run_until(has_leader),
-        lambda: broken.client("C1").set("x", "1"),
-        lambda: broken.submit("C1", "SET x 1"),
+        lambda: broken.client("C1").set("x", 1),
+        lambda: broken.submit("SET x 1"),
         lambda: broken.crash("S1"),
         broken.heal,
         broken.create_server,

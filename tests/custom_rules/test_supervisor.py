@@ -35,7 +35,7 @@ def test_a_rule_that_was_swapped_in_is_named_with_its_line() -> None:
     cluster = Cluster(size=3)
     cluster.swap_rules(RULES)
     with pytest.raises(RuleError, match="left an invalid state behind") as caught:
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     assert str(caught.value).endswith(PLACE)
 
 
@@ -146,7 +146,7 @@ def test_a_snapshot_that_cannot_be_restored_ends_the_run_and_names_the_state_mac
     cluster = Cluster(3, config=Config(snapshot_every=2), rules=Rulebook(server=Mine), trace=False)
     cluster.crash("S1")
     for _ in range(3):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     cluster.restart("S1")
     with pytest.raises(
         RuleError,
@@ -169,7 +169,7 @@ def test_a_snapshot_that_views_cannot_read_ends_the_run_and_names_the_state_mach
             return data
 
     cluster = Cluster(3, rules=Rulebook(server=type("Mine", (Server,), {"machine_type": Machine})))
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     with pytest.raises(
         RuleError,
         match=r"machine Machine.*snapshot.*can't read",

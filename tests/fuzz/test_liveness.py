@@ -132,7 +132,7 @@ def test_reads_must_not_wait_for_a_write_except_in_figure_2() -> None:
 def test_client_that_has_waited_longest_is_named() -> None:
     cluster = led(3, rules=REFUSING)
     for name in ("C2", "C1"):
-        cluster.submit(name, "SET x 1")
+        cluster.submit("SET x 1", client=name)
         cluster.run_for(10)
     not_live = check_answered(cluster.view)
     assert not_live is not None
@@ -155,7 +155,7 @@ def test_waiting_client_without_links_is_no_violation() -> None:
     cluster.set_link("C1", "S1", up=False)
     cluster.set_link("C1", "S2", up=False)
     cluster.set_link("C1", "S3", up=False)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     assert why_not_live(cluster) is None
 
 
@@ -258,7 +258,7 @@ def test_check_is_not_applicable_without_a_connected_quorum() -> None:
     leader = str(cluster.leader)
     behind, ahead = [name for name in cluster.server_ids if name != leader]
     cluster.isolate(behind)
-    cluster.submit("C1", "SET x 1", through=leader)
+    cluster.submit("SET x 1", through=leader)
     cluster.run_for(1_000)
     cluster.heal()
     cluster.cut(leader, ahead)

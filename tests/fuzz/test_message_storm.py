@@ -53,7 +53,7 @@ def test_only_a_run_with_many_actions_may_have_many_pending_messages(
         Cluster(3, rules=answering(2)).run_for(1_000)
     busy = Cluster(3, rules=answering(0))
     for number in range(1, 301):
-        busy.submit(f"C{number}", "SET x 1")
+        busy.submit("SET x 1", client=f"C{number}")
     busy.run_for(1_000)
 
 
@@ -65,7 +65,7 @@ def test_heartbeats_on_slow_links_are_no_storm(monkeypatch: pytest.MonkeyPatch) 
         rules=answering(0),
     )
     cluster.run_until_elected()
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
 
 
 def speed_up_clocks(cluster: Cluster) -> None:
@@ -75,7 +75,7 @@ def speed_up_clocks(cluster: Cluster) -> None:
 
 def start_clients(cluster: Cluster) -> None:
     for number in range(1, 31):
-        cluster.submit(f"C{number}", "SET x 1")
+        cluster.submit("SET x 1", client=f"C{number}")
 
 
 @pytest.mark.parametrize("load", [speed_up_clocks, start_clients])
@@ -116,7 +116,7 @@ def test_commands_that_take_no_time_are_no_storm(monkeypatch: pytest.MonkeyPatch
     cluster = Cluster(3, config=Config(delay_ms=(0, 0), sync_ms=0), rules=answering(0))
     cluster.run_for(1_000)
     for _ in range(100):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     assert cluster.now_ms == 1_000
 
 

@@ -123,7 +123,7 @@ def test_one_of_two_voters_may_lose_an_entry_whose_acknowledgement_is_on_its_way
     cluster.run_for(500)
     cluster.set_disk(follower, loses_writes=True)
     index = cluster.view.servers[follower].synced_index
-    cluster.submit("C1", Set("x", "1"), leader)
+    cluster.submit(Set("x", "1"), through=leader)
     run_until_view(cluster, lambda view: view.servers[follower].synced_index > index)
     cluster.crash(follower)
     cluster.set_disk(follower, loses_writes=False)

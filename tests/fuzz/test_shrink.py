@@ -104,12 +104,12 @@ def test_linearizability_is_checked_without_convergence() -> None:
     cluster = Cluster(5, 1, Config(pre_vote=True, leader_guard=True), book)
     cluster.run_until(lambda view: view.leader)
     old = cluster.leader or ""
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.isolate(old)
     cluster.run_until(lambda view: view.leader not in (None, old))
-    cluster.submit("C2", "SET x 2", through=cluster.leader)
+    cluster.submit("SET x 2", client="C2", through=cluster.leader)
     run_until_view(cluster, lambda view: "C2" not in view.pending)
-    cluster.submit("C3", "GET x", through=old)
+    cluster.submit("GET x", client="C3", through=old)
     cluster.run_for(100)
     cluster.crash(next(name for name in cluster.server_ids if name not in (old, cluster.leader)))
     for wanted in ("Convergence", "Linearizability"):
@@ -126,7 +126,7 @@ def appended_twice(config: Config) -> Scenario:
     """The network duplicates an APPEND, which only sessions can notice."""
     cluster = Cluster(1, config=config)
     cluster.run_for(500)
-    cluster.client("C2").set("y", "1")
+    cluster.client("C2").set("y", 1)
     cluster.set_link("C1", "S1", duplication=1)
     cluster.client("C1").append("x", "a")
     cluster.run_for(100)

@@ -25,5 +25,5 @@ def time_out_s1(cluster: Cluster) -> None:
 
 
 def ask_s1(cluster: Cluster, text: str = "SET x 1", wait_ms: float = 60) -> None:
-    cluster.submit("C1", text, through="S1")
+    cluster.submit(text, through="S1")
     cluster.run_for(wait_ms)

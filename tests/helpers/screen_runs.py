@@ -13,7 +13,7 @@ def _after(commands: list[str], size: int = 5, config: Config | None = None) -> 
 
 def _write(cluster: Cluster, commands: list[str], client: str = "C1") -> Cluster:
     for command in commands:
-        assert cluster.client(client).run(command).ok
+        cluster.client(client).run(command)
     cluster.run_for(200)
     return cluster
 
@@ -36,10 +36,10 @@ def two_leaders() -> Cluster:
     cluster = _after([f"SET {write}" for write in writes[:-1]], config=patient)
     _write(cluster, [f"SET {writes[-1]}"], client="C2")
     cluster.partition({"S1", "S2", "C1"}, {"S3", "S4", "S5", "C2"})
-    cluster.submit("C1", "SET city Berlin", through="S1")
+    cluster.submit("SET city Berlin", client="C1", through="S1")
     cluster.run_for(600)
     for write in ("color blue", "balance 1000", "balance 1275", "color green", "mykey myvalue"):
-        cluster.submit("C2", f"SET {write}", through=cluster.leader)
+        cluster.submit(f"SET {write}", client="C2", through=cluster.leader)
         cluster.run_for(160)
     return cluster
 
@@ -56,7 +56,7 @@ def long_run(entries: int = 10_000, keys: int = 1_000) -> Cluster:
     """With snapshots. The last commands are still being replicated."""
     cluster = _after([])
     for number in range(entries):
-        cluster.submit(f"C{number % 20 + 1}", f"SET order:{number % keys} parcel-{number}")
+        cluster.submit(f"SET order:{number % keys} parcel-{number}", client=f"C{number % 20 + 1}")
         cluster.run_for(4)
     return cluster
 

@@ -12,7 +12,7 @@ LAB = "10_breaking_raft.ipynb"
 def test_crashes_in_a_healthy_network_do_not_show_the_mistake():
     cluster = cluster_of(LAB, 1)
     assert len(cluster.recording.elections) == 21
-    assert (cluster.client("C1").get("x").value, cluster.violations) == ("19", ())
+    assert (cluster.client("C1").get("x"), cluster.violations) == (19, ())
 
 
 @pytest.mark.slow

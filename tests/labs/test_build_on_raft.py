@@ -5,6 +5,7 @@ from typing import Any
 
 import nbformat
 import pytest
+from helpers.answers import answer_to
 from helpers.notebooks import experiment, names_after
 from helpers.paths import ROOT
 
@@ -55,7 +56,7 @@ def test_get_and_set_lose_money_although_raft_is_correct():
 def test_a_refused_transfer_is_committed_and_changes_nothing():
     cluster = names_after(code_of(2, 3, 4))["cluster"]
     committed = cluster.servers[cluster.leader].commit_index
-    answer = cluster.client("C1").run("TRANSFER ada bo 500")
+    answer = answer_to(cluster, "TRANSFER ada bo 500")
     assert (answer.ok, answer.index) == (False, committed + 1)
     assert stores(cluster) == [{"ada": "60", "bo": "140"}] * 3
 
@@ -63,7 +64,7 @@ def test_a_refused_transfer_is_committed_and_changes_nothing():
 @pytest.mark.parametrize("after_ms", [0, 20, 35, 50])
 def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
     cluster = names_after(code_of(2, 3, 4))["cluster"]
-    cluster.submit("C1", "TRANSFER ada bo 5")
+    cluster.submit("TRANSFER ada bo 5")
     cluster.run_for(after_ms)
     cluster.crash(cluster.leader)
     cluster.run_for(2_000)
@@ -107,8 +108,8 @@ def test_the_time_of_the_entry_gives_equal_stores():
 @pytest.mark.parametrize("cells, text", [((8, 9), "old"), ((8, 9, 10), "new")])
 def test_only_the_fencing_token_stops_the_paused_holder(cells: tuple[int, ...], text: str):
     cluster = names_after(code_of(*cells))["cluster"]
-    assert cluster.client().get("file").value == text
-    assert cluster.client("C1").run("ACQUIRE").ok is False, "C2 still holds the lock"
+    assert cluster.client().get("file") == text
+    assert answer_to(cluster, "ACQUIRE").ok is False, "C2 still holds the lock"
 
 
 def test_the_examples_of_the_reference_page_run():

@@ -33,7 +33,7 @@ def test_two_reads_during_a_write_may_differ():
 def test_the_old_leader_answers_only_after_the_heal():
     cluster = cluster_of(LAB, 2)
     assert [server.id for server in cluster.view.leaders] == ["S2", "S3"]
-    cluster.submit("C1", "GET x", through="S2")
+    cluster.submit("GET x", client="C1", through="S2")
     cluster.run_for(1_000)
     assert reads(cluster) == {}
     cluster.heal()

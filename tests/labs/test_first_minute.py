@@ -27,11 +27,11 @@ def test_the_minoritys_entry_is_overwritten_and_its_client_finds_the_majority(pa
     minority, majority = splits(cluster.view)[0]["groups"]
     cluster.partition(minority, majority)
     cluster.run_until(lambda view: view.leader in majority)
-    cluster.submit("C1", "SET color green", through=cluster.leader)
+    cluster.submit("SET color green", through=cluster.leader)
     cluster.run_until(lambda _: servers_with("color") == majority)
     cluster.run_for(pause_ms)
 
-    cluster.submit("C1", "SET city Berlin", through=old)
+    cluster.submit("SET city Berlin", through=old)
     cluster.run_for(50)
     log = cluster.view.servers[old].log
     index, entry = log.last_index, log[log.last_index]

@@ -29,9 +29,9 @@ def test_four_servers_survive_one_crash():
     cluster.run_for(300)
     first, second, _ = (name for name in cluster.server_ids if name != cluster.leader)
     cluster.crash(first)
-    assert cluster.client("C1").set("x", "2").ok
+    assert cluster.client("C1").set("x", 2)
     cluster.crash(second)
-    cluster.submit("C1", "SET x 3")
+    cluster.submit("SET x 3")
     cluster.run_for(2_000)
     assert cluster.view.pending
 
@@ -77,4 +77,4 @@ def test_a_removed_leader_completes_the_change():
         ),
         limit_ms=1_000,
     )
-    assert cluster.client("C1").set("x", "2").ok
+    assert cluster.client("C1").set("x", 2)

@@ -75,7 +75,7 @@ def test_hashicorp_sends_the_same_snapshot_again_and_again():
         old = cluster.view.servers[target]
         assert old.commit_index == snapshot_index < old.log.last_index
         assert cluster.violations[0].property == "Log After a Snapshot"
-        assert cluster.client("C11").get("y").value == "1"
+        assert cluster.client("C11").get("y") == 1
 
 
 def test_with_the_built_in_raft_the_old_leader_catches_up():

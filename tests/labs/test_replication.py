@@ -16,7 +16,7 @@ def stores(cluster: Cluster) -> list[dict[str, str]]:
 
 def test_the_client_is_answered_after_the_leader_applies_and_before_its_followers():
     cluster = cluster_of(LAB, 1)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     begin = len(cluster.trace)
     cluster.run_for(200)
     assert stores(cluster) == [{"x": "1"}] * 5
@@ -39,7 +39,7 @@ def test_the_client_is_answered_after_the_leader_applies_and_before_its_follower
 def test_the_client_is_redirected_with_the_target_that_the_text_names():
     cluster = cluster_of(LAB, 1)
     guesses = "**client's guess**" in (LABS / LAB).read_text(encoding="utf-8")
-    cluster.submit("C1", "SET x 1", through=None if guesses else cluster.leader)
+    cluster.submit("SET x 1", through=None if guesses else cluster.leader)
     cluster.run_for(300)
     assert list(cluster.recording.messages.query("source == 'C1'")["target"]) == ["S1", "S2"]
 

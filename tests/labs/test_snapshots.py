@@ -53,7 +53,7 @@ def test_a_late_snapshot_removes_a_confirmed_entry():
     copy = max(cluster.view.messages)
     cluster.hold_message(copy)
     cluster.run_for(200)
-    cluster.client("C1").set("y", "1")
+    cluster.client("C1").set("y", 1)
     cluster.run_for(100)
     assert cluster.violations == ()
     assert [server.log.last_index for server in cluster.view.servers.values()] == [11, 11, 11]

@@ -50,7 +50,7 @@ def a_leader_appears(cluster: Cluster, _: Names) -> None:
 def three_servers_store_the_command_before_the_answer(cluster: Cluster, _: Names) -> None:
     assert cluster.leader
     assert stores(cluster.view) == [{"city": "Paris"}] * 5
-    cluster.submit("C1", "SET city Rome")
+    cluster.submit("SET city Rome")
     run_until_view(cluster, lambda view: {"city": "Rome"} in stores(view), limit_ms=100)
     assert [
         name for name, server in cluster.view.servers.items() if server.kv_store["city"] == "Rome"

@@ -14,6 +14,7 @@ from helpers.waiting import run_async, wait_until
 
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.live import Client, LiveCluster, client
+from raftcore.live.client import execute
 from raftcore.live.cluster_file import DataDirectory, create_cluster
 from raftcore.live.wire import Parcel, Refused, encode_frame
 from raftcore.vocabulary.basic_types import ServerId
@@ -34,11 +35,11 @@ def reporters(client: Client) -> dict[str, ServerId]:
 def test_a_watch_continues_with_another_server(cluster: LiveCluster):
     async def watch() -> None:
         async with Client(cluster.data) as watcher, Client(cluster.data) as writer:
-            await writer.set("watched", "1")
+            await writer.set("watched", 1)
             values = watcher.watch("watched")
-            assert await anext(values) == "1"
-            await writer.set("watched", "2")
-            assert await anext(values) == "2"
+            assert await anext(values) == 1
+            await writer.set("watched", 2)
+            assert await anext(values) == 2
             assert reporters(watcher) == {"watched": "S1"}
             cluster.crash("S1")
             await writer.delete("watched")
@@ -49,8 +50,8 @@ def test_a_watch_continues_with_another_server(cluster: LiveCluster):
             assert await anext(others) is None
             assert reporters(watcher)["other"] == "S1"
             cluster.crash("S2")
-            await writer.set("watched", "3")
-            assert await anext(values) == "3"
+            await writer.set("watched", 3)
+            assert await anext(values) == 3
             cluster.start()
 
     run_async(watch())
@@ -61,13 +62,13 @@ def test_a_key_can_be_watched_again_at_once(cluster: LiveCluster):
 
     async def watch() -> None:
         async with Client(cluster.data) as client:
-            await client.set("again", "1")
+            await client.set("again", 1)
             async for _ in client.watch("again"):
                 break
             values = client.watch("again")
-            assert await anext(values) == "1"
-            await client.set("again", "2")
-            assert await anext(values) == "2"
+            assert await anext(values) == 1
+            await client.set("again", 2)
+            assert await anext(values) == 2
 
     run_async(watch())
 
@@ -119,7 +120,7 @@ def test_a_watch_that_begins_without_a_leader_reports_the_value(cluster: LiveClu
             )
 
         async with Client(cluster.data) as writer, Client(cluster.data, limit_ms=100) as watcher:
-            index = (await writer.set("early", "1")).index
+            index = (await execute(writer, "SET early 1")).index
             await asyncio.to_thread(
                 wait_until,
                 lambda: all(
@@ -130,7 +131,7 @@ def test_a_watch_that_begins_without_a_leader_reports_the_value(cluster: LiveClu
             value = asyncio.create_task(anext(watcher.watch("early")))
             await asyncio.to_thread(wait_until, has_given_up)
             cluster.start()
-            assert await value == "1"
+            assert await value == 1
 
     run_async(watch())
 
@@ -141,7 +142,7 @@ def test_a_closed_client_writes_to_no_other_file(tmp_path: Path):
 
     async def give_up() -> None:
         client = Client(data.path)
-        waiting = asyncio.create_task(client.set("x", "1"))
+        waiting = asyncio.create_task(client.set("x", 1))
         await asyncio.sleep(0)
         client.close()
         with (tmp_path / "other").open("wb") as other:
@@ -166,7 +167,7 @@ def test_a_client_that_can_not_be_recorded_ends(tmp_path: Path, monkeypatch: pyt
         client = Client(data.path)
         for _ in range(2):
             with pytest.raises(OSError, match=r"the disk is full: .*clients\.trace"):
-                await client.set("x", "1")
+                await client.set("x", 1)
 
     run_async(write())
 
@@ -176,7 +177,7 @@ def test_clients_of_one_name_get_their_own_answers(cluster: LiveCluster, tmp_pat
         async with Client(cluster.data, name="C1") as client:
             for value in "1234567":
                 await client.set(key, value)
-                assert (await client.get(key)).value == value
+                assert await client.get(key) == value
 
     async def write_both() -> None:
         await asyncio.gather(write("mine"), write("yours"))
@@ -200,7 +201,7 @@ def test_a_client_numbers_no_command_as_an_earlier_one_of_its_name(cluster: Live
 
     async def write() -> tuple[str, int]:
         async with Client(cluster.data) as client:
-            return client.id, (await client.set("x", "1")).sequence_num
+            return client.id, (await execute(client, "SET x 1")).sequence_num
 
     name, number = asyncio.run(write())
     with (cluster.data / "clients").open("ab") as names:
@@ -214,15 +215,15 @@ def test_a_client_numbers_no_command_as_an_earlier_one_of_its_name(cluster: Live
 def test_a_watch_reports_what_changed_by_a_snapshot():
     async def watch(cluster: LiveCluster) -> None:
         async with Client(cluster.data) as watcher, Client(cluster.data) as writer:
-            await writer.set("x", "1")
+            await writer.set("x", 1)
             values = watcher.watch("x")
-            assert await anext(values) == "1"
+            assert await anext(values) == 1
             cluster.isolate(reporters(watcher)["x"])
-            await writer.set("x", "2")
+            await writer.set("x", 2)
             for _ in range(20):
-                await writer.set("y", "1")
+                await writer.set("y", 1)
             cluster.heal()
-            assert await anext(values) == "2"
+            assert await anext(values) == 2
 
     with LiveCluster(
         size=3,
@@ -257,7 +258,7 @@ def test_a_client_whose_disk_becomes_full_says_so(
 
     async def write_on(client: Client) -> None:
         while True:
-            await client.set("x", "1")
+            await client.set("x", 1)
 
     for free in (200, 400, 600, 800, 1_000):
 
@@ -335,7 +336,7 @@ def test_cancelled_calls_are_not_sent_later(cluster: LiveCluster):
             for call in calls:
                 call.cancel()
             await client.append("cancelled", "d")
-            assert (await client.get("cancelled")).value == "d"
+            assert await client.get("cancelled") == "d"
 
     run_async(cancel())
 
@@ -363,8 +364,8 @@ def test_a_server_that_refuses_or_talks_nonsense_fails_no_command(
         listener = await asyncio.start_unix_server(refuse, cluster.data / "S1.sock")
         async with listener:
             async with Client(cluster.data) as client:
-                assert (await client.append("x", "a")).ok
-                assert (await client.get("x")).value == "a"
+                await client.append("x", "a")
+                assert await client.get("x") == "a"
             await asyncio.sleep(0.1)  # until the last connection is accepted
         await asyncio.sleep(0.1)  # and closed
 

@@ -41,11 +41,10 @@ async def write_during_kills(
             kill = asyncio.create_task(kill_all(cluster, random.uniform(0, 0.1)))
             while not kill.done():
                 word = f"{len(written[key])} "
-                answer = await client.append(key, word)
-                assert answer.ok
+                await client.append(key, word)
                 written[key] += word
             await kill
-        return written, {key: (await client.get(key)).value for key in written}
+        return written, {key: await client.get(key) for key in written}
 
 
 async def kill_all(cluster: LiveCluster, after_s: float) -> None:
@@ -74,7 +73,7 @@ def test_a_missing_sync_is_exposed(monkeypatch: pytest.MonkeyPatch):
 
     async def write() -> None:
         async with Client(cluster.data) as client:
-            assert (await client.set("x", "1")).ok
+            assert await client.set("x", 1)
 
     monkeypatch.setenv("LIVE_BUG", "1")
     with PowerLossCluster(size=1) as cluster:

@@ -12,6 +12,7 @@ from helpers.waiting import run_async
 
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.live import Client, LiveCluster
+from raftcore.live.client import execute
 
 SECONDS = float(os.environ.get("LIVE_SECONDS", "2"))
 CLIENTS = 8
@@ -31,7 +32,7 @@ async def use(cluster: LiveCluster, random: Random, until_s: float) -> tuple[str
                 f"APPEND {key} {value}",
                 f"DELETE {key}",
             )
-            answers.append(await client.run(random.choice(commands)))
+            answers.append(await execute(client, random.choice(commands)))
     assert any(answer.ok for answer in answers)
     return client.id, len(answers)
 

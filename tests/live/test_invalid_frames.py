@@ -147,7 +147,7 @@ def test_changed_requests_do_no_harm(cluster: LiveCluster):
 
     async def write() -> None:
         async with Client(cluster.data) as client:
-            assert (await client.set("x", "1")).ok
+            assert await client.set("x", 1)
 
     run_async(write())
     assert all(map(cluster.is_running, cluster.server_ids))
@@ -251,7 +251,7 @@ def test_short_requests_of_clients_that_do_not_read_take_little_memory(
 
     async def write(key: str, value: str) -> None:
         async with Client(cluster.data) as client:
-            assert (await client.set(key, value)).ok
+            assert await client.set(key, value)
 
     with LiveCluster(size=1, trace=False) as cluster, ExitStack() as opened:
         run_async(write("long", "x" * 1_000_000))

@@ -61,7 +61,7 @@ async def write_at_once(data: Path, clients: int, each: int) -> None:
     async def write() -> None:
         async with Client(data) as client:
             for _ in range(each):
-                assert (await client.set("x", VALUE)).ok
+                assert await client.set("x", VALUE)
 
     await asyncio.gather(*(write() for _ in range(clients)))
 

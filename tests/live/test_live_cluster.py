@@ -20,6 +20,7 @@ from helpers.waiting import run_async, wait_until
 
 from raftcore.live import Client, LiveCluster, live_cluster, trace_writer
 from raftcore.live.benchmark import syncs
+from raftcore.live.client import execute
 from raftcore.live.cluster_file import open_cluster
 from raftcore.live.wire import VERSION, FrameReader, Hello, Parcel, encode_frame
 from raftcore.vocabulary.actions import Submit
@@ -45,7 +46,7 @@ async def leader_of(client: Client) -> ServerId:
 
 async def set_x(cluster: LiveCluster) -> None:
     async with Client(cluster.data) as client:
-        assert (await client.set("x", "1")).ok
+        assert await client.set("x", 1)
 
 
 @pytest.mark.slow
@@ -71,11 +72,11 @@ def test_commands_that_arrive_together_share_a_sync():
 def test_a_client_continues_with_the_next_leader(cluster: LiveCluster):
     async def kill_the_leader() -> None:
         async with Client(cluster.data) as client:
-            assert (await client.set("x", "1")).ok
+            assert await client.set("x", 1)
             first = await leader_of(client)
             cluster.crash(first)
-            assert (await client.cas("x", "1", "2")).ok
-            assert not await client.cas("x", None, "3")
+            assert await client.cas("x", 1, 2)
+            assert not await client.cas("x", None, 3)
             assert client.id in repr(client)
             assert "S1" in repr(cluster)
             assert await leader_of(client) != first
@@ -91,8 +92,7 @@ def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
     async def write(client: Client, until: asyncio.Event) -> int:
         written = 0
         while not until.is_set():
-            answer = await client.append("rolling", ".")
-            assert answer.ok
+            await client.append("rolling", ".")
             written += 1
             await asyncio.sleep(0.01)
         return written
@@ -107,7 +107,7 @@ def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
                 await asyncio.to_thread(cluster.start, server)
             ended.set()
             written = await writing
-            assert (await client.get("rolling")).value == "." * written
+            assert await client.get("rolling") == "." * written
 
     run_async(restart_each())
 
@@ -126,14 +126,14 @@ def test_a_repeated_command_is_applied_once(cluster: LiveCluster):
             others = [server for server in cluster.server_ids if server != leader]
             for server in others:
                 cluster.pause(server)
-            asked = asyncio.create_task(client.append("once", "!"))
+            asked = asyncio.create_task(execute(client, "APPEND once !"))
             await asyncio.sleep(0.7)
             for server in others:
                 cluster.resume(server)
             answer = await asked
             assert answer.attempts > 1
             assert answer.ok
-            assert (await client.get("once")).value == "!"
+            assert await client.get("once") == "!"
 
     run_async(repeat())
 
@@ -141,10 +141,10 @@ def test_a_repeated_command_is_applied_once(cluster: LiveCluster):
 def test_an_isolated_leader_is_replaced(cluster: LiveCluster):
     async def isolate() -> None:
         async with Client(cluster.data) as client:
-            assert (await client.set("x", "1")).ok
+            assert await client.set("x", 1)
             first = await leader_of(client)
             cluster.isolate(first)
-            assert (await client.cas("x", "1", "2")).ok
+            assert await client.cas("x", 1, 2)
             assert await leader_of(client) != first
             assert all(link.up is (first not in ends) for ends, link in cluster.view.links.items())
             cluster.heal()

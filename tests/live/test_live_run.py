@@ -193,7 +193,7 @@ def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
 
     async def append(expected: str) -> None:
         async with Client(cluster.data) as client:
-            assert (await client.append("x", "1")).value == expected
+            assert await client.append("x", "1") == expected
 
     with LiveCluster(size=1, data=tmp_path / "data") as cluster:
         run_async(append("1"))

@@ -10,6 +10,7 @@ from raftcore.cli import live
 from raftcore.cli.main import main
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS
 from raftcore.live import Client, LiveCluster
+from raftcore.live.client import execute
 from raftcore.live.wire import Status
 from raftcore.vocabulary.actions import TakeSnapshot, TransferLeadership
 from raftcore.vocabulary.basic_types import Role
@@ -25,7 +26,7 @@ def test_a_server_joins_leads_and_leaves(
 ):
     async def write(value: str) -> None:
         async with Client(cluster.data) as client:
-            assert (await client.set("x", value)).ok
+            assert await client.set("x", value)
 
     with LiveCluster(size=4, voters=3) as cluster:
         run_async(write("1"))
@@ -135,7 +136,7 @@ def test_an_action_reaches_the_leader_that_was_elected_meanwhile(
 ):
     async def transfer() -> None:
         async with Client(cluster.data) as client:
-            await client.set("x", "1")
+            await client.set("x", 1)
             earlier = [
                 status
                 for status in (await client.status()).values()
@@ -182,11 +183,11 @@ def test_voters_without_a_reachable_majority_are_refused(
 
     async def change() -> None:
         async with Client(cluster.data) as client:
-            await client.set("x", "1")
+            await client.set("x", 1)
             getattr(cluster, fault)("S3")
             with pytest.raises(ControlError, match=r"S3 can't be reached.*voters S1, S3"):
                 await client.change_membership(["S1", "S3"])
-            assert (await client.set("x", "2")).ok
+            assert await client.set("x", 2)
 
     with LiveCluster(size=3) as cluster:
         run_async(change())
@@ -228,7 +229,7 @@ def test_an_action_without_an_answer_is_not_said_to_have_failed(cluster: LiveClu
 def test_a_change_whose_leader_is_lost_is_not_said_to_have_failed(monkeypatch: pytest.MonkeyPatch):
     async def change() -> None:
         async with Client(cluster.data, limit_ms=1_000) as client:
-            while not (await client.set("x", "1")).ok:
+            while not (await execute(client, "SET x 1")).ok:
                 pass
             act = client.act
 

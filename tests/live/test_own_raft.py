@@ -8,6 +8,7 @@ from solutions.plain_raft import PlainRaft
 from raftcore import ConfigError, ControlError, Rulebook, Rules, ServerNotFound
 from raftcore.consensus import election
 from raftcore.live import Client, LiveCluster
+from raftcore.live.client import execute
 from raftcore.vocabulary.events import Halted, Printed
 
 pytestmark = pytest.mark.slow
@@ -16,7 +17,7 @@ pytestmark = pytest.mark.slow
 def run(cluster: LiveCluster, command: str, limit_ms: float = 20_000):
     async def ask():
         async with Client(cluster.data, limit_ms=limit_ms) as client:
-            return await client.run(command)
+            return await execute(client, command)
 
     return asyncio.run(ask())
 

@@ -15,13 +15,13 @@ def test_simulated_servers_repeat_a_live_run(tmp_path: Path):
     async def use() -> None:
         async with Client(cluster.data) as client:
             for number in range(30):
-                assert (await client.append("x", str(number))).ok
+                await client.append("x", str(number))
             leader = cluster.leader
             assert leader
             cluster.isolate(leader)
-            assert (await client.set("y", "1")).ok
+            assert await client.set("y", 1)
             cluster.heal()
-            assert (await client.append("x", "!")).ok
+            await client.append("x", "!")
 
     with LiveCluster(size=3, data=tmp_path / "raft") as cluster:
         run_async(use())

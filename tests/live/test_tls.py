@@ -110,7 +110,7 @@ def test_strangers_do_not_stop_a_server(tmp_path: Path, python: tuple[str, ...])
 
 async def use(data: Path) -> None:
     async with Client(data) as client:
-        assert (await client.set("x", "1")).ok
+        assert await client.set("x", 1)
         connections = [
             link._transport.get_extra_info("socket")
             for link in client._links.values()

@@ -38,13 +38,13 @@ def events(cluster: Cluster, kind: type, server: str) -> list:
 def test_writes_survive_a_crash_of_all_servers():
     with led_by_s1() as cluster:
         client = cluster.client("C1")
-        client.set("x", "1")
+        client.set("x", 1)
         cluster.take_snapshot("S1")
-        client.set("y", "2")
+        client.set("y", 2)
         for server in cluster.server_ids:
             cluster.crash(server)
             cluster.restart(server)
-        assert (client.get("x").value, client.get("y").value) == ("1", "2")
+        assert (client.get("x"), client.get("y")) == (1, 2)
         assert not cluster.violations
 
 
@@ -52,7 +52,7 @@ def test_writes_survive_a_crash_of_all_servers():
 def test_etcd_panics_if_a_disk_loses_what_it_has_acknowledged():
     with led_by_s1() as cluster:
         cluster.set_disk("S3", loses_writes=True)
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         cluster.run_for(100)
         cluster.crash("S3")
         cluster.restart("S3")
@@ -65,8 +65,8 @@ def test_a_sole_server_commits():
     with Cluster(
         size=1, node=Etcd, config=Config(pre_vote=True, check_quorum=True, leader_guard=True)
     ) as cluster:
-        cluster.client("C1").set("x", "1")
-        assert cluster.client("C1").get("x").value == "1"
+        cluster.client("C1").set("x", 1)
+        assert cluster.client("C1").get("x") == 1
         assert not cluster.violations
 
 
@@ -75,7 +75,7 @@ def test_a_sole_server_commits():
 def test_a_follower_catches_up_although_its_first_snapshot_is_lost(node):
     with led_by_s1(node) as cluster:
         cluster.crash("S3")
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         cluster.take_snapshot("S1")
         cluster.run_for(100)
         cluster.restart("S3")
@@ -145,7 +145,7 @@ def test_a_run_repeats_and_another_seed_gives_another_one():
             config=Config(pre_vote=True, check_quorum=True, leader_guard=True),
         ) as cluster:
             for _ in range(2):
-                cluster.client("C1").set("x", "1")
+                cluster.client("C1").set("x", 1)
                 cluster.crash(cluster.leader)
             cluster.run_for(1_000)
             return list(cluster.trace)

@@ -37,10 +37,10 @@ def result_of(node: MitRaft, scenario: str) -> ScenarioResult:
 def test_the_lab_shows_entries_that_are_not_applied_and_folds_heartbeats():
     with Cluster(size=3, node=MitRaft(ARTICLE)) as cluster:
         leader = cluster.run_until_elected()
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         cluster.run_for(1_000)
         cluster.partition({leader})
-        cluster.submit("C1", "SET y 2", leader)
+        cluster.submit("SET y 2", through=leader)
         cluster.run_for(100)
         cluster.crash(leader)
         cluster.restart(leader)
@@ -174,7 +174,7 @@ def test_delayed_goroutines_repeat_and_neither_end_the_checks_nor_cause_findings
     def run() -> list[ev.Event]:
         with Cluster(size=3, node=node) as cluster:
             for _ in range(30):
-                cluster.client("C1").set("x", "1")
+                cluster.client("C1").set("x", 1)
                 cluster.partition({cluster.leader})
                 cluster.run_for(500)
                 cluster.heal()

@@ -15,11 +15,11 @@ def test_a_restart_reports_the_entries_that_still_fitted_on_the_disk():
     cluster = Cluster(size=3, node=OneByOne)
     cluster.run_until_elected()
     follower = "S2" if cluster.leader == "S1" else "S1"
-    cluster.submit("C1", "SET x 0")
+    cluster.submit("SET x 0")
     cluster.run_for(300)
     cluster.crash(follower)
     for number in range(8):
-        cluster.submit("C1", f"SET x {number}")
+        cluster.submit(f"SET x {number}")
     cluster.run_for(1_000)
     cluster.restart(follower)
     cluster.run_for(2)

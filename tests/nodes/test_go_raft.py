@@ -25,7 +25,7 @@ def test_it_passes_every_scenario(program: Program):
 
 def test_its_run_can_be_forked_and_exported(program: Program, tmp_path):
     with Cluster(size=3, node=program) as cluster:
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         leader, moment_ms = cluster.leader, cluster.now_ms
         cluster.run_for(10)
         cluster.crash(leader)

@@ -17,15 +17,15 @@ pytestmark = needs(Hashicorp)
 def test_writes_survive_a_crash_of_all_servers(size):
     with Cluster(size=size, node=Hashicorp) as cluster:
         client = cluster.client("C1")
-        client.set("x", "1")
+        client.set("x", 1)
         leader = cluster.leader
         cluster.take_snapshot(leader)
-        client.set("y", "2")
+        client.set("y", 2)
         assert cluster.view.servers[leader].log.base_index
         for server in cluster.server_ids:
             cluster.crash(server)
             cluster.restart(server)
-        assert (client.get("x").value, client.get("y").value) == ("1", "2")
+        assert (client.get("x"), client.get("y")) == (1, 2)
         assert not cluster.violations
 
 
@@ -36,9 +36,9 @@ def test_a_follower_catches_up_from_a_snapshot_also_beside_the_built_in_raft(ser
         cluster.run_for(100)
         assert cluster.leader == "S1"
         cluster.crash("S3")
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         cluster.take_snapshot("S1")
-        cluster.client("C1").set("x", "2")
+        cluster.client("C1").set("x", 2)
         cluster.restart("S3")
         cluster.run_for(1_500)
         assert len({server.commit_index for server in cluster.view.servers.values()}) == 1
@@ -58,7 +58,7 @@ def test_a_run_repeats_and_another_seed_gives_another_one():
     def run(seed: int) -> list[ev.Event]:
         with Cluster(size=5, seed=seed, node=Hashicorp) as cluster:
             for _ in range(2):
-                cluster.client("C1").set("x", "1")
+                cluster.client("C1").set("x", 1)
                 cluster.crash(cluster.leader)
             cluster.run_for(1_000)
             return list(cluster.trace)

@@ -106,7 +106,7 @@ def test_the_error_names_the_server_its_input_and_what_was_expected(node, proble
     cluster = Cluster(size=3, node=node)
     cluster.run_for(500)
     with pytest.raises(RuleError, match=rf"^S2: Mine .*{problem}.* on_command\("):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     with pytest.raises(IncompleteStepError):
         cluster.run_for(1)
     assert cluster.view.leader == cluster.fork(at_ms=400).leader == "S2"
@@ -115,7 +115,7 @@ def test_the_error_names_the_server_its_input_and_what_was_expected(node, proble
 def test_what_a_node_printed_before_its_error_is_kept():
     cluster = Cluster(size=3, node=as_leader(lambda _: print("about to fail") or 1 / 0))
     with pytest.raises(RuleError, match="ZeroDivisionError"):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     assert cluster.trace[-1] == Printed(cluster.now_ms, "S2", "about to fail")
 
 
@@ -144,7 +144,7 @@ def test_an_endless_loop_that_prints_is_stopped_with_its_line():
 
     cluster = Cluster(size=3, rules=Rulebook(node=as_leader(loop), timeout_s=0.2))
     with pytest.raises(RuleError, match=r"Mine has not returned for .*test_mistakes"):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     assert len(cluster.trace) < 5_000
 
 

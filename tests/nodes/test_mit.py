@@ -64,7 +64,7 @@ def test_messages_are_readable_and_prints_have_their_moment(article: MitRaft):
         leader = cluster.run_until_elected()
         [printed] = cluster.recording.printed.itertuples()
         assert (printed.server, printed.at_ms) == (leader, cluster.now_ms)
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         sent = [getattr(event, "message", None) for event in cluster.trace]
     shown = [
         (each.label, each.term, each.body.get("Entries")) for each in sent if type(each) is Opaque

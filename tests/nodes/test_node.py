@@ -4,6 +4,7 @@ import sys
 import threading
 
 import pytest
+from helpers.answers import answer_to
 from helpers.random_runs import random_runs
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
@@ -47,11 +48,11 @@ def events(cluster: Cluster, kind: type) -> list:
 @pytest.mark.parametrize("size", [1, 2, 5])
 def test_values_survive_a_power_failure_of_all_servers(size):
     cluster = elected(size=size)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     for name in cluster.server_ids:
         cluster.crash(name)
         cluster.restart(name)
-    assert cluster.client("C2").get("x").value == "1"
+    assert cluster.client("C2").get("x") == 1
     assert cluster.violations == ()
     assert {server.node for server in cluster.view.servers.values()} == {"PlainRaft"}
 
@@ -64,7 +65,7 @@ def test_a_snapshot_passes_between_a_node_and_the_built_in_raft(leader):
     cluster.crash(behind)
     cluster.time_out(leader)
     for number in range(20):
-        assert cluster.client("C1").set(f"k{number}", "v").ok
+        assert cluster.client("C1").set(f"k{number}", "v")
     cluster.restart(behind)
     cluster.run_for(500)
     assert cluster.leader == leader
@@ -76,8 +77,8 @@ def test_a_snapshot_passes_between_a_node_and_the_built_in_raft(leader):
 def test_the_built_in_leader_confirms_reads_with_followers_that_know_no_rounds():
     cluster = Cluster(size=3, node=MIXED)
     cluster.time_out("S3")
-    cluster.client("C1").set("x", "1")
-    assert cluster.client("C1").get("x").value == "1"
+    cluster.client("C1").set("x", 1)
+    assert cluster.client("C1").get("x") == 1
     assert [event.mode for event in events(cluster, ev.ReadServed)] == [ReadMode.READ_INDEX]
 
 
@@ -97,11 +98,11 @@ def test_a_refusal_of_an_earlier_term_confirms_no_round():
 
 def test_only_a_stale_read_stays_out_of_the_log():
     cluster = elected()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     for mode in ReadMode:
-        operation = cluster.submit("C1", Get("x", mode))
+        operation = cluster.submit(Get("x", mode))
         cluster.run_for(200)
-        assert operation.answer.value == "1"
+        assert operation.result() == 1
     logged = [entry.command for entry in cluster.view.servers["S1"].log]
     assert {event.mode for event in logged if type(event) is Get} == set(ReadMode) - {
         ReadMode.STALE
@@ -110,7 +111,7 @@ def test_only_a_stale_read_stays_out_of_the_log():
 
 def test_a_fork_has_the_same_trace_and_a_recording_needs_no_node(tmp_path):
     cluster = elected()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.crash(cluster.leader)
     cluster.run_for(1_000)
     assert cluster.fork().trace.to_bytes() == cluster.trace.to_bytes()
@@ -204,7 +205,7 @@ def test_a_node_without_snapshots_gets_one_offer_for_so_many_entries():
 
     cluster = elected(Ignores, size=1, config=Config(snapshot_every=5))
     for _ in range(15):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     assert [event.text for event in events(cluster, ev.Printed)] == ["5", "10", "15"]
 
 
@@ -214,7 +215,7 @@ def test_a_node_that_saves_its_whole_log_each_time_deletes_nothing():
             super().save_entries(1, self.log)
 
     cluster = elected(SavesAll)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     assert (events(cluster, ev.LogTruncated), cluster.violations) == ([], ())
 
 
@@ -237,11 +238,11 @@ def test_a_node_may_save_a_snapshot_of_what_it_has_applied():
             super().on_command(command)
 
     cluster = elected(Sends)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     cluster.take_snapshot(cluster.leader)
     cluster.run_for(5)
-    cluster.client("C1").set("x", "2")
+    answer_to(cluster, "SET x 2")
     cluster.run_for(500)
     assert events(cluster, ev.SnapshotInstalled)
     assert cluster.violations == ()
@@ -263,7 +264,7 @@ def test_what_only_the_built_in_raft_can_do_is_refused_and_the_run_goes_on(act):
     with pytest.raises(ControlError, match="built-in Raft"):
         act(cluster)
     cluster.set_config(loss=0.01)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
 
 
 @pytest.mark.parametrize("node", [PlainRaft(), "./raft", ["./raft"], {"C1": PlainRaft}, dict])
@@ -287,7 +288,7 @@ def test_a_closed_cluster_can_be_inspected_and_forked_only():
     with pytest.raises(ControlError, match="this cluster is closed"):
         cluster.run_for(1)
     assert (cluster.leader, cluster.violations) == (leader, ())
-    assert cluster.fork().client("C1").set("x", "1").ok
+    assert cluster.fork().client("C1").set("x", 1)
 
 
 class ForgetsVote(PlainRaft):
@@ -321,7 +322,7 @@ class AcknowledgesMore(PlainRaft):
 )
 def test_a_broken_rule_of_raft_is_a_violation_and_the_run_goes_on(node, sentence):
     cluster = elected(node)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(500)
     assert [violation for violation in cluster.violations if sentence in violation.sentence]
 

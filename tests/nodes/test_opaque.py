@@ -29,7 +29,7 @@ def written(node=OpaqueRaft, size=3) -> Cluster:
     """A cluster in which all servers have applied SET x 1, at index 2."""
     cluster = Cluster(size=size, node=node)
     cluster.run_until_elected()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     return cluster
 
@@ -43,7 +43,7 @@ def test_snapshots_and_commands_survive_restarts_and_reach_a_follower():
     leader = cluster.leader
     behind = next(name for name in cluster.server_ids if name != leader)
     cluster.crash(behind)
-    cluster.client("C1").set("y", "2")
+    cluster.client("C1").set("y", 2)
     cluster.take_snapshot(leader)
     cluster.run_for(100)
     cluster.restart(behind)
@@ -53,7 +53,7 @@ def test_snapshots_and_commands_survive_restarts_and_reach_a_follower():
     cluster.restart(leader)
     cluster.run_for(20)
     assert stores(cluster) == [{"x": "1", "y": "2"}] * 3
-    assert cluster.client("C1").get("y").value == "2"
+    assert cluster.client("C1").get("y") == 2
     assert cluster.view.known is Facts.OUTCOMES
     assert not cluster.violations
     assert cluster.fork(cluster.now_ms).trace.to_bytes() == cluster.trace.to_bytes()
@@ -79,7 +79,7 @@ def test_an_older_snapshot_may_be_applied_again():
 def test_what_is_applied_counts_only_after_the_sync():
     cluster = written(size=1)
     cluster.set_disk("S1", sync_ms=100)
-    cluster.submit("C1", "set x 2")
+    cluster.submit("set x 2")
     cluster.run_for(50)
     assert cluster.view.servers["S1"].log.last_index == 2
     cluster.run_for(100)
@@ -163,7 +163,7 @@ def test_a_command_that_no_client_gave_is_found():
             super().on_command(["C1", 7, 0, 0.0, ["set", "x", "9"], 1])
 
     cluster = Cluster(size=1, node=Invents)
-    cluster.submit("C1", "set x 1")
+    cluster.submit("set x 1")
     cluster.run_for(1_000)
     assert cluster.violations[0].sentence == Mentions("S1 applied SET x 9 … no client")
 

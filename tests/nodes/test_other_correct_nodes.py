@@ -35,7 +35,7 @@ def led_by_s1(node) -> Cluster:
     """S1 is the built-in Raft, and has begun a round for a read."""
     cluster = Cluster(size=2, node={"S2": node}, config=Config(pre_vote=True, leader_guard=True))
     cluster.time_out("S1")
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.client("C1").get("x")
     return cluster
 
@@ -101,11 +101,11 @@ def test_a_node_may_apply_entries_in_the_step_in_which_it_then_saves_a_snapshot(
 
     cluster = Cluster(size=3, node={"S3": AppliesLate}, config=Config(snapshot_every=5))
     cluster.time_out("S1")
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(100)
     cluster.set_link("S1", "S3", up=False)
     for number in range(20):
-        cluster.client("C1").set("x", str(number))
+        cluster.client("C1").set("x", number)
     cluster.heal()
     cluster.run_for(500)
     assert cluster.view.servers["S3"].kv_store

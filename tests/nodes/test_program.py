@@ -71,7 +71,7 @@ def test_a_program_gives_the_trace_of_the_same_node_in_python():
             cluster.run_for(10)
             cluster.crash(leader)
             cluster.restart(leader)
-            assert cluster.client("C1").get("x").ok
+            cluster.client("C1").get("x")
             traces.append([event for event in cluster.trace if type(event) is not NodeStarted])
     assert traces[0] == traces[1]
 

@@ -28,11 +28,11 @@ def elected(node=PySyncObj, size=3, **options) -> Cluster:
 @pytest.mark.parametrize("size", [1, 2, 5])
 def test_values_survive_a_crash_of_all_servers(size):
     cluster = elected(size=size)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     for name in cluster.server_ids:
         cluster.crash(name)
         cluster.restart(name)
-    assert cluster.client("C2").get("x").value == "1"
+    assert cluster.client("C2").get("x") == 1
     assert cluster.violations == ()
 
 
@@ -67,7 +67,7 @@ def test_a_leader_that_is_cut_off_is_a_follower_before_it_is_a_candidate():
 
 def test_it_accepts_timeouts_that_the_library_would_refuse():
     config = Config(election_timeout_ms=(100, 100), heartbeat_ms=50)
-    assert elected(size=1, config=config).client("C1").set("x", "1").ok
+    assert elected(size=1, config=config).client("C1").set("x", 1)
 
 
 def test_a_command_that_the_library_would_send_in_pieces_is_an_error():
@@ -86,7 +86,7 @@ def test_the_library_and_the_process_stay_as_they_were():
 def test_a_run_repeats_in_processes_with_other_hashes():
     code = (
         "from raftcore import Cluster; from raftcore.nodes import PySyncObj\n"
-        "cluster = Cluster(size=5, node=PySyncObj); cluster.client('C1').set('x', '1')\n"
+        "cluster = Cluster(size=5, node=PySyncObj); cluster.client('C1').set('x', 1)\n"
         "print(cluster.trace[:])"
     )
     first, second = (
@@ -146,14 +146,14 @@ def test_a_heartbeat_that_was_overtaken_deletes_a_committed_write(node):
     elect(cluster, "S1")
     cluster.isolate("S3")
     heartbeat = hold_next(cluster, "S1", "S2")
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     cluster.crash("S1")
     cluster.run_for(10)
     cluster.release_message(heartbeat)
     cluster.run_for(10)
     cluster.heal()
     elect(cluster, "S2")
-    assert cluster.client("C2").get("x").value == (None if node else "1")
+    assert cluster.client("C2").get("x") == (None if node else 1)
     assert [found.property for found in cluster.violations[:1]] == [
         "Delete Only on Conflict"
     ] * bool(node)
@@ -174,7 +174,7 @@ def test_a_reply_of_an_earlier_term_commits_an_entry_without_a_majority(node):
     cluster.partition(["S1", "S2", "S4"])
     cluster.set_link("S1", "S2", up=False)
     cluster.release_message(reply)
-    cluster.submit("C1", "set x 1", through="S1")
+    cluster.submit("set x 1", through="S1")
     cluster.run_for(120)
     cluster.partition(["S1", "S4"])
     elect(cluster, "S3")

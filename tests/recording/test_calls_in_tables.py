@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
+from helpers.answers import answer_to
 
 from raftcore.checks import check, history
 from raftcore.recording import Recording
@@ -14,7 +15,7 @@ from tests.helpers.transfers import open_bank
 def run(tmp_path_factory: pytest.TempPathFactory) -> Recording:
     cluster = open_bank()
     for text in "TRANSFER ada bo 30", "TRANSFER ada bo 500", "SET bo 0":
-        cluster.client().run(text)
+        answer_to(cluster, text)
     cluster.run_for(200)
     path = tmp_path_factory.mktemp("bank") / "run.parquet"
     cluster.recording.save(path)

@@ -175,7 +175,7 @@ def test_rest_is_message_pack() -> None:
     arrays that begin with their tag.
     """
     cluster = Cluster(size=3, seed=7)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.set_link("S1", "S2", loss=0.5)
     table = cluster.recording._columns.table()
     rest = {

@@ -10,6 +10,7 @@ import pandas as pd
 import polars as pl
 import pyarrow.parquet as pq
 import pytest
+from helpers.answers import answer_to
 from helpers.histories import parsed, read_edn
 from helpers.recorded_runs import run_of
 from helpers.strategies import values
@@ -79,12 +80,12 @@ def test_a_process_has_one_pending_call_and_ends_with_an_unknown_outcome(seed, t
 
 def test_an_unknown_outcome_makes_a_client_a_new_process(tmp_path):
     cluster = Cluster(size=3, seed=7)
-    cluster.client("C1").set("x", "1")
-    cluster.client("C2").set("x", "2")
+    cluster.client("C1").set("x", 1)
+    cluster.client("C2").set("x", 2)
     for server in cluster.server_ids:
         cluster.crash(server)
-    assert cluster.client("C2").set("x", "3").ok is None
-    cluster.submit("C2", "GET x")
+    assert answer_to(cluster, "SET x 3", "C2").ok is None
+    cluster.submit("GET x", client="C2")
     lines = edn_of(cluster, tmp_path)
     assert [(line[":process"], line[":type"]) for line in lines] == [
         (0, ":invoke"),
@@ -144,8 +145,8 @@ def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
     client = cluster.client("C1")
     client.append("x", "a")
     client.append("x", "b")
-    assert client.cas("x", "z", "y").ok is False
-    assert client.cas("absent", "z", "y").ok is False
+    assert client.cas("x", "z", "y") is False
+    assert client.cas("absent", "z", "y") is False
     lines = edn_of(cluster, tmp_path)
     assert [line[":result"] for line in lines if ":result" in line] == ["a", "ab", "ab", None]
     assert [
@@ -163,12 +164,12 @@ def test_results_of_appends_and_failed_compare_and_sets_are_exported(tmp_path):
 )
 def test_stale_reads_are_left_out(reads, command, tmp_path):
     cluster = Cluster(size=3, seed=7, config=Config(reads=reads))
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     far = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.run_for(200)
     cluster.isolate(far)
-    cluster.client("C1").set("x", "2")
-    cluster.submit("C2", command, through=far)
+    cluster.client("C1").set("x", 2)
+    cluster.submit(command, client="C2", through=far)
     cluster.run_for(500)
     assert (history(cluster)[-1].value, history(cluster)[-1].stale) == ("1", True)
     assert [line[":f"] for line in edn_of(cluster, tmp_path)] == [":put"] * 4
@@ -184,7 +185,7 @@ def test_any_text_survives_edn(text):
 
 def test_each_table_becomes_a_file(tmp_path):
     cluster = run_of(3).fork()
-    cluster.submit("C9", Set("a\rb", "1"))
+    cluster.submit(Set("a\rb", "1"), client="C9")
     cluster.recording.to_csv(tmp_path / "new" / "folder")
     assert {path.name for path in (tmp_path / "new" / "folder").iterdir()} == {
         f"{name}.csv" for name in TABLES
@@ -224,7 +225,7 @@ def test_no_text_becomes_a_formula_and_pandas_can_restore_each(tmp_path):
     )
     cluster = Cluster(size=1, seed=1)
     for text in formulas + others:
-        cluster.client("C1").set(text, text)
+        cluster.client("C1").run(Set(text, text))
         cluster.client("C1").get(text)
     cluster.recording.to_csv(tmp_path)
     assert (tmp_path / "operations.csv").read_bytes().startswith(BOM_UTF8)

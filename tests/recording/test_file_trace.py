@@ -22,7 +22,7 @@ def run() -> Cluster:
     cluster.set_link("S1", "S2", duplication=0.5)
     run_until_view(cluster, lambda view: view.messages)
     cluster.hold_message(held := min(cluster.view.messages))
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(1_000)
     cluster.release_message(held)
     return cluster

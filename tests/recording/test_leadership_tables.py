@@ -178,7 +178,7 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
     cluster.run_until(lambda view: view.leader)
     cluster.run_for(500)
     cluster.set_disk(cluster.leader, sync_fails=True)
-    cluster.submit("C1", "SET x 1", through=cluster.leader)
+    cluster.submit("SET x 1", through=cluster.leader)
     cluster.run_for(1_000)
     assert cluster.recording.leaderships["ended_by"].tolist() == [
         "stepped down",
@@ -244,7 +244,7 @@ def test_the_removal_of_a_conflicting_entry_names_the_leader() -> None:
     old = cluster.leader
     cluster.run_for(200)
     cluster.isolate(old)
-    cluster.submit("C1", "SET x 1", through=old)
+    cluster.submit("SET x 1", through=old)
     cluster.run_until(lambda view: view.leader not in (None, old))
     cluster.heal()
     cluster.run_for(1_000)

@@ -4,6 +4,7 @@ from bisect import bisect_right
 from itertools import pairwise
 
 import pytest
+from helpers.answers import answer_to
 from helpers.recorded_runs import SEEDS, every_run, run_of
 
 from raftcore import PRODUCTION, Cluster, Config
@@ -111,7 +112,7 @@ def test_nothing_is_committed_while_all_disks_are_stuck(sync_ms: float, config: 
     for server in cluster.server_ids:
         cluster.set_disk(server, sync_ms=sync_ms)
     for number in range(20):
-        cluster.submit(f"C{number + 1}", "SET x 1")
+        cluster.submit("SET x 1", client=f"C{number + 1}")
         cluster.run_for(1_000)
     outages = cluster.recording.outages
     assert outage_ms(cluster, began_ms) == cluster.now_ms - began_ms
@@ -169,7 +170,7 @@ def test_a_leader_with_a_stuck_disk_causes_an_outage() -> None:
     leader = cluster.leader
     cluster.set_disk(leader, sync_ms=60_000)
     began_ms = cluster.now_ms
-    cluster.submit("C1", "SET x 1", through=leader)
+    cluster.submit("SET x 1", through=leader)
     cluster.run_until(lambda view: view.leader not in (None, leader))
     cluster.run_for(200)
     outage = cluster.recording.outages.iloc[-1]
@@ -179,7 +180,7 @@ def test_a_leader_with_a_stuck_disk_causes_an_outage() -> None:
         cluster.leader,
     )
     assert outage["from_ms"] == began_ms
-    assert cluster.client("C2").set("y", "2").ok
+    assert cluster.client("C2").set("y", 2)
 
 
 def test_a_repaired_disk_ends_the_outage_at_once() -> None:
@@ -187,7 +188,7 @@ def test_a_repaired_disk_ends_the_outage_at_once() -> None:
     began_ms = cluster.now_ms
     for server in cluster.server_ids:
         cluster.set_disk(server, sync_ms=60_000)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     cluster.run_for(100)
     for server in cluster.server_ids:
         cluster.set_disk(server, sync_ms=1)
@@ -202,7 +203,7 @@ def test_a_slightly_slow_disk_is_no_outage() -> None:
     for server in cluster.server_ids:
         cluster.set_disk(server, sync_ms=100)
     for number in range(20):
-        cluster.submit(f"C{number + 1}", "SET x 1")
+        cluster.submit("SET x 1", client=f"C{number + 1}")
         cluster.run_for(1_000)
     assert outage_ms(cluster, began_ms) == 0
     assert set(cluster.recording.operations["outcome"]) == {"ok"}
@@ -241,7 +242,7 @@ def test_no_leader_commits_anything_during_an_outage_of_disks(seed: int) -> None
                 if (seed + 3 * number + 5 * int(server[1:])) % 4
                 else 1,
             )
-        cluster.submit(f"C{number + 1}", f"SET x {number}")
+        cluster.submit(f"SET x {number}", client=f"C{number + 1}")
         cluster.run_for(700)
     outages = cluster.recording.outages
     stuck = [
@@ -281,7 +282,7 @@ def test_a_link_is_too_slow_if_most_of_its_messages_are(
     )
     began_ms, (follower,) = cluster.now_ms, {"S1", "S2"} - {cluster.leader}
     cluster.set_link(follower, cluster.leader, delay_ms=(10, 50_000))
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(3_000)
     assert bool(cluster.view.pending) == bool(stuck_ms)
     assert outage_ms(cluster, began_ms) == pytest.approx(stuck_ms)
@@ -300,7 +301,7 @@ def test_an_election_timeout_lasts_longer_on_a_slow_clock(slow: str, cause: str)
             cluster.set_link(cluster.leader, server, delay_ms=(400, 400))
         else:
             cluster.set_disk(server, sync_ms=400)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     assert outage_ms(cluster, began_ms) == 0
     for server in followers:
         cluster.set_clock_rate(server, 1)
@@ -311,7 +312,7 @@ def test_a_fast_clock_is_no_outage_while_its_server_leads() -> None:
     cluster = led_by(config=Config(pre_vote=True, leader_guard=True))
     began_ms = cluster.now_ms
     cluster.set_clock_rate(cluster.leader, 30)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     assert outage_ms(cluster, began_ms) == 0
 
 
@@ -324,7 +325,7 @@ def test_slow_replies_are_an_outage_on_the_links_that_have_them() -> None:
     cluster.run_for(1_000)
     cluster.heal()
     committed = cluster.totals.commit_index
-    cluster.submit("C1", "SET x 1", through=cluster.leader)
+    cluster.submit("SET x 1", through=cluster.leader)
     cluster.run_for(3_000)
     assert cluster.totals.commit_index == committed > 0
     assert outage_ms(cluster, 500) == 3_000
@@ -350,7 +351,7 @@ def test_replies_that_are_mostly_late_are_no_outage_since_others_overtake_them()
         config=Config(late_replies_ms=(0, 0, 1_000, 2_000), pre_vote=True, leader_guard=True)
     )
     began_ms = cluster.now_ms
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     assert outage_ms(cluster, began_ms) == 0
 
 
@@ -366,7 +367,7 @@ def test_heavy_loss_is_an_outage_although_the_leader_stays(
             cluster.set_link(follower, leader, loss=loss)
     else:
         cluster.set_config(loss=loss)
-    cluster.submit("C1", "SET x 1", through=leader)
+    cluster.submit("SET x 1", through=leader)
     cluster.run_for(3_000)
     assert [server.id for server in cluster.view.leaders] == [leader]
     assert (cluster.totals.commit_index == committed) == bool(stuck_ms)
@@ -383,7 +384,7 @@ def test_a_majority_that_waits_for_a_snapshot_is_an_outage() -> None:
     cluster.take_snapshot(leader)
     cluster.crash(other)
     cluster.restart(behind)
-    answer = cluster.client("C1").set("x", "1")
+    answer = answer_to(cluster, "SET x 1")
     last = cluster.recording.outages.iloc[-1]
     assert (last["cause"], last["next_leader"]) == ("majority waits for a snapshot", leader)
     assert 2_000 < answer.latency_ms - 200 < last["duration_ms"] < answer.latency_ms

@@ -178,7 +178,7 @@ def test_commit_latency_does_not_depend_on_the_clock_of_the_leader() -> None:
     cluster.run_for(1_000)
     cluster.set_clock_rate(cluster.leader, 1.5)
     cluster.run_for(1_000)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     assert cluster.recording.entries["commit_latency_ms"].between(20, 50).all()
 
 

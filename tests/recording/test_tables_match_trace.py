@@ -4,6 +4,7 @@ from collections import Counter, defaultdict
 from math import isnan
 
 import pytest
+from helpers.answers import answer_to
 from helpers.in_memory_source import InMemorySource
 from helpers.paths import ROOT
 from helpers.recorded_runs import SEEDS, every_run, plain, run_of
@@ -437,7 +438,7 @@ def test_tables_can_be_joined() -> None:
     name.
     """
     cluster = Cluster(size=5, seed=3)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     recording = cluster.recording
     answered = recording.operations.merge(recording.log, on=["index", "client", "sequence_num"])
     assert len(answered) >= 3
@@ -461,8 +462,8 @@ def test_changing_a_table_leaves_the_recording_as_it_is() -> None:
 
 def test_a_read_has_a_read_index_but_no_entry() -> None:
     cluster = Cluster(size=3, seed=3)
-    cluster.client("C1").set("x", "1")
-    answer = cluster.client("C1").get("x")
+    cluster.client("C1").set("x", 1)
+    answer = answer_to(cluster, "GET x")
     read = cluster.recording.operations.iloc[-1]
     assert (read["operation"], read["result"], read["read_index"]) == ("get", "1", answer.index)
     assert cluster.recording.operations["index"].isna().tolist() == [False, True]

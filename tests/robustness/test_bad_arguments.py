@@ -110,7 +110,7 @@ def test_what_a_browser_leaves_out_gets_a_short_sentence(
 
 def test_numbers_of_numpy_are_numbers_in_questions_too(run: Cluster) -> None:
     for number in range(1, 201):
-        run.submit(f"C{number}", "SET x 1")
+        run.submit("SET x 1", client=f"C{number}")
     run.run_for(2_000)
     longest = max(server.log.last_index for server in run.view.servers.values())
     assert longest > 255  # the largest of the kind of number below

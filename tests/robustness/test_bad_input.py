@@ -67,7 +67,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
         "no server 'C1'; this cluster has S1 … S5 .C1 is a client",
     ),
     "client zero": (
-        lambda c: c.submit("C0", Set("x", "1")),
+        lambda c: c.submit(Set("x", "1"), client="C0"),
         ClientNotFound,
         "no client 'C0'; clients are named C1, C2 … C9999",
     ),
@@ -79,7 +79,7 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     "client as a list": (lambda c: c.client(["C1"]), ClientNotFound, r"no client \['C1'\]"),
     "server as a client": (lambda c: c.client("S3"), ClientNotFound, "no client 'S3'"),
     "through nowhere": (
-        lambda c: c.submit("C1", Set("x", "1"), "S9"),
+        lambda c: c.submit(Set("x", "1"), through="S9"),
         ServerNotFound,
         "no server 'S9'",
     ),
@@ -276,21 +276,16 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
         CommandError,
         "5 is not a command; give one such as Set",
     ),
-    "text to submit": (lambda c: c.submit("C1", 5), CommandError, "5 is not a command"),
+    "text to submit": (lambda c: c.submit(5), CommandError, "5 is not a command"),
     "a value of 10 MB": (
         lambda c: c.client("C1").set("x", TEN_MB),
         CommandError,
         "is 10,000,000 bytes.*1,048,576",
     ),
     "10 MB to append": (
-        lambda c: c.submit("C1", Append("x", TEN_MB)),
+        lambda c: c.submit(Append("x", TEN_MB)),
         CommandError,
         "is 10,000,000 bytes.*limit",
-    ),
-    "a number for a value": (
-        lambda c: c.client("C1").set("x", 1),
-        CommandError,
-        "the value 1 is not text; write '1'",
     ),
     "an empty key": (lambda c: c.client("C1").get(""), CommandError, "the key is empty"),
     # time
@@ -384,7 +379,7 @@ def a_cluster_in_trouble() -> Cluster:
     cluster.crash("S1")
     cluster.pause("S2")
     cluster.set_link("S3", "S4", loss=0.1)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     return cluster
 
 
@@ -409,7 +404,7 @@ def test_a_refusal_says_what_would_be_right_and_changes_nothing(case: str) -> No
     for it in (cluster, untouched):
         it.run_for(500)
     assert cluster.trace.to_bytes() == untouched.trace.to_bytes()
-    assert cluster.client("C2").get("x").value == "1"
+    assert cluster.client("C2").get("x") == 1
 
 
 UNMADE: dict[str, tuple[Callable[[], object], type[RaftLabError], str]] = {
@@ -614,7 +609,7 @@ def test_the_longest_times_of_all_come_to_an_end() -> None:
         pass
     assert cluster.now_ms <= 1e12
     with pytest.raises(ControlError, match=r"1e\+12 ms.*no answer"):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
     with pytest.raises(ConfigError, match="can't go past"):
         cluster.run_for(1e12)
 
@@ -646,8 +641,8 @@ def test_an_error_of_a_condition_comes_through_and_the_run_goes_on() -> None:
 )
 def test_keys_and_values_are_text_whatever_is_in_them(text: str) -> None:
     client = Cluster(3).client("C1")
-    assert client.set(text, text).ok
-    assert client.get(text).value == text
+    assert client.set(text, text)
+    assert client.get(text) == text
 
 
 def walk_of(path: object) -> ModelPath:

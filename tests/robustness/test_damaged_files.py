@@ -41,7 +41,7 @@ def short_run() -> Cluster:
     cluster.set_clock_rate("S2", 1.1)
     cluster.set_disk("S2", sync_ms=2)
     cluster.heal()
-    cluster.client("C1").set("x", "2")
+    cluster.client("C1").set("x", 2)
     cluster.restart("S1")
     cluster.run_for(100)
     return cluster

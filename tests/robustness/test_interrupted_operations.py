@@ -113,7 +113,7 @@ def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
         lab.speed = 10
         cells: list[Callable[[], object]] = [
             lambda: cluster.run_for(200),
-            lambda: cluster.client("C1").set("x", "1"),
+            lambda: cluster.client("C1").set("x", 1),
             lambda: [cluster.step() for _ in range(50)],
             lambda: cluster.fork().run_for(100),
             lambda: (lab.pause(), lab.play()),
@@ -246,7 +246,7 @@ def test_a_hunt_on_several_cores_that_was_interrupted_leaves_no_process_and_can_
 def run() -> Cluster:
     cluster = Cluster(3, 4, config=PRODUCTION)
     for number in range(10):
-        cluster.submit("C1", f"SET x {number}")
+        cluster.submit(f"SET x {number}")
         cluster.run_for(150)
     return cluster
 

@@ -80,7 +80,7 @@ def test_full_leader_refuses_requests(
     other = next(name for name in cluster.server_ids if name != leader)
     cluster.set_disk(leader, sync_ms=500)
     for number in range(8):
-        cluster.submit(f"C{number + 1}", "SET x 1", through=leader)
+        cluster.submit("SET x 1", client=f"C{number + 1}", through=leader)
     cluster.run_for(100)
     before = cluster.scenario
     with pytest.raises(
@@ -99,7 +99,7 @@ def test_timer_of_a_full_server_does_not_expire(monkeypatch: pytest.MonkeyPatch)
     cluster.run_for(1_000)
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.set_disk(follower, sync_ms=2_000)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     with pytest.raises(ControlError, match=f"{follower} .*its disk"):
         cluster.time_out(follower)
@@ -234,7 +234,7 @@ def test_server_with_a_repaired_disk_restarts_and_catches_up(fault: dict[str, An
     if "reads_fail" in fault:
         cluster.crash(name)
         cluster.restart(name)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(300)
     assert cluster.view.servers[name].halted
     cluster.set_disk(name, sync_fails=False, capacity_bytes=None, reads_fail=False)
@@ -249,7 +249,7 @@ def test_server_with_a_repaired_disk_restarts_and_catches_up(fault: dict[str, An
 def test_damaged_server_can_be_replaced_as_its_message_says() -> None:
     cluster = Cluster(size=3, seed=2)
     cluster.run_for(1_000)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     name = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.flip_bit(name)
     cluster.crash(name)
@@ -260,7 +260,7 @@ def test_damaged_server_can_be_replaced_as_its_message_says() -> None:
     new = cluster.add_server()
     cluster.run_for(2_000)
     assert set(cluster.view.servers[new].configuration.voters) == {*cluster.server_ids} - {name}
-    assert cluster.client("C1").get("x").value == "1"
+    assert cluster.client("C1").get("x") == 1
     assert not cluster.violations
 
 

@@ -91,11 +91,11 @@ def test_cluster_restarts_from_disks_that_are_more_than_half_full() -> None:
     for server in cluster.server_ids:
         cluster.set_disk(server, capacity_bytes=100_000)
     for number in range(52):
-        assert cluster.client("C1").set(f"k{number}", "v" * 1_000).ok
+        assert cluster.client("C1").set(f"k{number}", "v" * 1_000)
     for server in cluster.server_ids:
         cluster.crash(server)
         cluster.restart(server)
     cluster.run_for(3_000)
 
-    assert cluster.client("C2").get("k51").value == "v" * 1_000
+    assert cluster.client("C2").get("k51") == "v" * 1_000
     assert not cluster.violations

@@ -36,32 +36,32 @@ def test_a_new_leader_answers_no_read_of_a_key_whose_latest_change_it_does_not_k
 def test_a_leader_answers_alone_while_its_latest_commit_is_recent():
     cluster = Cluster(3, 1, replace(CONFIG, check_quorum=False), LEASE_GUARD)
     leader = cluster.run_until_elected()
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.isolate(leader)
     read = Get("x", ReadMode.LEASE)
-    at_once = cluster.submit("C1", read, through=leader)
+    at_once = cluster.submit(read, through=leader)
     cluster.run_for(100)
-    assert at_once.answer is not None
-    assert at_once.answer.value == "1"
+    assert at_once.done()
+    assert at_once.result() == 1
     cluster.run_for(LEASE_MS)
-    late = cluster.submit("C1", read, through=leader)
+    late = cluster.submit(read, through=leader)
     cluster.run_for(100)
-    assert late.answer is None
+    assert not late.done()
 
 
 def test_a_new_leader_waits_as_long_after_a_change_of_the_timeouts():
     cluster = Cluster(3, 1, replace(CONFIG, check_quorum=False), LEASE_GUARD)
     former = cluster.run_until_elected()
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     cluster.isolate(former)
     run_until_view(cluster, lambda view: len(view.leaders) == 2)
     cluster.set_config(election_timeout_ms=(1_500, 3_000))
     (successor,) = (server.id for server in cluster.view.leaders if server.id != former)
-    write = cluster.submit("C1", "SET x 2", through=successor)
+    write = cluster.submit("SET x 2", through=successor)
     cluster.run_for(LEASE_MS / 2)
-    assert write.answer is None, f"{former} may still answer that x is 1"
+    assert not write.done(), f"{former} may still answer that x is 1"
     cluster.run_for(LEASE_MS)
-    assert write.answer is not None
+    assert write.done()
 
 
 @pytest.mark.slow

@@ -74,7 +74,7 @@ def test_measures_of_a_run_without_anything_to_measure():
 
 def test_a_session_is_no_command():
     run = Cluster(3, seed=2)
-    run.client("C1").set("x", "1")
+    run.client("C1").set("x", 1)
     latency = measures.commit_latency(run)
     assert latency["commit_p50_ms"] == latency["commit_p99_ms"], "only one command was committed"
 
@@ -152,10 +152,10 @@ def test_wrong_options_are_named(wrong):
 
 def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered():
     run = Cluster(3, 1, Config(delay_ms=(10, 10), sync_ms=0))
-    run.client("C1").set("x", "0")
+    run.client("C1").set("x", 0)
     begin_ms = run.now_ms
     for value in range(10):
-        run.submit("C1", f"SET x {value}")
+        run.submit(f"SET x {value}")
     run.run_for(170)  # each takes 40 ms
     table = run.recording.operations[1:]
     assert list(table["outcome"]) == [*["ok"] * 4, "pending", *["unsent"] * 5]

@@ -178,11 +178,11 @@ def test_diff_refuses_what_is_not_a_run(other: object) -> None:
 
 def test_views_are_equal_whatever_follows_them() -> None:
     cluster = Cluster(size=3, seed=3)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(100)
     fork = cluster.fork()
     ours, theirs = cluster.view, fork.view
-    cluster.client("C1").set("x", "2")
-    fork.client("C1").set("x", "3")
+    cluster.client("C1").set("x", 2)
+    fork.client("C1").set("x", 3)
     assert cluster.view.servers[cluster.leader].log != fork.view.servers[cluster.leader].log
     assert ours == theirs

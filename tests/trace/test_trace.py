@@ -218,7 +218,7 @@ def test_denied_votes_are_kept_until_the_next_request() -> None:
 
 def test_command_is_pending_until_its_result() -> None:
     cluster = Cluster(3)
-    cluster.submit("C1", Set("x", "1"))
+    cluster.submit(Set("x", "1"))
     assert cluster.view.pending["C1"].command == Set("x", "1")
     run_until_view(cluster, lambda view: view.completed)
     assert not cluster.view.pending

@@ -437,7 +437,7 @@ def test_a_scenario_takes_all_of_its_actions() -> None:
 @pytest.mark.parametrize("size", range(1, MAX_SERVERS + 1))
 def test_a_cluster_of_any_allowed_size_finds_a_leader(size: int) -> None:
     cluster = Cluster(size)
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
 
 
 def test_invalid_link_in_a_file_is_refused() -> None:

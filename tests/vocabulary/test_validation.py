@@ -165,8 +165,8 @@ def test_refused_action_creates_no_server() -> None:
     for refused in (
         lambda: cluster.set_link("C1", "S9", up=False),
         lambda: cluster.partition({"C1", "S9"}),
-        lambda: cluster.submit("C1", Set("x", "1"), "S9"),
-        lambda: cluster.submit("C1", "SET x"),
+        lambda: cluster.submit(Set("x", "1"), client="C1", through="S9"),
+        lambda: cluster.submit("SET x", client="C1"),
         lambda: cluster.set_link("C1", "C2", up=False),
     ):
         with pytest.raises(RaftLabError):
@@ -272,7 +272,7 @@ def test_numpy_and_pandas_integers_are_accepted(one: Any) -> None:
     assert explore(Bounds(size=1, terms=1), limit=one).states_generated >= 1
     ModelPath(Bounds(size=3)).choose(one)
     cluster = Cluster(size=3)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     check(history(cluster), budget=one)
     cluster.set_disk("S1", capacity_bytes=one)
     assert Scenario.from_json(cluster.scenario.to_json()) == cluster.scenario
@@ -327,7 +327,7 @@ def test_numpy_strings_leave_the_same_bytes() -> None:
         cluster.client(text("C1")).set(text("x"), text("1"))
         cluster.isolate(text("S1"))
         cluster.partition(np.array([text("S1"), text("S2")]))
-        cluster.submit(text("C2"), text("GET x STALE"), through=text("S2"))
+        cluster.submit(text("GET x STALE"), client=text("C2"), through=text("S2"))
         runs.append((cluster.scenario.to_json(), cluster.trace.to_bytes(), cluster.as_code()))
     assert runs[0] == runs[1]
 

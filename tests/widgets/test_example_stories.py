@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable
 
 import pytest
+from helpers.answers import answer_to
 
 from raftcore import Cluster
 from raftcore.checks import Fate, entry_fate
@@ -168,13 +169,13 @@ def test_the_tasks_of_the_first_story_turn_out_as_it_teaches():
 
     crashes.crash("S4")
     crashes.crash("S5")
-    assert crashes.client("C1").set("x", "5").ok
+    assert crashes.client("C1").set("x", 5)
     crashes.crash("S3")
-    assert not crashes.client("C1").set("x", "6").ok
+    assert not answer_to(crashes, "SET x 6").ok
 
     split.crash("S5")
-    split.submit("C2", "SET y 2", through="S2")
-    split.submit("C3", "SET z 3", through="S3")
+    split.submit("SET y 2", client="C2", through="S2")
+    split.submit("SET z 3", client="C3", through="S3")
     split.run_for(1000)
     assert {key for server in split.view.servers.values() for key in server.kv_store} == {
         "name",

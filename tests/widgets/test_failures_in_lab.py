@@ -145,7 +145,7 @@ def test_a_follower_that_refuses_an_entry_is_not_said_to_lack_the_message():
     run = Cluster(size=2, node=WrongPrevLogTerm)
     run.time_out("S1")
     run.run_for(100)
-    run.submit("C1", "set x 1", "S1")
+    run.submit("set x 1", through="S1")
     run.run_for(300)
     why, narration, _ = told_about(run, AppendRefused)
     assert why == narration == Mentions("S2 … prevLogTerm … 1 … term 0 … prevLogIndex 0")

@@ -30,7 +30,7 @@ from raftcore import Cluster
 from widgets import Lab, LivePlot, figures
 
 cluster = Cluster(size=3, seed=7)
-cluster.client("C1").set("x", "1")
+cluster.client("C1").set("x", 1)
 display(cluster, Lab(cluster, playing=False), LivePlot(cluster), figures.timeline(cluster))
 """
 AFTER = "print([name for name, value in settings().items() if value != before[name]])"

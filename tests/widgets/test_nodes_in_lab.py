@@ -131,11 +131,11 @@ def eventful(node, mixed=False) -> Cluster:
     with suppress(RuleError):  # a faulty node may end its run, which can still be viewed
         cluster.time_out("S1")
         cluster.run_for(80)
-        cluster.submit("C1", "SET x 1", through="S1")
+        cluster.submit("SET x 1", client="C1", through="S1")
         cluster.run_for(200)
         cluster.partition(["S1"], ["S2", "S3"])
-        cluster.submit("C1", "SET x 2", through="S1")
-        cluster.submit("C2", "GET x", through="S1")
+        cluster.submit("SET x 2", client="C1", through="S1")
+        cluster.submit("GET x", client="C2", through="S1")
         cluster.run_for(600)
         cluster.heal()
         cluster.run_for(300)
@@ -298,7 +298,7 @@ def test_a_hunt_names_what_was_not_checked():
 def test_old_entries_that_wait_for_a_command_are_not_overdue():
     cluster = Cluster(size=3, node=PlainRaft, logs=dict.fromkeys(("S1", "S2", "S3"), "1"), term=1)
     cluster.run_for(11_000)
-    cluster.submit("C1", "SET x 1", through=cluster.view.leader)
+    cluster.submit("SET x 1", through=cluster.view.leader)
     run_until_view(cluster, lambda view: view.latest_leader.log.last_index > 1)
     assert overdue(cluster.view, 0.0, cluster.config, cluster.trace.view_at) is None
 
@@ -369,7 +369,7 @@ def opaque_run() -> Cluster:
     cluster = Cluster(3, node=OpaqueRaft)
     leader = cluster.run_until_elected()
     cluster.isolate(next(name for name in cluster.server_ids if name != leader))
-    cluster.submit("C1", "set x 1")
+    cluster.submit("set x 1")
     cluster.run_for(600)
     cluster.take_snapshot(leader)
     cluster.heal()

@@ -3,6 +3,7 @@
 from itertools import count
 
 import pytest
+from helpers.answers import answer_to
 
 from raftcore import Cluster, Recording, Refused
 from raftcore.actions import StartWorkload
@@ -37,7 +38,7 @@ def money_is_kept(store):
 def shop(*texts: str) -> Cluster:
     cluster = Cluster(3, 1, commands=[spend], invariants=[money_is_kept])
     for text in texts:
-        cluster.client().run(text)
+        answer_to(cluster, text)
     cluster.run_for(200)
     return cluster
 
@@ -102,7 +103,7 @@ def test_a_check_holds_only_once_it_has_been_exercised():
 
 def test_a_broken_invariant_marks_its_entry_and_no_property_of_raft(tmp_path):
     cluster = shop("SET cash 100", "SPEND 30")
-    index = cluster.client().set("cash", "0").index
+    index = answer_to(cluster, "SET cash 0").index
     cluster.recording.save(tmp_path / "run.parquet")
     for run in (cluster, Recording.load(tmp_path / "run.parquet")):
         assert checks_that_are("broken", run) == {"money_is_kept"}

@@ -217,7 +217,7 @@ class ClusterAdapter(RunAdapter):
                 )
             case SubmitText():
                 client = free_client(cluster.view, command.client)
-                cluster.submit(client, command.text, through=command.through)
+                cluster.submit(command.text, client=client, through=command.through)
             case TakeActions():
                 now_ms = cluster.now_ms
                 for action in command.actions:

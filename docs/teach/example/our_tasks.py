@@ -33,7 +33,7 @@ def some_crashed(seed: int) -> Cluster:
 def copies(run: Cluster) -> Answer:
     """Only a majority gets a command, or all servers do."""
     length = leader_of(run).log.last_index
-    run.submit("C1", "SET x 1")
+    run.submit("SET x 1")
     run.run_for(500)
     right = sum(server.last_index > length for server in run.servers.values())
     wrong = {

@@ -29,7 +29,7 @@ def start_with_lock(seed: int) -> Cluster:
     cluster = Cluster(3, seed, Config(client_retry_ms=RETRY_MS), commands=[acquire])
     cluster.run_until_elected()
     for client in ("C1", "C2"):  # opens their sessions
-        cluster.client(client).set("expires", "0")
+        cluster.client(client).set("expires", 0)
     cluster.run_for(100)
     return cluster
 
@@ -49,10 +49,10 @@ def judge_expired_on_arrival(start: ClusterView) -> Judge:
 
 
 def solve_expired_on_arrival(cluster: Cluster) -> None:
-    cluster.submit("C1", "ACQUIRE")
+    cluster.submit("ACQUIRE", client="C1")
     lose_answer(cluster)
     cluster.run_for(LOCK_MS)
-    cluster.submit("C2", "ACQUIRE")
+    cluster.submit("ACQUIRE", client="C2")
     cluster.run_for(2 * RETRY_MS)
 
 

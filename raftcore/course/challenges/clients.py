@@ -53,14 +53,14 @@ def solve_old_value(cluster: Cluster) -> None:
     cluster.set_clock_rate(leader, 0.5)
     cluster.isolate(leader)
     cluster.run_until(lambda view: view.leader not in (leader, None))
-    cluster.submit("C2", "SET x 1", through=cluster.view.leader)
+    cluster.submit("SET x 1", client="C2", through=cluster.view.leader)
     run_until_view(
         cluster,
         lambda view: any(
             done.client == "C2" and done.command == Set("x", "1") for done in view.completed
         ),
     )
-    cluster.submit("C1", "GET x", through=leader)
+    cluster.submit("GET x", client="C1", through=leader)
     cluster.run_for(100)
 
 
@@ -78,7 +78,7 @@ def judge_repeated(start: ClusterView) -> Judge:
 
 
 def solve_repeated(cluster: Cluster) -> None:
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     lose_answer(cluster)
     cluster.run_for(1_000)
 
@@ -103,7 +103,7 @@ def judge_applied_twice(start: ClusterView) -> Judge:
 
 
 def solve_applied_twice(cluster: Cluster) -> None:
-    cluster.submit("C1", "APPEND x 1")
+    cluster.submit("APPEND x 1")
     request = next(number for number, sent in cluster.view.messages.items() if sent.source == "C1")
     cluster.duplicate_message(request)
     cluster.run_for(500)
@@ -128,7 +128,7 @@ def judge_unknown(start: ClusterView) -> Judge:
 
 
 def solve_unknown(cluster: Cluster) -> None:
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     lose_answer(cluster)
     cluster.run_for(3_000)
 

@@ -81,7 +81,7 @@ def solve_all_replaced(cluster: Cluster) -> None:
     run_until_view(cluster, lambda view: view.configuration.voters == NEW and view.leader in NEW)
     for name in OLD:
         cluster.crash(name)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(3_000)
 
 

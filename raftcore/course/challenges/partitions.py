@@ -107,7 +107,7 @@ def solve_two_links(cluster: Cluster) -> None:
     cluster.isolate(four)
     cluster.isolate(five)
     cluster.cut(one, other)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(500)
 
 

@@ -33,7 +33,7 @@ def judge_slow_disk(start: ClusterView) -> Judge:
 def solve_slow_disk(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.set_disk(leader, sync_ms=80)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(1_000)
 
 
@@ -49,7 +49,7 @@ def start_false_disks(seed: int) -> Cluster:
 
 def solve_false_disks(cluster: Cluster) -> None:
     leader, one, other = in_ring_order(cluster.view)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(200)
     for name in (leader, one, other):
         cluster.crash(name)
@@ -79,7 +79,7 @@ def judge_full_disk(start: ClusterView) -> Judge:
 def solve_full_disk(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.set_disk(leader, capacity_bytes=0)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(2_000)
 
 

@@ -43,7 +43,7 @@ def solve_removed_entries(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
     cluster.partition([leader, other])
     for client in ("C1", "C2", "C3"):
-        cluster.submit(client, "SET x 1", through=leader)
+        cluster.submit("SET x 1", client=client, through=leader)
     cluster.run_until(lambda view: view.leader not in (leader, None))
     cluster.heal()
     cluster.run_for(300)
@@ -60,7 +60,7 @@ def judge_missing_entry(start: ClusterView) -> Judge:
 
 
 def solve_missing_entry(cluster: Cluster) -> None:
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     run_until_view(
         cluster, lambda view: any(_has_entries(sent.message) for sent in view.messages.values())
     )

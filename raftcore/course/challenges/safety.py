@@ -145,7 +145,7 @@ def solve_two_commits(cluster: Cluster) -> None:
 def solve_vote_for_any_log(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
     cluster.set_link(leader, other, up=False)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(100)
     cluster.time_out(other)
     cluster.run_for(100)

@@ -42,7 +42,7 @@ def solve_needed_snapshot(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
     cluster.isolate(other)
     for value in "12":
-        cluster.submit("C1", f"SET x {value}")
+        cluster.submit(f"SET x {value}")
         cluster.run_for(200)
     cluster.take_snapshot(leader)
     cluster.heal()
@@ -81,7 +81,7 @@ def start_interrupted_snapshot(seed: int) -> Cluster:
     leader, other, _ = in_ring_order(cluster.view)
     cluster.crash(other)
     for number in range(6):
-        cluster.client("C1").set(f"x{number}", "1")
+        cluster.client("C1").set(f"x{number}", 1)
     cluster.take_snapshot(leader)
     return cluster
 

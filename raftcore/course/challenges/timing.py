@@ -116,7 +116,7 @@ def start_lossy(seed: int) -> Cluster:
 def solve_availability(cluster: Cluster) -> None:
     cluster.set_config(election_timeout_ms=(1_000.0, 1_150.0))
     cluster.run_for(3_000)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(20_000)
 
 

@@ -79,9 +79,9 @@ def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | N
         follower = next(name for name in cluster.server_ids if name != leader)
         cluster.isolate(follower)
         for number in range(6):
-            cluster.submit("C1", f"SET x {number}", through=leader)
+            cluster.submit(f"SET x {number}", through=leader)
             cluster.run_for(100)
-        cluster.submit("C1", "GET x", through=leader)
+        cluster.submit("GET x", through=leader)
         cluster.heal()
         cluster.run_for(2_000)
     except RuleError as error:

@@ -40,7 +40,7 @@ def repair_logs(cluster: Cluster) -> None:
     """S1 is elected, and the logs of all others become equal to its own."""
     time_out(cluster, "S1")
     cluster.run_for(100)
-    cluster.submit("C1", "SET x 1", "S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(1_000)
 
 

@@ -133,7 +133,7 @@ def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
     Returns the leader that commits it, and its index; None if nobody does within SETTLED_MS.
     """
     command = Set("asked", str(len(run.trace)))
-    run.submit(free_client(run.view), command)
+    run.submit(command, client=free_client(run.view))
     reader = run.trace.subscribe(len(run.trace))
     until_ms = run.now_ms + SETTLED_MS
     while run.now_ms < until_ms and run.step():

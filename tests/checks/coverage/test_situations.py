@@ -254,7 +254,7 @@ def test_situations_do_not_depend_on_portions() -> None:
     cluster = Cluster(5, seed=3, config=PRODUCTION)
     cluster.run_for(1_000)
     cluster.crash(cluster.leader)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(2_000)
     whole = Monitor(cluster.trace.server_ids, cluster.config)
     whole.absorb(cluster.trace)

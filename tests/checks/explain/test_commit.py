@@ -62,7 +62,7 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
     cluster = led_by_s1(3)
     for name in ("S1", "S2", "S3"):
         cluster.set_disk(name, sync_ms=100)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == 2)
     assert why_not_committed(cluster.view, 2) == Mentions(
         "no … S2 and S3 … not received … S1 … not synced … disk"
@@ -157,7 +157,7 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
 
 def test_a_follower_learns_of_a_commit_later() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     assert why_not_committed(cluster.view, 2, "S2") == Mentions(
         "Entry 2 … committed … S1 … S2 learns … message … §5.3"
@@ -168,7 +168,7 @@ def test_a_follower_learns_of_a_commit_later() -> None:
 
 def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
     cluster = led_by_s1(3, Config(client_sessions=False, check_quorum=True))
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.isolate("S1")
     cluster.time_out("S3")
@@ -183,7 +183,7 @@ def test_a_new_leader_does_not_know_what_its_predecessor_committed() -> None:
 
 def test_without_a_leader_a_follower_learns_of_no_commit() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     run_until_view(cluster, lambda view: view.servers["S2"].commit_index == 2)
     cluster.crash("S1")
@@ -210,7 +210,7 @@ def test_a_paused_leader_commits_nothing() -> None:
 def committed_by_a_paused_leader() -> Cluster:
     """A cluster whose leader was paused after a commit that its followers do not know of."""
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.pause("S1")
     return cluster
@@ -229,7 +229,7 @@ def test_without_a_leader_nothing_is_committed() -> None:
 
 def test_a_crash_loses_the_commit_index() -> None:
     cluster = led_by_s1(3)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     for name in cluster.server_ids:
         cluster.crash(name)
     unknown = "Entry 2 is committed … no running server knows … §5.4.1 … volatile … next leader … "
@@ -249,7 +249,7 @@ def test_a_crash_loses_the_commit_index() -> None:
 
 def test_a_restarting_sole_server_does_not_know_its_commit_index() -> None:
     cluster = Cluster(size=1, seed=1)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.crash("S1")
     cluster.restart("S1")
     restarted = next(at for at, event in enumerate(cluster.trace) if isinstance(event, Restarted))
@@ -297,7 +297,7 @@ def test_an_unknown_entry_or_server_is_refused() -> None:
 
 def test_a_held_message_is_named() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(
         cluster,
         lambda view: any(

@@ -177,7 +177,7 @@ def test_a_vote_in_flight_counts_as_given() -> None:
 def test_a_candidate_whose_log_is_behind() -> None:
     cluster = led_by_s1(3, Config(client_sessions=False, check_quorum=True))
     cluster.isolate("S3")
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.crash("S1")
     cluster.heal()
     cluster.set_link("S2", "S3", delay_ms=(100, 100))
@@ -193,7 +193,7 @@ def test_a_candidate_whose_log_is_behind() -> None:
 def test_a_server_lacks_pre_votes() -> None:
     cluster = led_by_s1(3, replace(PLAIN, pre_vote=True))
     cluster.isolate("S3")
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.crash("S1")
     cluster.heal()
     cluster.time_out("S3")

@@ -5,6 +5,7 @@ random runs.
 import re
 
 import pytest
+from helpers.answers import answer_to
 from helpers.explained_runs import PLAIN, ask_s1, led_by_s1, time_out_s1
 from helpers.golden import Golden
 from helpers.mentions import Mentions
@@ -49,12 +50,12 @@ def conflicting_logs() -> Cluster:
     cluster = led_by_s1()
     cluster.partition(["S1", "S2"])
     for client in ("C1", "C2", "C3", "C4"):
-        cluster.submit(client, "SET x 1", through="S1")
+        cluster.submit("SET x 1", client=client, through="S1")
     cluster.run_until(lambda view: view.leader not in (None, "S1"))
     later = cluster.leader
     assert later
     for client in ("C5", "C6"):
-        cluster.submit(client, "SET x 2", through=later)
+        cluster.submit("SET x 2", client=client, through=later)
     cluster.run_for(100)
     cluster.crash(later)
     cluster.heal()
@@ -65,19 +66,19 @@ def conflicting_logs() -> Cluster:
 def slow_client() -> Cluster:
     """A run in which a session expires before its client's next command arrives."""
     cluster = led_by_s1(3, Config(session_timeout_ms=400))
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     for server in cluster.server_ids:
         cluster.set_link("C1", server, delay_ms=(900, 900))
-    cluster.submit("C1", "SET x 2")
+    cluster.submit("SET x 2", client="C1")
     for _ in range(4):
         cluster.run_for(300)
-        cluster.client("C2").set("y", "1")
+        cluster.client("C2").set("y", 1)
     return cluster
 
 
 def failing_command() -> Cluster:
     cluster = Cluster(size=1, commands={"take": lambda store: store.pop("x")})
-    cluster.client().run("TAKE")
+    answer_to(cluster, "TAKE")
     return cluster
 
 
@@ -174,7 +175,7 @@ def test_other_events_are_rejected() -> None:
 
 def test_a_request_and_its_answer_are_in_flight() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     arrives = next(
         message for message in cluster.view.messages.values() if message.source == "C1"
     ).deliver_at_ms
@@ -189,7 +190,7 @@ def test_a_request_and_its_answer_are_in_flight() -> None:
 
 def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
     cluster = led_by_s1(3, Config())
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(
         cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
     )
@@ -210,7 +211,7 @@ def test_the_answer_to_a_request_for_a_session_is_in_flight() -> None:
 def test_a_request_to_a_crashed_server() -> None:
     cluster = led_by_s1(3)
     cluster.crash("S3")
-    cluster.submit("C1", "SET x 1", through="S3")
+    cluster.submit("SET x 1", through="S3")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
         "S3 … crashed … C1 … another"
     )
@@ -222,7 +223,7 @@ def test_a_request_to_a_crashed_server() -> None:
 
 def test_a_redirect_is_in_flight() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.submit("SET x 1", through="S2")
     run_until_view(
         cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
     )
@@ -244,7 +245,7 @@ def test_a_command_waits_for_its_commit_and_its_session_first() -> None:
 
 def test_the_answer_was_lost() -> None:
     cluster = led_by_s1(3, Config())
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
@@ -279,7 +280,7 @@ def test_there_is_no_leader() -> None:
     cluster = led_by_s1(3)
     for server in ("S1", "S2"):
         cluster.crash(server)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(500)
     sentence = why_pending(cluster.view, waiting(cluster.view))
     assert "S1 and S2 have crashed" in sentence
@@ -289,7 +290,7 @@ def test_a_client_retries_after_a_refusal() -> None:
     cluster = led_by_s1(3)
     cluster.set_link("S1", "S2", up=False)
     cluster.transfer_leadership("S2")
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     run_until_view(
         cluster,
         lambda view: any(
@@ -324,7 +325,7 @@ def test_a_paused_leader_does_not_answer() -> None:
 
 def test_a_paused_leader_does_not_answer_a_read() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "GET x", through="S1")
+    cluster.submit("GET x", through="S1")
     run_until_view(cluster, lambda view: bool(view.servers["S1"].reads))
     cluster.pause("S1")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
@@ -335,9 +336,9 @@ def test_a_paused_leader_does_not_answer_a_read() -> None:
 def test_a_server_handles_no_request_before_its_disk_has_synced() -> None:
     cluster = led_by_s1(3)
     cluster.set_disk("S1", sync_ms=200)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", client="C1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == 2)
-    cluster.submit("C2", "SET x 2", through="S1")
+    cluster.submit("SET x 2", client="C2", through="S1")
     cluster.run_for(60)
     assert why_pending(cluster.view, cluster.view.pending["C2"]) == Mentions(
         "S1 … received … request … disk"
@@ -350,7 +351,7 @@ def test_the_request_or_the_answer_was_dropped() -> None:
     cluster.set_link("C1", "S1", up=False)
     cluster.set_link("S1", "C2", up=False)
     for client, text in (("C1", "SET x 1"), ("C2", "SET x 2")):
-        cluster.submit(client, text, through="S1")
+        cluster.submit(text, client=client, through="S1")
     cluster.run_for(100)
     view = cluster.view
     assert why_pending(view, view.pending["C1"]) == Mentions("request … S1 … dropped … cut … C1")
@@ -360,7 +361,7 @@ def test_the_request_or_the_answer_was_dropped() -> None:
 def test_a_stale_read_needs_no_leader() -> None:
     cluster = led_by_s1(3, Config(client_sessions=False, reads=ReadMode.STALE, check_quorum=True))
     cluster.set_link("S3", "C1", up=False)
-    cluster.submit("C1", "GET x", through="S3")
+    cluster.submit("GET x", client="C1", through="S3")
     cluster.run_for(50)
     lost = "S3's … dropped … cut … C1"
     cluster.crash("S1")
@@ -373,7 +374,7 @@ def test_a_stale_read_needs_no_leader() -> None:
 
 def test_a_completed_operation_is_not_pending() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     operation = waiting(cluster.view)
     cluster.run_for(300)
     with pytest.raises(ClientNotFound, match="C1 is not waiting"):
@@ -382,7 +383,7 @@ def test_a_completed_operation_is_not_pending() -> None:
 
 def test_an_operation_of_an_earlier_view_is_recognized() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.submit("SET x 1", through="S2")
     operation = waiting(cluster.view)
     cluster.run_for(30)
     assert waiting(cluster.view) != operation, "its request has arrived"
@@ -474,7 +475,7 @@ def test_why_a_server_refuses_a_request_or_a_command_fails(reason: Reason, words
 
 def test_a_failed_compare_and_set_is_a_final_answer() -> None:
     cluster = led_by_s1(3, PLAIN)
-    cluster.submit("C1", "CAS x 1 2", through="S1")
+    cluster.submit("CAS x 1 2", through="S1")
     run_until_view(
         cluster, lambda view: any(message.target == "C1" for message in view.messages.values())
     )
@@ -483,7 +484,7 @@ def test_a_failed_compare_and_set_is_a_final_answer() -> None:
 
 def test_a_held_request_is_named() -> None:
     cluster = led_by_s1(3)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     request = next(
         message.id for message in cluster.view.messages.values() if message.source == "C1"
     )

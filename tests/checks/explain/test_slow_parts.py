@@ -22,7 +22,7 @@ def stuck(fault: Fault, config: Config) -> Cluster:
     cluster.crash("S3")
     fault(cluster)
     for client in ("C1", "C2"):
-        cluster.submit(client, "SET city Paris", through="S1")
+        cluster.submit("SET city Paris", client=client, through="S1")
         cluster.run_for(50)
     return cluster
 

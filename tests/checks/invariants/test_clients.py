@@ -275,10 +275,10 @@ def test_a_repeated_compare_and_set_is_found_in_a_cluster() -> None:
     eager = PLANTED_BUGS["30"]
     cluster = eager.cluster()
     elect(cluster, "S1")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     settle(cluster)
     cluster.set_link("S1", "C1", up=False)
-    cluster.submit("C1", "CAS x 1 2", through="S1")
+    cluster.submit("CAS x 1 2", client="C1", through="S1")
     settle(cluster)
     cluster.set_link("S1", "C1", up=True)
     cluster.run_for(2_000)
@@ -430,9 +430,9 @@ def test_a_stale_lease_read_is_no_violation_while_clocks_differ_too_much() -> No
         cluster, lambda view: any(leader.id in others for leader in view.leaders), limit_ms=400
     )
     new = next(leader.id for leader in cluster.view.leaders if leader.id in others)
-    cluster.submit("C1", Set("x", "2"), through=new)
+    cluster.submit(Set("x", "2"), client="C1", through=new)
     cluster.run_for(1.5)
-    cluster.submit("C2", Get("x"), through=old)
+    cluster.submit(Get("x"), client="C2", through=old)
     cluster.run_for(2)
     assert [(outcome.client, outcome.value) for outcome in cluster.view.completed] == [
         ("C1", None),

@@ -40,11 +40,11 @@ def test_entries_with_the_same_term_and_command_violate_nothing(
     config: Config, rules: Rules
 ) -> None:
     cluster = Cluster(3, seed=1, config=config, rules=rules, checks="full")
-    assert cluster.client("C1").set("x", "1").ok
+    assert cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     leader = cluster.leader
     cluster.crash(leader)
-    assert cluster.client("C1").set("x", "2").ok
+    assert cluster.client("C1").set("x", 2)
     cluster.restart(leader)
     cluster.run_for(1_000)
     assert not cluster.violations
@@ -70,7 +70,7 @@ def test_a_time_that_changes_the_state_machine_is_named() -> None:
         return replication.answer_append_entries(me, replace(request, entries=entries))
 
     cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=answer))
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     first = cluster.violations[0]
     assert first.property == "State Machine Safety"

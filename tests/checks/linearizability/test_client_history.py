@@ -57,9 +57,9 @@ def test_an_operation_without_an_answer_never_ends() -> None:
     cluster = led_cluster(Config(client_limit_ms=1_000))
     for server in ("S1", "S2"):
         cluster.crash(server)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     cluster.run_for(2_000)
-    cluster.submit("C2", "SET x 2")
+    cluster.submit("SET x 2", client="C2")
     cluster.run_for(10)
     given_up, waiting = history(cluster)
     assert (given_up.ended, given_up.ok) == (waiting.ended, waiting.ok) == (inf, None)
@@ -95,7 +95,7 @@ def test_a_history_can_be_collected_in_parts() -> None:
     cluster = led_cluster()
     gathered, events = ClientHistory(cluster.server_ids, cluster.config), cluster.trace.subscribe()
     for number in range(5):
-        cluster.submit("C1", f"SET x {number}")
+        cluster.submit(f"SET x {number}")
         cluster.run_for(70)
         gathered.absorb(events.take())
         gathered.absorb(())
@@ -107,7 +107,7 @@ def test_a_recording_has_the_same_history(tmp_path: Path) -> None:
     cluster = led_cluster()
     for command in ["SET x 1", "CAS x 2 3", "GET x"]:
         cluster.client("C1").run(command)
-    cluster.submit("C2", "APPEND x 4")
+    cluster.submit("APPEND x 4", client="C2")
     cluster.recording.save(tmp_path / "run.parquet")
     loaded = Recording.load(tmp_path / "run.parquet")
     assert history(loaded) == history(cluster)
@@ -122,10 +122,10 @@ def test_only_a_stale_read_violates_linearizability_in_a_partition() -> None:
     cluster.partition([deposed])
     cluster.run_until(lambda view: view.leader not in (None, deposed))
     cluster.client("C2").set("x", "new")
-    stale = cluster.submit("C3", "GET x STALE", through=deposed)
+    stale = cluster.submit("GET x STALE", client="C3", through=deposed)
     cluster.run_for(200)
-    assert stale.answer is not None
-    assert stale.answer.value == "old"
+    assert stale.done()
+    assert stale.result() == "old"
     operations = history(cluster)
     assert check(operations).verdict is Verdict.LINEARIZABLE
     believed = [
@@ -151,7 +151,7 @@ def cluster_with_lost_answers(command: str, config: Config = DEFAULTS) -> Cluste
     cluster.client("C1").set("x", "a")
     for server in cluster.server_ids:
         cluster.set_link(server, "C1", up=False)
-    cluster.submit("C1", command)
+    cluster.submit(command, client="C1")
     cluster.run_for(100)
     return cluster
 
@@ -226,7 +226,7 @@ def test_an_expired_session_makes_the_outcome_unknown() -> None:
     )
     restore_answers(cluster)
     for _ in range(12):  # new entries advance the time of the log
-        cluster.client("C2").set("y", "1")
+        cluster.client("C2").set("y", 1)
         cluster.run_for(100)
     cluster.run_for(2_500)
     assert any(
@@ -250,7 +250,7 @@ def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
     cluster.partition([slow, "C1"], [name for name in (*cluster.server_ids, "C2") if name != slow])
     cluster.run_until(lambda view: view.leader not in (None, slow))
     cluster.client("C2").set("x", "new")
-    cluster.submit("C1", "GET x", through=slow)
+    cluster.submit("GET x", client="C1", through=slow)
     cluster.run_for(100)
     *others, read = history(cluster)
     assert (str(read), read.stale, [operation.stale for operation in others]) == (

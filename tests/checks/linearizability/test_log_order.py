@@ -60,7 +60,7 @@ def test_an_unanswered_command_may_take_effect_only_once(sessions: bool, verdict
     cluster = open_bank(config=Config(client_sessions=sessions))
     cluster.client("C7").run("TRANSFER ada bo 1")
     cluster.set_link(cluster.view.leader, "C7", up=False)
-    cluster.submit("C7", "TRANSFER ada bo 1")
+    cluster.submit("TRANSFER ada bo 1", client="C7")
     cluster.run_for(3_000)
     cluster.client("C8").run("TRANSFER ada bo 1")
     assert check(history(cluster)).verdict is verdict
@@ -76,10 +76,10 @@ def test_answers_after_a_divergence_are_undecided() -> None:
 
 def test_a_retried_read_without_a_session_counts_where_it_was_answered() -> None:
     cluster = open_bank(config=Config(client_sessions=False, client_retry_ms=500))
-    read = cluster.submit("C1", "GET ada LOG", cluster.leader)
+    read = cluster.submit("GET ada LOG", client="C1", through=cluster.leader)
     lose_answer(cluster)
     cluster.client("C2").run("TRANSFER ada bo 30")
     cluster.run_for(2_000)
-    assert read.answer
-    assert read.answer.value == "70"
+    assert read.outcome == "ok"
+    assert read.result() == 70
     assert check(history(cluster)).verdict is Verdict.LINEARIZABLE

@@ -72,7 +72,7 @@ def test_votes_of_single_candidates_are_not_split() -> None:
 def test_entries_without_a_command_do_not_count_as_removed() -> None:
     cluster = start("Removed entries")
     cluster.isolate("S2")
-    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.submit("SET x 1", through="S2")
     cluster.run_for(1_000)
     cluster.heal()
     assert tried(cluster, "Removed entries").text == "1 of 3 commands removed at once"
@@ -94,7 +94,7 @@ def test_a_leader_whose_messages_are_cut_is_not_deaf() -> None:
 
 def test_a_command_from_before_the_cut_does_not_count() -> None:
     cluster = start("Two links are enough")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.isolate("S5")
     cluster.isolate("S1")
     cluster.cut("S3", "S4")
@@ -104,7 +104,7 @@ def test_a_command_from_before_the_cut_does_not_count() -> None:
 def test_a_read_is_no_write_to_lose() -> None:
     cluster = start("Lose a write")
     cluster.set_link("S2", "S3", up=False)
-    cluster.submit("C1", "GET x")
+    cluster.submit("GET x")
     cluster.run_for(100)
     cluster.time_out("S3")
     tried(cluster, "Lose a write")
@@ -113,7 +113,7 @@ def test_a_read_is_no_write_to_lose() -> None:
 def test_an_unanswered_write_is_not_lost() -> None:
     cluster = start("Lose a write")
     cluster.isolate("S2")
-    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.submit("SET x 1", through="S2")
     cluster.run_for(100)
     cluster.time_out("S3")
     tried(cluster, "Lose a write")
@@ -122,13 +122,13 @@ def test_an_unanswered_write_is_not_lost() -> None:
 def test_a_halted_leader_is_not_replaced_for_its_slow_disk() -> None:
     cluster = start("Slow disk")
     cluster.set_disk("S2", capacity_bytes=0)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     assert tried(cluster, "Slow disk").text.startswith("All servers must keep running.")
 
 
 def test_an_answer_from_before_the_disk_was_full_does_not_count() -> None:
     cluster = start("Full disk")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     run_until_view(
         cluster, lambda view: any(sent.target == "C1" for sent in view.messages.values())
     )
@@ -138,7 +138,7 @@ def test_an_answer_from_before_the_disk_was_full_does_not_count() -> None:
 
 def test_an_answer_of_the_old_servers_is_not_one_of_the_new() -> None:
     cluster = start("All servers replaced")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     run_until_view(
         cluster, lambda view: any(sent.target == "C1" for sent in view.messages.values())
     )
@@ -164,24 +164,24 @@ def test_a_member_that_deposes_the_leader_was_not_removed() -> None:
 def test_a_stale_read_may_be_old() -> None:
     cluster = start("Old value")
     cluster.isolate("S3")
-    cluster.client("C2").set("x", "1")
-    assert cluster.client("C1").run("GET x").value == "1"
-    cluster.submit("C1", Get("x", ReadMode.STALE), through="S3")
+    cluster.client("C2").set("x", 1)
+    assert cluster.client("C1").run("GET x") == 1
+    cluster.submit(Get("x", ReadMode.STALE), client="C1", through="S3")
     tried(cluster, "Old value")
 
 
 def test_a_longer_text_was_not_appended_twice() -> None:
     cluster = start("Applied twice")
-    cluster.submit("C1", "APPEND x 11")
+    cluster.submit("APPEND x 11", client="C1")
     cluster.run_for(500)
-    cluster.submit("C1", "APPEND x 11")
+    cluster.submit("APPEND x 11", client="C1")
     tried(cluster, "Applied twice")
 
 
 def test_a_command_that_never_took_effect_is_no_surprise() -> None:
     cluster = start("Done, but nobody knows")
     cluster.partition(["C1"], ["S1", "S2", "S3"])
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     tried(cluster, "Done, but nobody knows")
 
 

@@ -47,7 +47,8 @@ def eventful() -> Cluster:
     cluster.run_for(1_500)
     for number in range(40):
         cluster.submit(
-            f"C{number % 3 + 1}", f"SET k{number % 8} {'<b>v</b>' if number == 30 else number}"
+            f"SET k{number % 8} {'<b>v</b>' if number == 30 else number}",
+            client=f"C{number % 3 + 1}",
         )
         cluster.run_for(80)
         if number == 12:
@@ -121,7 +122,7 @@ def long_run() -> Cluster:
     cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
     for number in range(1_500):
-        cluster.submit(f"C{number % 4 + 1}", f"SET k{number % 5} {number}")
+        cluster.submit(f"SET k{number % 5} {number}", client=f"C{number % 4 + 1}")
         cluster.run_for(40)
     return cluster
 
@@ -256,7 +257,7 @@ def test_the_log_grid_strikes_out_a_command_that_was_skipped():
     cluster = Cluster(size=3, seed=1)
     cluster.client("C1").set("x", "a")
     cluster.set_link(cluster.leader, "C1", up=False)
-    cluster.submit("C1", "APPEND x b")
+    cluster.submit("APPEND x b", client="C1")
     cluster.run_for(100)
     cluster.heal()
     cluster.run_for(1_000)
@@ -268,7 +269,7 @@ def test_a_compacted_log_begins_with_its_snapshot():
     cluster = Cluster(size=3, seed=1, config=Config(snapshot_every=10))
     cluster.run_for(1_000)
     for number in range(25):
-        cluster.client("C1").set("x", str(number))
+        cluster.client("C1").set("x", number)
     blocks = trace(log_grid(cluster), "folds")
     bases = [server.log.base_index for server in cluster.view.servers.values()]
     assert [int(text.split()[-1]) for text in blocks.hovertext] == bases

@@ -23,11 +23,11 @@ def split_run() -> Cluster:
     """The first leader is isolated and another one is elected, while clients send commands."""
     cluster = Cluster(size=5, seed=3)
     cluster.run_until(lambda view: view.leader is not None)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     old = cluster.leader
     assert old
     cluster.partition([old])
-    cluster.submit("C2", "SET x 2", through=old)
+    cluster.submit("SET x 2", client="C2", through=old)
     cluster.run_until(lambda view: view.leader not in (None, old))
     cluster.client("C1").get("x")
     return cluster
@@ -37,13 +37,13 @@ def appended_by_each_retry(later_writes: int) -> Cluster:
     """Without sessions, one APPEND takes effect twice, and a read sees that."""
     cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
     leader = cluster.run_until_elected()
-    cluster.client("C2").set("x", "1")
+    cluster.client("C2").set("x", 1)
     cluster.set_link(leader, "C1", up=False)
-    cluster.submit("C1", "APPEND x a")
+    cluster.submit("APPEND x a", client="C1")
     cluster.run_for(250)
     cluster.client("C2").get("x")
     for number in range(later_writes):
-        cluster.client("C3").set("x", str(number))
+        cluster.client("C3").set("x", number)
     return cluster
 
 
@@ -129,7 +129,7 @@ def test_a_long_history_is_cut_to_the_part_before_the_contradiction(monkeypatch)
     monkeypatch.setattr("widgets.figures.history.MAX_OPERATIONS", 10)
     cluster = Cluster(size=3)
     for number in range(30):
-        cluster.client().set("x", str(number))
+        cluster.client().set("x", number)
     assert bars_of(history_figure(cluster))[0] == [f"SET x {number}" for number in range(20, 30)]
     colours = bars_of(history_figure(appended_by_each_retry(later_writes=30)))[1]
     assert len(colours) == 10

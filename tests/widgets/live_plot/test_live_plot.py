@@ -31,7 +31,7 @@ def cluster() -> Iterator[Cluster]:
 
 
 def write(cluster: Cluster, key: str, value: str) -> None:
-    cluster.submit("C1", f"SET {key} {value}")
+    cluster.submit(f"SET {key} {value}")
     cluster.run_for(300)
 
 

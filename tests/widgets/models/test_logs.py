@@ -47,10 +47,10 @@ def test_a_write_that_succeeded_is_told_apart_from_its_overwritten_entry():
     cluster.run_for(100)
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
     cluster.run_for(500)
-    write = cluster.submit("C1", "SET city Berlin", through="S2")
+    write = cluster.submit("SET city Berlin", through="S2")
     cluster.run_for(1_500)
     _, text = sentence_of(cluster.view)
-    assert text == Mentions(f"overwritten … C1 … committed as {write.answer.index}")
+    assert text == Mentions(f"overwritten … C1 … committed as {write.index}")
 
 
 def test_conflicting_entries_are_open_until_one_is_safe():
@@ -103,7 +103,7 @@ def test_a_page_tells_a_fate_only_with_the_built_in_rules(rules):
 def test_ordinary_replication_shows_the_newest_entries_without_a_fold_between_them():
     cluster = eight_commands()
     for number in range(80):
-        cluster.submit(f"C{number % 20 + 1}", f"SET x {number}")
+        cluster.submit(f"SET x {number}", client=f"C{number % 20 + 1}")
         cluster.run_for(4)
         ranked = ranked_indexes(cluster.view)
         assert ranked == list(range(ranked[0], ranked[-1] - 1, -1))

@@ -75,7 +75,7 @@ def cut_off_under_load():
         cluster.client("C1").set(f"order-{number}", "paid")
     cluster.run_for(100)
     for name in clients:
-        cluster.submit(name, f"SET seat-{name} taken", through=leader)
+        cluster.submit(f"SET seat-{name} taken", client=name, through=leader)
     while list(cluster.view.servers[leader].kv_store.values()).count("taken") < 10:
         cluster.run_for(1)
     return cluster.view, cluster.view.servers[isolated], cluster.view.servers[healthy]
@@ -130,10 +130,10 @@ def test_ordinary_lag_is_not_trouble_and_faults_are_not_divergence():
 
 def test_the_store_of_a_removed_server_is_not_called_stale():
     cluster = Cluster(seed=2)
-    cluster.client().set("x", "1")
+    cluster.client().set("x", 1)
     cluster.remove_server("S4")
     cluster.run_for(500)
-    cluster.client().set("x", "2")
+    cluster.client().set("x", 2)
     cluster.run_for(1_000)
     keys = StoreKeys()
     keys.follow(cluster.view)

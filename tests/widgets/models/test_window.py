@@ -21,7 +21,7 @@ def cluster() -> Cluster:
     cluster.crash("S4")
     cluster.run_for(500)
     cluster.pause("S3")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(30_000)
     cluster.resume("S3")
     cluster.heal()

@@ -42,7 +42,7 @@ def eventful() -> Cluster:
     cluster.run_for(1_000)
     for number in range(30):
         cluster.submit(
-            f"C{number % 3 + 1}", f"SET k{number % 5} {NASTY if number == 4 else number}"
+            f"SET k{number % 5} {NASTY if number == 4 else number}", client=f"C{number % 3 + 1}"
         )
         cluster.run_for(80)
         if number == 10:

@@ -18,7 +18,7 @@ CHANGES: dict[str, Callable[[Cluster], object]] = {
     "crash": lambda cluster: cluster.crash("S1"),
     "cut": lambda cluster: cluster.cut("S1", "S4"),
     "schedule": lambda cluster: cluster.act(Crash(5_000.0, "S1")),
-    "client": lambda cluster: cluster.client("C1").set("x", "1"),
+    "client": lambda cluster: cluster.client("C1").set("x", 1),
     "run_for": lambda cluster: cluster.run_for(10),
     "step": lambda cluster: cluster.step(),
 }

@@ -24,7 +24,7 @@ def test_a_write_does_not_search_the_whole_history_again(in_fork: bool):
     before = head.main.branch.checker.report_at(len(cluster.trace), paused=True)
     if in_fork:
         cluster = forked(head)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(200)
     after = head.main.branch.checker.report_at(len(cluster.trace), paused=True)
     assert after.result.verdict is Verdict.LINEARIZABLE

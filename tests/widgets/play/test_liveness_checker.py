@@ -4,6 +4,7 @@ from collections.abc import Callable
 from itertools import permutations
 
 import pytest
+from helpers.answers import answer_to
 from helpers.mentions import Mentions
 from msgspec.structs import replace
 
@@ -71,7 +72,7 @@ def test_a_cluster_with_constant_client_traffic_is_not_overdue() -> None:
     checking = RunChecker(cluster)
     behind = 0
     for number in range(180):
-        cluster.submit(f"C{number % 5 + 1}", f"SET x {number}")
+        cluster.submit(f"SET x {number}", client=f"C{number % 5 + 1}")
         cluster.run_for(77)
         leader = cluster.view.servers.get(cluster.leader or "")
         behind += leader is not None and any(
@@ -153,7 +154,7 @@ def test_with_correct_rules_the_same_cut_links_leave_nothing_overdue() -> None:
 def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
     cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
     cluster.run_for(WAIT_MS)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(9_000)
     assert sign(cluster) == ""
     cluster.run_for(2_000)
@@ -165,7 +166,7 @@ def test_a_client_that_gives_up_in_a_healthy_cluster_is_overdue() -> None:
         rules=Rules(answer_client_request=refuse_everything),
     )
     patient.run_for(WAIT_MS)
-    patient.submit("C1", "SET x 1")
+    patient.submit("SET x 1")
     patient.run_for(15_000)
     assert sign(patient) == Mentions("C1 … since 10,000 ms … command 1")
 
@@ -176,7 +177,7 @@ def test_a_client_whose_own_links_are_cut_is_not_overdue() -> None:
     for name in cluster.server_ids:
         cluster.set_link("C1", name, up=False)
     cluster.run_for(WAIT_MS)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1", client="C1")
     cluster.run_for(12_000)
     assert cluster.view.completed[-1].ok is None
     assert sign(cluster) == ""
@@ -195,7 +196,7 @@ def test_the_memory_for_a_long_run_is_bounded() -> None:
 def sign_after_giving_up(cluster: Cluster) -> str:
     """What the lab shows when a new client has given up, long after the last fault."""
     cluster.run_for(WAIT_MS)
-    assert cluster.client("C1").set("x", "1").ok is None
+    assert answer_to(cluster, "SET x 1").ok is None
     return sign(cluster)
 
 
@@ -232,7 +233,7 @@ def test_a_client_may_give_up_during_a_short_backlog() -> None:
     )
     cluster.run_for(WAIT_MS + 1_300)
     for number in range(1, 31):
-        cluster.submit(f"C{number}", "SET x 1", cluster.leader)
+        cluster.submit("SET x 1", client=f"C{number}", through=cluster.leader)
     cluster.run_for(700)
     assert cluster.view.completed[-1].ok is None
     assert sign(cluster) == ""
@@ -301,7 +302,7 @@ def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
         config=Config(client_limit_ms=60_000),
         rules=Rules(answer_client_request=refuse_everything),
     )
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(WAIT_MS + answer_limit_ms(cluster.config, 3))
     assert sign(cluster) == ""
     cluster.run_for(1)
@@ -312,8 +313,8 @@ def test_a_client_that_has_waited_since_the_start_is_overdue() -> None:
 def test_a_command_that_is_refused_soon_after_the_start_is_overdue(at_ms: float) -> None:
     cluster = Cluster(3, rules=Rules(answer_client_request=refuse_everything))
     cluster.run_for(at_ms)
-    assert cluster.client("C1").set("x", "1").ok is None
-    assert cluster.client("C1").get("x").ok
+    assert answer_to(cluster, "SET x 1").ok is None
+    cluster.client("C1").get("x")
     assert "C1 gave up on its command 1" in sign(cluster)
 
 
@@ -350,7 +351,7 @@ def test_a_membership_change_that_never_ends_is_overdue(
     cluster.change_membership(["S1", "S2", "S3", cluster.create_server(), cluster.create_server()])
     while cluster.now_ms < waits * WAIT_MS:
         if with_commands:
-            cluster.submit("C1", "SET x 1")
+            cluster.submit("SET x 1")
         cluster.run_for(90)
     assert sentence in sign(cluster) if sentence else not sign(cluster)
     assert not sign(cluster, WAIT_MS)

@@ -4,6 +4,7 @@ slow, and wrong ones are under load.
 
 from collections.abc import Iterator
 
+from helpers.answers import answer_to
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Rules
@@ -34,7 +35,7 @@ def with_leader(cluster: Cluster) -> tuple[str, list[str]]:
 def keep_asking(cluster: Cluster, span_ms: int, command: str = "SET x 1", clients: int = 1) -> None:
     for turn in range(span_ms // 50):
         if (client := f"C{turn % clients + 1}") not in cluster.view.pending:
-            cluster.submit(client, command)
+            cluster.submit(command, client=client)
         cluster.run_for(50)
 
 
@@ -73,7 +74,7 @@ def test_leader_with_a_slow_clock_may_cancel_a_transfer_late() -> None:
     cluster.crash(target)
     cluster.set_clock_rate(leader, 0.1)
     cluster.transfer_leadership(target)
-    cluster.client("C1").set("x", "1")
+    answer_to(cluster, "SET x 1")
     cluster.run_for(35_000)
     assert_not_accused_of_giving_up(cluster)
 
@@ -104,7 +105,7 @@ def test_leader_that_loses_replies_may_step_down_long_after_the_fault_began() ->
         cluster.set_link(name, "S2", loss=0.6)
     for _ in range(50):
         for client in sorted({"C1", "C2"} - set(cluster.view.pending)):
-            cluster.submit(client, "SET x 1")
+            cluster.submit("SET x 1", client=client)
         cluster.run_for(500)
     assert_not_accused_of_giving_up(cluster)
 
@@ -116,7 +117,7 @@ def drop_deletes(me: NodeState, request: ClientRequest) -> ClientReply | None:
 def test_dropped_command_is_reported_while_another_client_writes() -> None:
     cluster = Cluster(3, seed=3, rules=Rules(answer_client_request=drop_deletes), config=PRODUCTION)
     with_leader(cluster)
-    cluster.submit("C2", "DELETE x")
+    cluster.submit("DELETE x", client="C2")
     keep_asking(cluster, 13_000)
     assert any("C2 gave up on its command 1" in sentence for sentence in sentences(cluster))
 

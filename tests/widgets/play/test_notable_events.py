@@ -44,7 +44,7 @@ WRITTEN = ["copy", "commit", "apply"]
 def test_an_election_the_steps_of_a_write_and_a_crash_are_notable():
     cluster = with_leader()
     assert kinds(cluster) == ELECTED
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(300)
     # neither that of the no-op nor that of the session
     assert kinds(cluster) == [*ELECTED, "request", *WRITTEN]
@@ -56,7 +56,7 @@ def test_a_follower_that_tells_a_client_who_leads_is_notable():
     cluster = with_leader()
     cluster.run_for(50)
     cluster.submit(
-        "C1", "SET x 1", through=next(name for name in cluster.server_ids if name != cluster.leader)
+        "SET x 1", through=next(name for name in cluster.server_ids if name != cluster.leader)
     )
     cluster.run_for(300)
     assert kinds(cluster) == [*ELECTED, "request", "refusal", *WRITTEN]
@@ -78,7 +78,7 @@ def test_a_refusal_that_is_repeated_is_notable_once():
     cluster = with_leader()
     cluster.set_link(cluster.leader, "S3", delay_ms=(1, 90), reordering=0.9)
     for value in range(9):
-        cluster.submit(f"C{value + 1}", f"SET x {value}")
+        cluster.submit(f"SET x {value}", client=f"C{value + 1}")
     cluster.run_for(1_000)
     refused = [event.prev_log_index for event in cluster.trace if isinstance(event, AppendRefused)]
     assert len(refused) > len(dict.fromkeys(refused))
@@ -125,7 +125,7 @@ def test_a_selection_is_even_and_bounded():
 
 def test_steps_go_through_the_notable_events_in_both_directions():
     cluster = with_leader()
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(200)
     cluster.run_for(500)
     *_, commit, applied = all_of(cluster)

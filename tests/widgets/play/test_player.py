@@ -170,7 +170,7 @@ def test_after_a_rule_returned_none_the_run_can_be_viewed_and_forked_but_not_con
 def test_a_cell_can_act_while_the_lab_plays(cluster: Cluster):
     with Lab(cluster) as lab:
         lab.speed = 1
-        assert cluster.client("C1").set("x", "1").ok
+        assert cluster.client("C1").set("x", 1)
         with pytest.raises(ServerNotFound):
             cluster.crash("S7")
     times_ms = [event.at_ms for event in cluster.trace]

@@ -46,7 +46,7 @@ def fork(cluster: Cluster) -> Cluster:
     """A fork in which S1 has crashed."""
     fork = cluster.fork(at_ms=1_000)
     for number in range(1, 10):
-        fork.submit(f"C{number}", f"SET x {number}")
+        fork.submit(f"SET x {number}", client=f"C{number}")
     fork.run_for(200)
     fork.crash("S1")
     fork.run_for(290)

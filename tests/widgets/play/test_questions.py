@@ -19,9 +19,9 @@ def split() -> Cluster:
     cluster = Cluster(size=5, seed=1)
     cluster.run_until(lambda view: view.leader is not None)
     leader = cluster.leader
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.partition([leader, next(name for name in cluster.server_ids if name != leader)])
-    cluster.submit("C1", "SET y 7", through=leader)
+    cluster.submit("SET y 7", through=leader)
     cluster.run_for(60)
     return cluster
 

@@ -85,7 +85,7 @@ def test_a_callback_follows_the_leader_and_the_commits(lab, cluster: Cluster):
     lab.observe(lambda change: seen.update({change.name: change.new}), ["leader", "commit_index"])
     old = cluster.leader
     cluster.crash(old)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     committed = cluster.view.servers[cluster.leader].commit_index
     wait_until(lambda: seen == {"leader": cluster.leader, "commit_index": committed})
     assert seen["leader"] not in (old, None)

@@ -70,7 +70,7 @@ def commands() -> Cluster:
     cluster.isolate("S5")
     cluster.run_for(1)
     for text in ("SET x 1", "GET x", "CAS x 7 8"):
-        cluster.submit("C1", text, through="S1")
+        cluster.submit(text, through="S1")
         cluster.run_for(150)
     cluster.heal()
     cluster.run_for(150)
@@ -82,7 +82,7 @@ def partition() -> Cluster:
     cluster = led_by_s1(5)
     cluster.partition(["S1", "S2"], ["S3", "S4", "S5"])
     cluster.run_for(1)
-    cluster.submit("C2", "SET y 1", through="S1")
+    cluster.submit("SET y 1", client="C2", through="S1")
     cluster.run_for(900)
     cluster.heal()
     cluster.run_for(300)
@@ -129,7 +129,7 @@ def lagging_server() -> Cluster:
     """S3 restarts, and needs a snapshot."""
     cluster = led_by_s1(3)
     cluster.crash("S3")
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(200)
     cluster.take_snapshot("S1")
     cluster.run_for(10)
@@ -141,7 +141,7 @@ def lagging_server() -> Cluster:
 def one_server() -> Cluster:
     cluster = Cluster(size=1, seed=1, config=PRODUCTION)
     cluster.run_for(400)
-    cluster.submit("C1", "SET x 1")
+    cluster.submit("SET x 1")
     cluster.run_for(100)
     return cluster
 
@@ -150,7 +150,7 @@ def old_style_elections() -> Cluster:
     """Without pre-votes, a server that was cut off disturbs the others."""
     cluster = led_by_s1(3, Config(check_quorum=True))
     cluster.isolate("S3")
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(500)
     cluster.heal()
     cluster.run_for(500)
@@ -163,7 +163,7 @@ def outdated_leader() -> Cluster:
     """
     cluster = led_by_s1(3, Config(check_quorum=True))
     cluster.isolate("S1")
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     for server in ("S2", "S3"):
         cluster.time_out(server)
         cluster.run_for(100)
@@ -265,7 +265,7 @@ def test_no_fault_is_hidden_by_a_later_action_at_the_same_time():
     cluster = led_by_s1(5)
     for name in ("S3", "S4", "S5"):
         cluster.crash(name)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     text = latest(cluster).text
     assert text.startswith("S5 crashes. ")
     assert text == Mentions("same time: S4 crashed … C1 … SET x 1 … 1 more action")
@@ -299,7 +299,7 @@ def test_messages_wait_at_a_paused_server():
 def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
     cluster = led_by_s1(3)
     cluster.set_disk("S2", sync_ms=60)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(40)
     cluster.transfer_leadership("S2")
     run_until_view(cluster, lambda view: view.servers["S2"].role is Role.CANDIDATE)
@@ -309,7 +309,7 @@ def test_a_transfer_that_waited_for_the_disk_is_no_timeout():
 def test_a_restart_names_the_entries_that_the_disk_has_lost():
     cluster = led_by_s1(3)
     cluster.set_disk("S3", loses_writes=True)
-    cluster.submit("C1", "SET x 1", through="S1")
+    cluster.submit("SET x 1", through="S1")
     cluster.run_for(200)
     cluster.crash("S3")
     assert latest(cluster).text == Mentions("disk may lose … synced")

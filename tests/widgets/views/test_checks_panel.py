@@ -123,7 +123,7 @@ def test_an_invariant_is_not_exercised_before_its_premise_occurs():
 
 def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
     cluster = Cluster(size=3, seed=3)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     states = [invariant["state"] for invariant in drawn(cluster)["invariants"]]
     assert set(states) == {"holds", "idle"}
     assert checks_note(rows_to_frame(cluster)) == (f"✓ {states.count('holds')}", False)
@@ -132,7 +132,7 @@ def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
 def test_linearizability_is_not_exercised_without_reads():
     cluster = Cluster(size=3, seed=2)
     assert drawn(cluster)["history"]["state"] == "idle"
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     assert (drawn(cluster)["history"]["name"], drawn(cluster)["history"]["state"]) == (
         "Linearizable (1 operation)",
         "idle",
@@ -237,9 +237,9 @@ def test_a_cluster_without_checks_shows_no_invariants():
 
 def asked_by_clients() -> Cluster:
     cluster = Cluster(size=3, seed=2)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.client("C2").get("x")
-    cluster.submit("C1", "SET x 2")
+    cluster.submit("SET x 2", client="C1")
     cluster.run_for(5)
     return cluster
 
@@ -282,7 +282,7 @@ def applied_twice() -> Cluster:
     cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
     cluster.run_until(lambda view: view.leader is not None)
     cluster.set_link(cluster.leader, "C1", up=False)
-    cluster.submit("C1", "APPEND x a")
+    cluster.submit("APPEND x a", client="C1")
     cluster.run_for(250)
     cluster.client("C2").get("x")
     return cluster
@@ -377,7 +377,7 @@ def test_a_long_history_is_checked_at_the_pause_and_not_at_each_past_moment(monk
     monkeypatch.setattr(checking_module, "MAX_PAST_OPERATIONS", 1)
     cluster = Cluster(size=3, seed=1)
     for number in range(2):
-        cluster.client("C1").set("x", str(number))
+        cluster.client("C1").set("x", number)
     now, judge = len(cluster.trace), RunChecker(cluster).report_at
     assert judge(now, paused=True).result
     past = judge(now - 1, paused=True)

@@ -107,7 +107,7 @@ def test_a_waiting_request_stays_in_view_and_says_that_it_needs_a_session():
     cluster.isolate("S1")
     write(cluster, "Berlin", "S1")
     for key in ("first", "second"):
-        cluster.client("C2").get(key, ReadMode.STALE)
+        cluster.client("C2").get(key, mode=ReadMode.STALE)
     assert [line["text"] for line in state_of(cluster)["requests"]] == [
         Mentions("C2 … second"),
         Mentions("C1 … Berlin … S1 … session"),

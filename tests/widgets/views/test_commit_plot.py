@@ -42,10 +42,10 @@ def restarted_with(cluster: Cluster, server: str, at_ms: float) -> int:
 
 def partitioned() -> Cluster:
     cluster = Cluster(seed=2)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     cluster.isolate(next(name for name in cluster.server_ids if name != cluster.leader))
-    cluster.client("C1").set("x", "2")
+    cluster.client("C1").set("x", 2)
     cluster.run_for(200)
     return cluster
 
@@ -141,7 +141,7 @@ def test_in_the_past_the_labels_are_those_of_that_moment():
 def test_only_the_seconds_around_the_moment_are_sent():
     cluster = Cluster(size=3, seed=1)
     for _ in range(60):
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         cluster.run_for(500)
     for line in plotted(cluster, at_ms=15_000).drawing["lines"]:
         (first_ms, _), (second_ms, _), *_, (last_ms, _) = line["commits"]
@@ -170,7 +170,7 @@ def test_in_a_long_run_the_lines_are_right_on_both_sides_of_the_moment(
 ):
     cluster = Cluster(size=1, seed=1)
     while cluster.now_ms < 130_000:
-        cluster.client("C1").set("x", "1")
+        cluster.client("C1").set("x", 1)
         cluster.run_for(1_000)
     plot = plotted(cluster, first_ms)
     plot.show(

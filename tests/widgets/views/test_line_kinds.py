@@ -18,7 +18,7 @@ def unfolded(cluster: Cluster, since_ms: float) -> list[str]:
 
 def test_an_idle_cluster_adds_no_lines_and_displaces_none():
     cluster = Cluster(size=3, seed=1)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(3_000)
     assert unfolded(cluster, cluster.now_ms - 2_500) == []
     texts = unfolded(cluster, 0)

@@ -196,7 +196,7 @@ def test_a_crash_does_not_make_entries_look_committed():
 
 def test_a_crash_does_not_make_committed_entries_look_uncommitted_but_a_restart_does():
     cluster = Cluster(3, seed=1)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     cluster.crash("S1")
     assert (

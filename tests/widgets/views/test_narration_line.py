@@ -76,7 +76,7 @@ def test_hopeless_elections_do_not_hide_that_no_leader_is_possible():
 def test_a_write_is_told_as_asked_copied_committed_and_applied():
     cluster = Cluster(seed=2, config=FIGURE_2)
     cluster.run_for(500)
-    cluster.submit("C1", "SET x 1", through="S2")
+    cluster.submit("SET x 1", through="S2")
     asked, copied, committed, applied = told_while_playing(cluster, 300)
     assert asked == "C1 asks S2 to SET x 1. §8"
     assert copied == Mentions("S2 appends … “SET x 1” … entry 2")

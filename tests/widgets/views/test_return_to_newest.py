@@ -15,12 +15,12 @@ def test_logs_and_stores_return_to_the_newest(cause: str):
     cluster = Cluster(size=3)
     client = cluster.client("C1")
     for key in "abc":
-        client.set(key, "1")
+        client.set(key, 1)
     with closing(LogGrid(cluster)) as logs, closing(KvTable(cluster)) as stores:
         player = Player.of(cluster)
         logs._handle({"type": "ScrollLog", "from": 1})
         stores._handle({"type": "FilterKeys", "text": "", "skip": 2})
-        client.set("background", "1")
+        client.set("background", 1)
         player.flush()
         assert (logs.state["is_scrolled"], stores.state["skip"]) == (True, 2)
         if cause == "submit":

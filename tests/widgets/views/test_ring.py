@@ -372,7 +372,7 @@ def test_each_control_is_explained_with_its_source():
 def test_membership_transfers_and_disk_faults_have_a_text():
     cluster = Cluster(size=3, seed=3)
     cluster.run_for(600)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.add_server()
     cluster.run_for(500)
     cluster.transfer_leadership("S4")
@@ -381,7 +381,7 @@ def test_membership_transfers_and_disk_faults_have_a_text():
     cluster.client("C1").get("x")
     cluster.set_disk("S2", sync_fails=True)
     cluster.set_clock_rate("S3", 2)
-    cluster.client("C1").set("y", "1")
+    cluster.client("C1").set("y", 1)
     cluster.flip_bit("S1")
     cluster.crash("S1")
     cluster.restart("S1")
@@ -402,7 +402,7 @@ def test_a_flipped_bit_is_marked_until_the_disk_is_read_or_rewritten():
 
     cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.flip_bit("S2")
     cluster.flip_bit("S3")
     assert (said("S1"), said("S2"), said("S3")) == (

@@ -56,7 +56,7 @@ def test_reads_say_what_they_wait_for_or_why_they_were_answered():
 def test_a_pending_read_counts_the_answers_to_its_heartbeat():
     cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
-    cluster.submit("C1", "GET x", through=cluster.leader)
+    cluster.submit("GET x", client="C1", through=cluster.leader)
     counted = []
     while not cluster.view.completed:
         cluster.step()

@@ -324,7 +324,7 @@ def test_every_event_has_a_text():
 def test_a_run_with_faults_has_texts():
     cluster = Cluster(size=3, seed=3)
     cluster.run_for(1_000)
-    cluster.client("C1").set("x", "1")
+    cluster.client("C1").set("x", 1)
     cluster.set_link("S1", "S2", loss=0.5)
     cluster.crash("S1")
     cluster.run_for(1_000)

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.format import counted
 from raftcore.checks.linearizability import Operation, Verdict, check
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
@@ -41,13 +41,13 @@ def old_leader_asked(seed: int) -> Cluster:
     cluster = Cluster(5, seed, replace(FIGURE_2, reads=mode))
     old, new = random.sample(range(10, 100), 2)
     for client in ("C1", "C2"):
-        cluster.client(client).set("x", str(old))
+        cluster.client(client).set("x", old)
     leader = leader_of(cluster).id
     cluster.run_for(100)
     cluster.partition(
         [leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"]
     )
-    cluster.client("C2").set("x", str(new))
+    cluster.client("C2").set("x", new)
     return cluster
 
 
@@ -61,7 +61,7 @@ def stale_read(run: Cluster) -> Answer:
         )
     old = leaders[0]
     new = leaders[-1]
-    read = run.submit("C1", Get("x"), through=old.id)
+    read = simulation_of(run).submit(Get("x"), through=old.id)
     run.run_for(250)
     right = read.answer.value or NOTHING if read.answer is not None else NOTHING
     values = {"old": old.kv_store["x"], "new": new.kv_store["x"]}
@@ -96,7 +96,7 @@ def answer_lost(seed: int) -> Cluster:
     )
     cluster = led_cluster(seed, sizes=(3, 5), config=config)
     cluster.client("C1").append("log", "a")
-    cluster.submit("C1", "APPEND log b")
+    cluster.submit("APPEND log b")
     lose_answer(cluster)
     return cluster
 
@@ -176,13 +176,13 @@ def skewed_lease(seed: int) -> Cluster:
     cluster = Cluster(3, seed, replace(PRODUCTION, reads=ReadMode.LEASE, snapshot_every=0))
     old, new = random.sample(range(10, 100), 2)
     for client in ("C1", "C2"):
-        cluster.client(client).set("x", str(old))
+        cluster.client(client).set("x", old)
     leader = leader_of(cluster).id
     cluster.set_clock_rate(leader, random.choice([1.0, 1.05, 0.08, 0.05]))
     cluster.partition(
         [leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"]
     )
-    cluster.client("C2").set("x", str(new))
+    cluster.client("C2").set("x", new)
     return cluster
 
 
@@ -200,7 +200,7 @@ def slow_clock(run: Cluster) -> Answer:
         or old.kv_store.get("x") == new.kv_store.get("x")
     ):
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
-    read = run.submit("C1", Get("x"), through=old.id)
+    read = simulation_of(run).submit(Get("x"), through=old.id)
     run.run_for(100)
     is_old = read.answer is not None and read.answer.value == old.kv_store["x"]
     return yes_or_no(

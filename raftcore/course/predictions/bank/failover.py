@@ -129,7 +129,7 @@ def half_replicated(seed: int) -> Cluster:
     others = [name for name in cluster.server_ids if name != leader.id]
     for name in random.sample(others, random.randint(0, 4)):
         cluster.set_link(leader.id, name, up=False)
-    cluster.submit("C1", f"SET z {random.randint(10, 99)}", through=leader.id)
+    cluster.submit(f"SET z {random.randint(10, 99)}", through=leader.id)
     cluster.run_for(40)
     cluster.crash(leader.id)
     cluster.heal()
@@ -218,7 +218,7 @@ def accepting(run: Cluster) -> Answer:
     for name in running(run.view):
         trial = run.fork()
         begin = len(run.trace)
-        trial.submit(free_client(trial.view), command, through=name)
+        trial.submit(command, client=free_client(trial.view), through=name)
         trial.run_for(2 * trial.config.delay_ms[1])
         added = [event for event in trial.trace[begin:] if isinstance(event, EntriesAppended)]
         accepted += (

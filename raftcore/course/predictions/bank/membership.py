@@ -361,7 +361,7 @@ def maybe_reachable(seed: int) -> Cluster:
     trouble = random.choice(["none", "behind", "crashed", "cut off"])
     if trouble in ("behind", "cut off"):
         cluster.isolate(target)
-        cluster.client("C1").set("w", "1")
+        cluster.client("C1").set("w", 1)
     if trouble == "behind":
         cluster.heal()
     if trouble == "crashed":

@@ -144,7 +144,7 @@ def command_for_old_leader(run: Cluster) -> Answer:
         raise UnsuitableRun("this question needs a cluster whose first leader is still running")
     group = next(group for group in running_groups(view) if first in group)
     begin = len(run.trace)
-    run.submit(free_client(view), command, through=first)
+    run.submit(command, client=free_client(view), through=first)
     run.run_for(200)
     added = [
         event
@@ -186,7 +186,7 @@ def two_sides(seed: int) -> Cluster:
     others = [name for name in cluster.server_ids if name != leader]
     cluster.partition([leader, *random.sample(others, random.randint(0, 1))])
     for number in range(random.randint(0, 4)):
-        cluster.submit(f"C{number + 2}", f"SET z {number}", through=leader)
+        cluster.submit(f"SET z {number}", client=f"C{number + 2}", through=leader)
     cluster.run_until(lambda view: view.leader not in (leader, None))
     cluster.run_for(100)
     return cluster
@@ -273,7 +273,7 @@ def overtaken(seed: int) -> Cluster:
         [name for name in cluster.server_ids if name != leader], 4
     )
     cluster.partition([leader, receiver])
-    cluster.submit("C1", f"SET z {random.randint(10, 99)}", through=leader)
+    cluster.submit(f"SET z {random.randint(10, 99)}", through=leader)
     run_until_view(
         cluster, lambda view: view.servers[leader].progress[receiver].match_index > length
     )

@@ -75,7 +75,7 @@ def maybe_compacted(seed: int) -> Cluster:
     for name in random.sample(cluster.server_ids, 3):
         cluster.take_snapshot(name)
     for number in range(random.randint(1, 3)):
-        cluster.client("C1").set("w", str(number))
+        cluster.client("C1").set("w", number)
     cluster.run_for(100)
     return cluster
 
@@ -124,7 +124,7 @@ def still_writing(seed: int) -> Cluster:
     leader = leader_of(cluster)
     cluster.set_disk(leader.id, sync_ms=200)
     for number in range(random.randint(1, 4)):
-        cluster.submit(f"C{number + 2}", f"SET w {number}", through=leader.id)
+        cluster.submit(f"SET w {number}", client=f"C{number + 2}", through=leader.id)
         cluster.run_for(random.choice([5, 30]))
     run_until_view(
         cluster,
@@ -232,7 +232,7 @@ def forgetful_disks(seed: int) -> Cluster:
     cluster = Cluster(5, seed, FIGURE_2)
     for name in random.sample(cluster.server_ids, random.randint(1, 4)):
         cluster.set_disk(name, loses_writes=True)
-    cluster.client("C1").set("x", str(random.randint(1, 9)))
+    cluster.client("C1").set("x", random.randint(1, 9))
     cluster.run_for(100)
     return cluster
 

@@ -41,8 +41,8 @@ def latency(run: Cluster) -> Answer:
             "this question needs a cluster with a constant delay: Config(delay_ms=(10, 10))"
         )
     client = free_client(run.view)
-    run.client(client).set("w", "1")  # so that the client knows the leader
-    run.client(client).set("w", "2")
+    run.client(client).set("w", 1)  # so that the client knows the leader
+    run.client(client).set("w", 2)
     right = float(run.recording.operations["latency_ms"].iloc[-1])
     mistakes = {
         delay_ms: "That is the time of one message.",

@@ -226,7 +226,7 @@ def two_writes(seed: int) -> Cluster:
     leader = leader_of(cluster)
     one, other = random.sample(range(10, 100), 2)
     for client, value in random.sample([("C1", one), ("C2", other)], 2):
-        cluster.submit(client, f"SET x {value}", through=leader.id)
+        cluster.submit(f"SET x {value}", client=client, through=leader.id)
     run_until_view(
         cluster, lambda view: view.servers[leader.id].log.last_index == leader.log.last_index + 2
     )
@@ -245,8 +245,8 @@ def last_write(run: Cluster) -> Answer:
     ]
     if len({write.value for write in writes}) < 2:
         raise UnsuitableRun(
-            'this question needs two writes to x that are not committed: cluster.submit("C1", '
-            '"SET x 1") and another one'
+            "this question needs two writes to x that are not committed: "
+            'cluster.submit("SET x 1") and another one'
         )
     run.run_for(300)
     right = run.view.servers[leader.id].kv_store["x"]
@@ -319,7 +319,7 @@ def held_copy(seed: int) -> Cluster:
     random = Random(seed)
     leader = leader_of(cluster).id
     follower = random.choice([name for name in cluster.server_ids if name != leader])
-    cluster.submit("C1", f"SET x {random.randint(10, 99)}", through=leader)
+    cluster.submit(f"SET x {random.randint(10, 99)}", through=leader)
     run_until_view(
         cluster, lambda view: any(sent.target == follower for sent in _sent_entries(view))
     )
@@ -328,7 +328,7 @@ def held_copy(seed: int) -> Cluster:
     )
     cluster.hold_message(max(cluster.view.messages))
     for number in range(random.randint(1, 4)):
-        cluster.client("C2").set("y", str(number))
+        cluster.client("C2").set("y", number)
     cluster.run_for(3 * cluster.view.config.heartbeat_ms)
     return cluster
 

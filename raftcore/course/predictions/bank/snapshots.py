@@ -23,7 +23,7 @@ def follower_behind(seed: int) -> Cluster:
         if number == seen:
             cluster.run_for(100)
             cluster.crash(absent)
-        cluster.client("C1").set("w", str(number))
+        cluster.client("C1").set("w", number)
     cluster.take_snapshot(leader)
     cluster.isolate(absent)
     cluster.run_for(30)  # until no message to it is on its way
@@ -90,7 +90,7 @@ def uncompacted(seed: int) -> Cluster:
     if stuck:
         cluster.isolate(leader)
     for number in range(stuck):
-        cluster.submit(f"C{number + 2}", f"SET w {number}", through=leader)
+        cluster.submit(f"SET w {number}", client=f"C{number + 2}", through=leader)
     cluster.run_for(50)
     return cluster
 
@@ -181,7 +181,7 @@ def keys_in_snapshot(run: Cluster) -> Answer:
     snapshot = run.view.servers[leader.id].snapshot
     if snapshot is None or not snapshot.kv_store:
         raise UnsuitableRun(
-            'this question needs a cluster with a few keys: cluster.client("C1").set("x", "1")'
+            'this question needs a cluster with a few keys: cluster.client("C1").set("x", 1)'
         )
     run.run_for(50)
     right = len(snapshot.kv_store)
@@ -215,7 +215,7 @@ def compacted_server(seed: int) -> Cluster:
     cluster.take_snapshot(compacted)
     if random.random() < 0.5:
         cluster.isolate(compacted)
-        cluster.client("C1").set("w", "1")
+        cluster.client("C1").set("w", 1)
         cluster.run_for(60)
     cluster.crash(leader)
     cluster.run_for(30)

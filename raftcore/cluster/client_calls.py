@@ -1,0 +1,110 @@
+"""What simulated and live clients share: arguments become commands, and answers become results."""
+
+import re
+from typing import Any
+
+from raftcore._support.reprs import short_repr
+from raftcore.statemachine.command_text import format_command
+from raftcore.vocabulary.commands import (
+    MAX_VALUE_BYTES,
+    Append,
+    Call,
+    Cas,
+    Command,
+    Get,
+    ReadMode,
+    Set,
+)
+from raftcore.vocabulary.errors import (
+    CommandError,
+    CommandFailedError,
+    Refused,
+    UnknownOutcomeError,
+)
+from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.values import decode_value, encode_value
+
+
+def get_command(key: str, default: object, mode: ReadMode | str | None) -> Get:
+    """The command for the arguments of a client's `get`. Raises CommandError."""
+    if isinstance(default, ReadMode):
+        raise CommandError(
+            f"the second argument of get is the default value; write mode={default.value!r}"
+        )
+    if mode is None:
+        return Get(key)
+    try:
+        return Get(key, ReadMode(str(mode).lower().replace("_", " ")))
+    except ValueError:
+        modes = ", ".join(repr(known.value) for known in ReadMode)
+        raise CommandError(f"{short_repr(mode)} is not a read mode; give one of {modes}") from None
+
+
+def cas_command(key: str, expected: object, value: object) -> Cas:
+    """The command for the arguments of a client's `cas`. Raises CommandError."""
+    expected_text = None if expected is None else encode_value(expected)
+    return Cas(key, expected_text, encode_value(value))
+
+
+def result_of(answer: Completed, default: object = None) -> Any:
+    """What a client returns for this answer, or `default` if the answer has no value.
+
+    Raises:
+        UnknownOutcomeError: The client got no usable answer.
+        Refused: A custom command refused.
+        CommandError: An append would have made the value too large.
+        CommandFailedError: The command failed for another reason.
+    """
+    if answer.ok is None:
+        raise _unknown_outcome(answer)
+    if isinstance(answer.command, Cas):
+        return answer.ok
+    if not answer.ok:
+        raise _failure(answer)
+    if isinstance(answer.command, Set):
+        return True
+    return value_or_default(answer.value, default)
+
+
+def value_or_default(text: str | None, default: object) -> Any:
+    """The value of a stored text, or `default` if there is none."""
+    return default if text is None else decode_value(text)
+
+
+def short_command(command: Command) -> str:
+    """The command as one types it, cut off if it is long."""
+    return short_repr(format_command(command), show=str)
+
+
+def _unknown_outcome(answer: Completed) -> UnknownOutcomeError:
+    if isinstance(answer.command, Get):
+        consequence = "the value is unknown"
+    else:
+        consequence = "the outcome is unknown: the command may have taken effect, or may still"
+    return UnknownOutcomeError(
+        f"{answer.client} got no usable answer to {short_command(answer.command)} in "
+        f"{answer.latency_ms:,.0f} ms, so {consequence}"
+    )
+
+
+def _failure(answer: Completed) -> Exception:
+    command = answer.command
+    if isinstance(command, Call):
+        message = answer.value or f"{command.name} was refused"
+        return Refused(message) if _is_refusal(command, message) else CommandFailedError(message)
+    if isinstance(command, Append):
+        return CommandError(
+            f"{short_command(command)} changed nothing: the value would be longer than "
+            f"{MAX_VALUE_BYTES:,} bytes"
+        )
+    return CommandFailedError(f"a server answered that {short_command(command)} failed")
+
+
+def _is_refusal(call: Call, message: str) -> bool:
+    """Whether the message is the function's own, and not the server's report of an error.
+
+    Replies and sessions keep only the text of a failure, so its form has to tell them apart.
+    """
+    is_missing = message == f"this server has no command {call.name}"
+    has_raised = re.match(rf"{re.escape(call.name)} raised \w+(: | \(line |$)", message)
+    return not is_missing and not has_raised

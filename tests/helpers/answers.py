@@ -1,0 +1,14 @@
+"""The engine's own answer to a command."""
+
+from raftcore import Cluster
+from raftcore.cluster.cluster import simulation_of
+from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.events import Completed
+
+
+def answer_to(
+    cluster: Cluster, command: Command | str, client: str = "C1", through: str | None = None
+) -> Completed:
+    """Run a command, and return the event that ends it, whatever its outcome."""
+    simulation = simulation_of(cluster)
+    return simulation.finish(simulation.submit(command, client=client, through=through))

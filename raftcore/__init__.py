@@ -23,7 +23,6 @@ Examples:
 
 from typing import TYPE_CHECKING
 
-from raftcore._support.lazy_names import lazy_names
 from raftcore._version import __version__ as __version__
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
@@ -48,6 +47,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
+from raftcore.vocabulary.public import public_module
 from raftcore.vocabulary.scenario import Scenario
 
 if TYPE_CHECKING:
@@ -59,20 +59,6 @@ if TYPE_CHECKING:
     from raftcore.staging import by_hand
     from raftcore.statemachine.store import Store
     from raftcore.trace.diff import diff
-else:  # a live server needs no simulated cluster, and a cluster no pandas
-    __getattr__ = lazy_names(
-        __name__,
-        {
-            "Cluster": "raftcore.cluster.cluster",
-            "Rules": "raftcore.consensus.rule_table",
-            "Rulebook": "raftcore.custom_rules.rulebook",
-            "Recording": "raftcore.recording",
-            "RECIPES": "raftcore.recipes",
-            "Store": "raftcore.statemachine.store",
-            "by_hand": "raftcore.staging",
-            "diff": "raftcore.trace.diff",
-        },
-    )
 
 __all__ = [
     "FIGURE_2",
@@ -107,6 +93,17 @@ __all__ = [
     "diff",
 ]
 
-
-def __dir__() -> set[str]:
-    return {*globals(), *__all__}
+# a live server needs no simulated cluster, and a cluster no pandas
+public_module(
+    __name__,
+    lazy={
+        "Cluster": "raftcore.cluster.cluster",
+        "Rules": "raftcore.consensus.rule_table",
+        "Rulebook": "raftcore.custom_rules.rulebook",
+        "Recording": "raftcore.recording",
+        "RECIPES": "raftcore.recipes",
+        "Store": "raftcore.statemachine.store",
+        "by_hand": "raftcore.staging",
+        "diff": "raftcore.trace.diff",
+    },
+)

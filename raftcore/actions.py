@@ -40,6 +40,7 @@ from raftcore.vocabulary.actions import (
     TimeOut,
     TransferLeadership,
 )
+from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "ChangeMembership",
@@ -72,3 +73,5 @@ __all__ = [
     "TimeOut",
     "TransferLeadership",
 ]
+
+public_module(__name__)

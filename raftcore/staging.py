@@ -16,6 +16,7 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_list
 
 RECIPE_SEED = 22
@@ -89,6 +90,7 @@ def cluster_with_leader(
     return cluster
 
 
+@public_function
 def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGURE_2) -> Cluster:
     """A cluster of one of these sizes in which a leader has committed a few commands."""
     # a separate stream, independent of the caller's own Random(seed)
@@ -108,6 +110,7 @@ def led_by_s1(size: int = 5, config: Config = PRODUCTION) -> Cluster:
     return cluster
 
 
+@public_function
 def with_logs(
     seed: int, logs: Mapping[ServerId, str], config: Config, rules: Rules | None = None
 ) -> Cluster:
@@ -124,6 +127,7 @@ def with_logs(
     return cluster
 
 
+@public_function
 def by_hand(
     logs: Mapping[ServerId, str],
     senders: Iterable[ServerId] = (),

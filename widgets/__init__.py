@@ -5,7 +5,7 @@ Widgets read cluster views and trace events, and send actions. They never touch 
 
 from typing import TYPE_CHECKING
 
-from raftcore._support.lazy_names import lazy_names
+from raftcore.vocabulary.public import public_module
 from widgets.lab import Lab
 from widgets.live_plot.live_plot import LivePlot
 from widgets.page.html_export import to_html
@@ -25,8 +25,6 @@ from widgets.views.stores.kv_table import KvTable
 
 if TYPE_CHECKING:
     from widgets.model_explorer import ModelExplorer
-else:  # a lab opens without the model checker
-    __getattr__ = lazy_names(__name__, {"ModelExplorer": "widgets.model_explorer"})
 
 register_pictures()
 
@@ -49,6 +47,5 @@ __all__ = [
     "to_html",
 ]
 
-
-def __dir__() -> set[str]:
-    return {*globals(), *__all__}
+# a lab opens without the model checker
+public_module(__name__, lazy={"ModelExplorer": "widgets.model_explorer"})

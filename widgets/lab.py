@@ -16,7 +16,7 @@ from raftcore._support.reprs import summary
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from widgets.compare_layout import CompareLayout, RunViews
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_children, place
@@ -64,6 +64,7 @@ class _Visibility(Enum):
     """The last browser has closed it, or another lab has taken its place in the docked pane."""
 
 
+@public_class
 class Lab(Unsendable, VBox, PlayerTraits):
     """The interactive lab: watch a cluster, crash its servers and partition its network.
 
@@ -98,13 +99,38 @@ class Lab(Unsendable, VBox, PlayerTraits):
         >>> lab.close()
     """
 
+    __all__ = (
+        "close",
+        "cluster",
+        "commit_index",
+        "compare",
+        "dock",
+        "is_closed",
+        "is_open",
+        "layout",
+        "leader",
+        "notice",
+        "observe",
+        "pause",
+        "play",
+        "playing",
+        "remove",
+        "run",
+        "servers",
+        "show",
+        "shown_ms",
+        "snapshot",
+        "speed",
+        "undo",
+        "unobserve",
+    )
+
     _player: Player
     # A class attribute, because the garbage collector calls `close` even if `__init__` raised.
     _lifecycle = _Lifecycle.UNINITIALIZED
     # The commands that the ring and the command bar offer. None means all of them.
     _available_commands: tuple[str, ...] | None = None
 
-    @checks_keywords
     def __init__(
         self,
         run: Run,
@@ -248,17 +274,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
         """Whether the lab may be visible in a browser: it is neither closed nor hidden."""
         return not self.is_closed and self._visibility is not _Visibility.HIDDEN
 
-    def has(self, run: Run | None) -> bool:
-        """Whether a run is one of the lab's runs.
-
-        Args:
-            run: A cluster or a recording.
-
-        Raises:
-            ControlError: The lab is closed.
-        """
-        return any(branch.run is run for branch in self._player.playhead.branches)
-
     def undo(self) -> None:
         """Undo the latest action, by continuing in a fork from just before it.
 
@@ -339,11 +354,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
             self._timeline.reserve_figure()
         return self
 
-    def leave_cell(self, cell: str) -> None:
-        """Stop the lab because its cell runs again, and remove it unless another cell shows it.
-
-        :meta private:
-        """
+    def _leave_cell(self, cell: str) -> None:
+        """Its cell runs again: stop the lab, and remove it unless another cell shows it."""
         if self._cells <= {cell}:
             self.remove()
         else:
@@ -355,15 +367,12 @@ class Lab(Unsendable, VBox, PlayerTraits):
         close_children(self)
         super().close()
 
-    def leave_other_page(self, cell: str) -> None:
-        """Stop the lab once no browser shows it: its cell ran again in another browser tab.
-
-        :meta private:
-        """
+    def _leave_other_page(self, cell: str) -> None:
+        """Stop the lab once no browser shows it: its cell ran again in another browser tab."""
         if self._visibility is _Visibility.VISIBLE:
             self._cell_to_leave = cell
         else:
-            self.leave_cell(cell)
+            self._leave_cell(cell)
 
     def _set_unless_visible(self, visibility: _Visibility) -> None:
         """Change the visibility, unless it is VISIBLE: only a browser's report ends that."""
@@ -376,7 +385,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         self._visibility = _Visibility.VISIBLE if watched else _Visibility.HIDDEN
         dock_pane.watch(self, watched)
         if not watched and self._cell_to_leave:
-            self.leave_cell(self._cell_to_leave)
+            self._leave_cell(self._cell_to_leave)
         self._player.set_visible(watched)
 
     def _ipython_display_(self) -> None:
@@ -403,9 +412,15 @@ class _LabInCell:
 
     def close(self) -> None:
         if cell_outputs.current_page() == self._page:
-            self._lab.leave_cell(self._cell)
+            self._lab._leave_cell(self._cell)  # noqa: SLF001  of the same module
         else:
-            self._lab.leave_other_page(self._cell)
+            self._lab._leave_other_page(self._cell)  # noqa: SLF001  of the same module
+
+
+def has_run(lab: Lab, run: Run | None) -> bool:
+    """Whether a run is one of a lab's runs. Raises ControlError if the lab is closed."""
+    branches = lab._player.playhead.branches  # noqa: SLF001  of the same module
+    return any(branch.run is run for branch in branches)
 
 
 def _replace_predecessors(lab: Lab, run: Run) -> None:
@@ -414,7 +429,7 @@ def _replace_predecessors(lab: Lab, run: Run) -> None:
     if cell is not None:
         cell_outputs.register_output(_LabInCell(lab, cell), ("lab", cell), execution)
     for other in cell_outputs.all_outputs():
-        if isinstance(other, Lab) and not other.is_closed and other.has(run):  # even as a fork
+        if isinstance(other, Lab) and not other.is_closed and has_run(other, run):  # even as a fork
             other.close()
     cell_outputs.register_output(lab, ("lab", id(run)), lab)
 

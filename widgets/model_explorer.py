@@ -8,6 +8,7 @@ from raftcore._support.reprs import short_repr, summary
 from raftcore.modelcheck import ModelPath
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.public import public_class
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, LayoutLike, VBox, close_widgets, place
 from widgets.jupyter.unsendable import Unsendable
@@ -21,6 +22,7 @@ from widgets.views.ring.ring import Ring
 from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 
 
+@public_class
 class ModelExplorer(Unsendable, VBox):
     """Step through a model by hand: choose or undo transitions, beside the ring and the logs.
 
@@ -32,6 +34,8 @@ class ModelExplorer(Unsendable, VBox):
     Raises:
         ConfigError: The path is not a `ModelPath`.
     """
+
+    __all__ = ("close", "layout", "model_path", "notice")
 
     def __init__(self, model_path: ModelPath, *, layout: LayoutLike = None) -> None:
         if not isinstance(model_path, ModelPath):

@@ -3,11 +3,13 @@
 from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_class
 from widgets.jupyter.boxes import LayoutLike
 from widgets.lab import Lab
 from widgets.play.run_adapter import adapt_run
 
 
+@public_class
 class Replay(Lab):
     """A lab that plays a recording from beginning to end.
 

@@ -10,7 +10,7 @@ from raftcore._support.reprs import short_repr, summary
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list, check_path
 from widgets.jupyter import cell_outputs
@@ -28,6 +28,7 @@ from widgets.views.stores.stores_svg import stores_svg
 from widgets.views.svg import column, side_by_side, text_svg
 
 
+@public_class
 class Story:
     """A run with captions, which a reader follows step by step.
 
@@ -51,7 +52,6 @@ class Story:
         >>> story = Story("An election", cluster, steps)
     """
 
-    @checks_keywords
     def __init__(self, title: str, run: Run, steps: Sequence[Step]) -> None:
         self.title = check_text("title", title)
         require_run(run)
@@ -72,7 +72,6 @@ class Story:
     def __repr__(self) -> str:
         return summary(self, "title", steps=len(self.steps))
 
-    @checks_keywords
     def lab(self, step: int = 1) -> Lab:
         """Return a lab that tells the story. `story.lab().dock()` shows it beside the notebook.
 
@@ -89,7 +88,6 @@ class Story:
             )
         return StoryLab(self.run, StoryProgress(self.title, self.steps, index=number - 1))
 
-    @checks_keywords
     def to_html(self, path: str | Path, *, links: Sequence[str] | None = None) -> None:
         """Export the story as one HTML page, which needs no kernel, server or network.
 

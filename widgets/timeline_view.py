@@ -5,6 +5,7 @@ from importlib.util import find_spec
 from IPython.display import DisplayHandle, display
 
 from raftcore.trace.run import Run
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.live_plot import LivePlot
@@ -26,6 +27,7 @@ latest 20 s.
 """
 
 
+@public_class
 class Timeline(View):
     """Roles, terms, faults and clients' commands over time. Click to go to a moment.
 

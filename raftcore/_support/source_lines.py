@@ -85,6 +85,24 @@ def user_frame(trace: TracebackType) -> TracebackType:
     return frames[-1]
 
 
+def drop_own_frames(error: BaseException) -> None:
+    """If a user's code called the function that caught this error, take out the frames below it.
+
+    Follow it with a bare `raise`, which adds no frame. If we called the user's code in turn, the
+    frames from there on stay. `python -X dev` keeps all frames.
+
+    `__tracebackhide__` can't do this: IPython needs it in every function, and still shows the last.
+    """
+    assert error.__traceback__  # it was raised
+    caller = error.__traceback__.tb_frame.f_back
+    if sys.flags.dev_mode or caller is None or not is_user_code(caller.f_code.co_filename):
+        return
+    trace: TracebackType | None = error.__traceback__
+    while trace is not None and not is_user_code(trace.tb_frame.f_code.co_filename):
+        trace = trace.tb_next
+    error.__traceback__ = trace
+
+
 def is_user_code(filename: str) -> bool:
     """Whether a file belongs neither to this project nor to a library."""
     return (

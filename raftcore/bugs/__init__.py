@@ -17,6 +17,7 @@ from raftcore.bugs.sessions import SESSIONS
 from raftcore.bugs.snapshots import SNAPSHOTS
 from raftcore.bugs.storage import STORAGE
 from raftcore.bugs.transfers import TRANSFERS
+from raftcore.vocabulary.public import public_module
 
 _ALL = (
     *AVAILABILITY,
@@ -42,3 +43,5 @@ PLANTED_BUGS: Mapping[str, PlantedBug] = {
 """All planted bugs by their numbers, in the order of the catalogue."""
 
 __all__ = ["PLANTED_BUGS", "PlantedBug"]
+
+public_module(__name__)

@@ -18,8 +18,10 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, hunt
 from raftcore.staging import MANUAL_ELECTIONS
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.public import public_class
 
 
+@public_class
 class PlantedBug(Struct, frozen=True, kw_only=True):
     """Raft with one deliberate mistake, and the actions that expose it.
 

@@ -22,6 +22,7 @@ from raftcore.checks.linearizability import (
     history,
 )
 from raftcore.checks.violation import Violation
+from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "Fate",
@@ -40,3 +41,5 @@ __all__ = [
     "why_pending",
     "why_refused",
 ]
+
+public_module(__name__)

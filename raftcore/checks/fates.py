@@ -11,6 +11,7 @@ from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.scalars import as_int
 
@@ -39,6 +40,7 @@ class Fate(StrEnum):
     SKIPPED = "skipped"
 
 
+@public_function
 def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None:
     """The fate of an entry in a server's log.
 
@@ -73,6 +75,7 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
     return Fate.OPEN
 
 
+@public_function
 def committed_as(view: ClusterView, server: ServerId, index: Index) -> Index | None:
     """Where the command of an entry took effect, if that entry will be overwritten or was skipped.
 
@@ -92,6 +95,7 @@ def committed_as(view: ClusterView, server: ServerId, index: Index) -> Index | N
     return history.index_of(log[index].client_id, log[index].sequence_num)
 
 
+@public_function
 def fate_text(view: ClusterView, server: ServerId, index: Index) -> str:
     """The fate of an entry in one or two short sentences; "" if the lab makes no claim.
 

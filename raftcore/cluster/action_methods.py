@@ -20,7 +20,7 @@ from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config, takes_settings
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import TIMING, check_action, check_server_arguments
 
@@ -29,6 +29,7 @@ WORKLOAD = actions.StartWorkload(0.0)
 NEMESIS = actions.StartNemesis(0.0)
 
 
+@public_class
 class ActionMethods(ABC):
     """Faults and operator requests. Each method raises what `Cluster.act` raises."""
 
@@ -57,7 +58,6 @@ class ActionMethods(ABC):
 
     # ---- load and faults
 
-    @checks_keywords
     def start_workload(
         self,
         *,
@@ -98,7 +98,6 @@ class ActionMethods(ABC):
         """Stop the workload. Its clients still finish the commands that were submitted."""
         self._act_now(actions.StopWorkload(0.0))
 
-    @checks_keywords
     def start_nemesis(
         self,
         kinds: actions.FaultKind | Iterable[actions.FaultKind] = NEMESIS.kinds,
@@ -129,7 +128,6 @@ class ActionMethods(ABC):
 
     # ---- servers
 
-    @checks_keywords
     def crash(self, *servers: ServerId, power_loss: bool = True) -> None:
         """Crash one or more servers. Each loses its memory and keeps its disk.
 
@@ -228,7 +226,6 @@ class ActionMethods(ABC):
         """Restore all links: up, with the configured delay and loss, and without other faults."""
         self._act_now(actions.Heal(0.0))
 
-    @checks_keywords
     def set_link(
         self,
         source: Address,
@@ -328,7 +325,6 @@ class ActionMethods(ABC):
 
     # ---- disks and random numbers
 
-    @checks_keywords
     def set_disk(
         self,
         server: ServerId,

@@ -9,10 +9,11 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Call, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.values import encode_value
 
 
+@public_class
 class Client:
     """A client of the key-value store. Get one from `cluster.client()`.
 
@@ -74,12 +75,10 @@ class Client:
             raise CommandError(f"call needs the function's name; write call({function_name!r}, …)")
         return self.run(Call(name, tuple(map(encode_value, arguments))))
 
-    @checks_keywords
     def set(self, key: str, value: object) -> bool:
         """Set a key to a value, and return True."""
         return bool(self.run(Set(key, encode_value(value))))
 
-    @checks_keywords
     def get(self, key: str, default: object = None, *, mode: ReadMode | str | None = None) -> Any:
         """Return the value of a key.
 

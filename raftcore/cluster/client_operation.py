@@ -10,11 +10,13 @@ from raftcore.cluster.simulation import Simulation
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.basic_types import ClientId, Index
 from raftcore.vocabulary.commands import OUTCOMES, Call
+from raftcore.vocabulary.public import public_class
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording
 
 
+@public_class
 class ClientOperation:
     """A submitted command, which works like a `concurrent.futures.Future`.
 

@@ -6,7 +6,7 @@ A lab's thread and a notebook cell may use the same cluster: one lock, held for 
 at a time, puts their actions in order.
 
 `Cluster` has what notebooks need. The lab and the fuzzer also use the engine below it,
-`cluster._simulation`, and the functions at the end of this file.
+`simulation_of(cluster)`, and the functions at the end of this file.
 """
 
 import re
@@ -64,8 +64,8 @@ from raftcore.vocabulary.errors import (
     RuleError,
 )
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable
 from raftcore.vocabulary.validation import check_action, check_kinds, check_time, sorted_names
@@ -79,6 +79,7 @@ NO_LOGS: Mapping[ServerId, str] = {}
 AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 
 
+@public_class
 class Cluster(ActionMethods):
     """A Raft cluster with a replicated key-value store, in simulated time.
 
@@ -230,7 +231,7 @@ class Cluster(ActionMethods):
         )
         custom = cluster.scenario.commands
         parsed = [parse_action(action, custom) for action in scenario.actions]
-        cluster._simulation.repeat(
+        simulation_of(cluster).repeat(
             [RequestedAction(action.at_ms, action) for action in map(check_action, parsed)]
         )
         return cluster
@@ -291,7 +292,7 @@ class Cluster(ActionMethods):
         try:
             # a rule's error may have ended the run at this moment
             with suppress(RuleError):
-                cluster._simulation.repeat(taken)
+                simulation_of(cluster).repeat(taken)
                 cluster.run_to(shared.at_ms)
         except ControlError as error:
             raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
@@ -507,7 +508,6 @@ class Cluster(ActionMethods):
 
     # ---- time
 
-    @checks_keywords
     def run_for(self, duration_ms: float) -> None:
         """Run the cluster for a period of simulated time.
 
@@ -556,7 +556,7 @@ class Cluster(ActionMethods):
 
     def _check_past(self, parent: "Cluster") -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
-        commands = self._world.commands.differing_from(parent._simulation.world.commands)
+        commands = self._world.commands.differing_from(simulation_of(parent).world.commands)
         if commands:  # other custom code may have given them different entries
             raise RuleError(different_past_message(self._world.custom_rules | commands))
         custom = self._world.custom_rules | self._rules.application_code()
@@ -572,7 +572,6 @@ class Cluster(ActionMethods):
         """Run until the next event, and return False if nothing is left to happen."""
         return self._simulation.step()
 
-    @checks_keywords
     def run_until(
         self,
         condition: Callable[["Cluster"], object] | Callable[[], object],
@@ -607,7 +606,6 @@ class Cluster(ActionMethods):
         name = getattr(condition, "__name__", "it")
         self._simulation.run_until(is_reached, name, limit_ms, check_kinds(after))
 
-    @checks_keywords
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
         """Run until the cluster has a new leader that a majority follows. This needs no trace.
 
@@ -786,7 +784,6 @@ class Cluster(ActionMethods):
 
     # ---- clients
 
-    @checks_keywords
     def submit(
         self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None
     ) -> ClientOperation:
@@ -815,7 +812,6 @@ class Cluster(ActionMethods):
         submitted = self._simulation.submit(command, client=client, through=through)
         return ClientOperation(client, submitted, self._simulation, lambda: self.recording)
 
-    @checks_keywords
     def client(self, name: ClientId = "C1") -> Client:
         """Return a client, whose `set`, `get` and other methods wait for the answer.
 
@@ -849,7 +845,7 @@ def begin_fork(
         raise ConfigError(
             f"can't fork at {at_ms:,g} ms: the run has only reached {cluster.now_ms:,g} ms"
         )
-    simulation = cluster._simulation
+    simulation = simulation_of(cluster)
     if reference is None:
         reference = simulation.initial_rules.reference
     with simulation.lock:  # another thread may act, and swap the rules
@@ -860,7 +856,7 @@ def begin_fork(
     fork = cluster.from_scenario(
         simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
     )
-    fork._simulation.begin_replay(simulation, savepoints, inherited)
+    simulation_of(fork).begin_replay(simulation, savepoints, inherited)
     fork.origin = ForkPoint(cluster, at_ms, len(inherited))
     cluster._add_fork(fork)  # noqa: SLF001  private to this module
     return fork
@@ -868,7 +864,7 @@ def begin_fork(
 
 def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:
     """The run up to a moment, for a URL; by default the present. Raises ControlError."""
-    simulation = cluster._simulation
+    simulation = simulation_of(cluster)
     with simulation.lock:
         if at_ms is None or at_ms >= cluster.now_ms:
             simulation.complete_moment()  # a link can't stop between two events of one moment

@@ -11,6 +11,8 @@ from raftcore.statemachine.entry_fields import entry_fields
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.basic_types import ClientId, Index, Term
 from raftcore.vocabulary.commands import Call
+from raftcore.vocabulary.errors import EntryNotFound, WrongTypeError
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.values import decode_value
 
 if TYPE_CHECKING:
@@ -23,6 +25,7 @@ _COLUMNS = ("index", "term", "entry", "client")
 
 
 # This is a dataclass because pandas makes a row of each, so pd.DataFrame(log) works.
+@public_class
 @dataclass(frozen=True)
 class LogEntry:
     """An entry of a log. Attributes that don't apply to it are None.
@@ -82,6 +85,7 @@ class LogEntry:
         return type(self), astuple(self)
 
 
+@public_class
 class ServerLog:
     """A server's log at one moment. As in the paper, `log[1]` is the first entry.
 
@@ -108,9 +112,8 @@ class ServerLog:
         return map(self._entry, reversed(self._indexes))
 
     def __contains__(self, entry: object) -> bool:
-        __tracebackhide__ = True
         if not isinstance(entry, LogEntry):
-            raise TypeError(
+            raise WrongTypeError(
                 f"a log contains entries, not {short_repr(entry)}; to find a command, search "
                 "[entry.command for entry in log]"
             )
@@ -136,14 +139,13 @@ class ServerLog:
     @overload
     def __getitem__(self, index: slice) -> list[LogEntry]: ...
     def __getitem__(self, index: SupportsIndex | slice) -> LogEntry | list[LogEntry]:
-        __tracebackhide__ = True
         if isinstance(index, slice):
             start = None if index.start is None else self._position(index.start)
             stop = None if index.stop is None else self._position(index.stop)
             return list(map(self._entry, self._indexes[start : stop : index.step]))
         position = self._position(index)
         if not -len(self) <= position < len(self):
-            raise IndexError(f"there is no entry {index}; this log has {self._extent()}")
+            raise EntryNotFound(f"there is no entry {index}; this log has {self._extent()}")
         return self._entry(self._indexes[position])
 
     def to_pandas(self) -> "pd.DataFrame":
@@ -165,18 +167,19 @@ class ServerLog:
 
     def _position(self, index: SupportsIndex) -> int:
         """Convert a log index to a position in `_indexes`. Negative ones count from the end."""
-        __tracebackhide__ = True
         if not hasattr(index, "__index__"):
-            raise TypeError(f"a log index is an integer, such as 1 or -1, not {short_repr(index)}")
+            raise WrongTypeError(
+                f"a log index is an integer, such as 1 or -1, not {short_repr(index)}"
+            )
         number = operator.index(index)
         if number < 0:
             return number
         if number == 0:
-            raise IndexError(
+            raise EntryNotFound(
                 f"a log is indexed from 1, as in the paper; this one has {self._extent()}"
             )
         if number < self._indexes.start:
-            raise IndexError(f"entry {number} was compacted; this log has {self._extent()}")
+            raise EntryNotFound(f"entry {number} was compacted; this log has {self._extent()}")
         return number - self._indexes.start
 
     def _entry(self, index: Index) -> LogEntry:

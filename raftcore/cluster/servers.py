@@ -13,11 +13,13 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Index, ServerId, Term
 from raftcore.vocabulary.errors import ServerNotFound
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.values import decode_value
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
 
 
+@public_class
 class ServerState:
     """One server at one moment. Get it again from `cluster.servers` after time has passed.
 
@@ -159,6 +161,7 @@ class ServerState:
 _COMPARED = [name for name in vars(ServerState) if not name.startswith("_") and name != "kv_store"]
 
 
+@public_class
 class Servers(Mapping[ServerId, ServerState]):
     """The servers at one moment, by name. An unknown name raises ServerNotFound."""
 
@@ -168,7 +171,6 @@ class Servers(Mapping[ServerId, ServerState]):
         self._view = view
 
     def __getitem__(self, name: ServerId | None) -> ServerState:
-        __tracebackhide__ = True
         if isinstance(name, str) and name in self._view.servers:
             return ServerState(self._view, name)
         message = f"no server {short_repr(name)}; the servers are {', '.join(self)}"
@@ -198,6 +200,7 @@ class Servers(Mapping[ServerId, ServerState]):
         return [server.id, role, *(missing if number is None else number for number in numbers)]
 
 
+@public_class
 class ClusterState:
     """A cluster at one moment, as a `LivePlot` passes it to your function."""
 

@@ -6,5 +6,8 @@
 """
 
 from raftcore.conformance.suite import ScenarioResult, check_node
+from raftcore.vocabulary.public import public_module
 
 __all__ = ["ScenarioResult", "check_node"]
+
+public_module(__name__)

@@ -40,7 +40,7 @@ from raftcore.nodes.mit import MitRaft
 from raftcore.vocabulary.actions import MessageAction
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list
 from raftcore.workers import count_cores
@@ -85,6 +85,7 @@ COMPARED_RUNS = 4
 """With how many seeds a failed scenario is tried on each network."""
 
 
+@public_class
 class ScenarioResult(Struct, frozen=True):
     """The result of a named scenario or a random run of `check_node`.
 
@@ -154,7 +155,7 @@ class ScenarioResult(Struct, frozen=True):
         return f"{self.part} {self.title}: {self.sentence or 'passed'}"
 
 
-@checks_keywords
+@public_function
 def check_node(
     node: NodeType,
     only: str | Iterable[str] = PARTS,

@@ -31,6 +31,7 @@ from raftcore.vocabulary.extension_messages import (
 )
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.public import public_module
 from raftcore.vocabulary.quorum import has_majority, is_quorum, quorum_index
 from raftcore.vocabulary.reasons import Reason
 
@@ -66,3 +67,5 @@ __all__ = [
     "stickiness",
     "transfer",
 ]
+
+public_module(__name__)

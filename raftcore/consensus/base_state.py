@@ -38,6 +38,8 @@ class SnapshotTransfer:
     in that leader's data (Figure 13).
     """
 
+    __slots__ = ("data", "origin")
+
     def __init__(self, chunk: InstallSnapshot) -> None:
         self.origin = chunk.term, chunk.last_included_index, chunk.last_included_term
         self.data = bytearray()

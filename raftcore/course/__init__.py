@@ -8,7 +8,6 @@ CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives poi
 from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
-from raftcore._support.lazy_names import lazy_names
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report
@@ -21,11 +20,10 @@ from raftcore.course.project import grade_part as grade_project
 from raftcore.course.project import load_raft
 from raftcore.course.submissions.notebook_grading import grade
 from raftcore.staging import cluster_with_leader, led_cluster, with_logs
+from raftcore.vocabulary.public import public_module
 
 if TYPE_CHECKING:
     from raftcore.course.tutorial_raft import Tutorial
-else:  # the handout for a project does not have this file
-    __getattr__ = lazy_names(__name__, {"Tutorial": "raftcore.course.tutorial_raft"})
 
 __all__ = [
     "CHALLENGES",
@@ -54,3 +52,6 @@ __all__ = [
 ]
 if find_spec("raftcore.course.tutorial_raft"):
     __all__ += ["Tutorial"]
+
+# the handout for a project does not have this file
+public_module(__name__, lazy={"Tutorial": "raftcore.course.tutorial_raft"})

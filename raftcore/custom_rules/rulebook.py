@@ -47,6 +47,7 @@ from raftcore.vocabulary.config import MAX_COUNT, Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS, Application, CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.facts import Facts, known_of_node
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float
 
 RAFT = Rules()
@@ -87,6 +88,7 @@ def _is_any_node(value: object) -> bool:
     return value is None or is_node_type(value)
 
 
+@public_class
 class Rulebook(Struct, frozen=True):
     """The rules of each server, and how custom code is run. Pass it to `Cluster` as `rules`.
 
@@ -108,6 +110,21 @@ class Rulebook(Struct, frozen=True):
     Raises:
         ConfigError: A value has the wrong type.
     """
+
+    __all__ = (
+        "by_server",
+        "commands",
+        "everywhere",
+        "functions",
+        "invariants",
+        "max_node_steps",
+        "node",
+        "node_filter",
+        "node_steps",
+        "reference",
+        "server",
+        "timeout_s",
+    )
 
     by_server: Mapping[ServerId, Rules] = {}
     everywhere: Rules = RAFT

@@ -8,6 +8,7 @@ from raftcore._support.progress_line import silent
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.hunt import Counterexample, hunt
 from raftcore.fuzz.liveness_after_heal import why_not_live, why_not_live_after_heal
+from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "Counterexample",
@@ -17,3 +18,5 @@ __all__ = [
     "why_not_live",
     "why_not_live_after_heal",
 ]
+
+public_module(__name__)

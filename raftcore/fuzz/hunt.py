@@ -53,13 +53,14 @@ from raftcore.vocabulary.actions import SetDisk
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_seeds
 from raftcore.workers import count_cores
 
 
+@public_class
 class Counterexample(Struct, frozen=True):
     """A failure that `hunt` has found and shrunk.
 
@@ -202,7 +203,7 @@ EXTRA_RUNS = 100
 """The maximum number of runs after the first failure, in search of a shorter one."""
 
 
-@checks_keywords
+@public_function
 def hunt(
     rules: AnyRules = None,
     faults: FaultMix | str | Iterable[str] | None = None,

@@ -26,6 +26,7 @@ from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.actions import FlipBit
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConditionNotReached
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.validation import TIMING
 
@@ -80,6 +81,7 @@ def reconnect_all(cluster: Cluster) -> None:
         cluster.release_message(message)
 
 
+@public_function
 def why_not_live(cluster: Cluster) -> NotConverged | None:
     """Check liveness while a quorum stays connected, and then after a heal.
 
@@ -93,6 +95,7 @@ def why_not_live(cluster: Cluster) -> NotConverged | None:
     return check_while_connected(cluster).not_live or why_not_live_after_heal(cluster)
 
 
+@public_function
 def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     """Heal the cluster, and check that it recovers.
 

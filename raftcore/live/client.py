@@ -50,6 +50,7 @@ from raftcore.vocabulary.errors import (
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, Envelope
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.validation import (
@@ -110,6 +111,7 @@ class _Watch(Struct, eq=False):
         return keeps_up
 
 
+@public_class
 class Client:
     """An asyncio client of a live cluster.
 

@@ -37,8 +37,8 @@ from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
 from raftcore.vocabulary.config import SIMULATED_ONLY, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
-from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.validation import (
     check_action,
     check_path,
@@ -59,6 +59,7 @@ _PROGRAM = Path(__file__).parents[2]
 """The folder of the package: servers run the same code as this process."""
 
 
+@public_class
 class LiveCluster(LiveRun):
     """Raft servers as processes on this machine.
 
@@ -200,7 +201,7 @@ class LiveCluster(LiveRun):
             if not any(map(self.is_running, self.server_ids)):
                 raise
             warnings.warn(
-                f"the other servers are running, but {error}", RuntimeWarning, stacklevel=3
+                f"the other servers are running, but {error}", RuntimeWarning, stacklevel=5
             )
 
     def crash(self, *servers: ServerId, power_loss: bool = True) -> None:
@@ -354,7 +355,6 @@ class LiveCluster(LiveRun):
 
     # ---- links between servers
 
-    @checks_keywords
     def set_link(
         self,
         source: Address,

@@ -20,12 +20,14 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ControlError, NotSendableError
 from raftcore.vocabulary.events import ServerEvent
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording
 
 
+@public_class
 class LiveRun:
     """The run of the cluster in this data directory.
 

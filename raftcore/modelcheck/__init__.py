@@ -8,5 +8,8 @@ one such path: choose the next step yourself, or go back.
 from raftcore.modelcheck.bfs import ExploreResult, explore
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.path import ModelPath
+from raftcore.vocabulary.public import public_module
 
 __all__ = ["Bounds", "ExploreResult", "ModelPath", "explore"]
+
+public_module(__name__)

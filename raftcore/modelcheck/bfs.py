@@ -26,13 +26,14 @@ from raftcore.modelcheck.state import ModelState
 from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, SymmetryBroken
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
 from raftcore.vocabulary.errors import ConfigError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import as_int
 
 STATES_PER_REPORT = 10_000
 """States between two calls of `on_progress`."""
 
 
+@public_class
 class ExploreResult(Struct, frozen=True, kw_only=True):
     """The result of `explore`, with the same statistics that TLC reports.
 
@@ -109,7 +110,7 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
         )
 
 
-@checks_keywords
+@public_function
 def explore(
     bounds: Bounds | ModelPath,
     limit: int = 1_000_000,

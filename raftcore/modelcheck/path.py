@@ -26,11 +26,13 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
 
 
+@public_class
 class ModelPath:
     """A path through the states of a model, in which you choose each step.
 

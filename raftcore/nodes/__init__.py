@@ -27,6 +27,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.public import public_module
 
 __all__ = [
     "AppendEntries",
@@ -52,3 +53,5 @@ __all__ = [
     "Snapshot",
     "State",
 ]
+
+public_module(__name__)

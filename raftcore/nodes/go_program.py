@@ -81,6 +81,8 @@ _INSTALL_GO = (
 class GoProgram(Program):
     """A node that the lab builds. main: the folder of package main among its sources."""
 
+    __all__: tuple[str, ...] = (*Program.__all__, "build", "why_missing")
+
     def __init__(self, title: str, main: str) -> None:
         # Program's constructor needs the command, and an import must not read files to find it
         self.title = title

@@ -23,6 +23,7 @@ from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OnSnapshot, Opa
 from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
 from raftcore.vocabulary.messages import Opaque
 from raftcore.vocabulary.node_format import quoted
+from raftcore.vocabulary.public import public_class
 
 STAND_INS = ("labrpc", "labgob", "tester1")
 PLACES = ("", "raft1", "raft", "src/raft1", "src/raft")
@@ -47,6 +48,7 @@ _GO_FILE = re.compile(r"(?<!\S)\S+\.go(?=:)")
 _LABRPC = re.compile(rb'^[^/\n]*"([^"\n]*)labrpc"', re.MULTILINE)
 
 
+@public_class
 class MitRaft(GoProgram):
     """Your unchanged Raft of MIT's 6.5840 or 6.824: `Cluster(node=MitRaft("~/6.5840"))`.
 
@@ -60,6 +62,8 @@ class MitRaft(GoProgram):
         ConfigError: The path does not lead to the course's Raft.
         RuleError: Go is missing, or the code does not compile.
     """
+
+    __all__ = (*GoProgram.__all__, "recognition")
 
     def __init__(self, path: str | Path) -> None:
         self.package = _find_package(path)
@@ -256,7 +260,7 @@ def _warn_of_changed_persister(package: Path) -> None:
             warnings.warn(
                 f"your changes to {file} are not used: like the course's grading, the lab replaces "
                 "the persister, so Save(state, nil) deletes the saved snapshot",
-                stacklevel=3,
+                stacklevel=4,
             )
 
 

@@ -28,6 +28,7 @@ from raftcore.nodes.errors import MAX_PRINTED, node_error
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, ConfigError, RuleError
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float
 
 MAX_LINE_BYTES = 1 << 28
@@ -47,6 +48,7 @@ _NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')  
 _CHUNK_BYTES = 1 << 16
 
 
+@public_class
 class Program:
     """A Raft that runs as a process: `Cluster(node=Program(["./raft"]))`.
 
@@ -65,6 +67,8 @@ class Program:
     Raises:
         ConfigError: The command or the timeout is not valid.
     """
+
+    __all__: tuple[str, ...] = ("command", "has_pre_vote", "is_opaque", "timeout_s")
 
     __raft_plugin__ = "raftcore.nodes.plugin:plugin_for"
 

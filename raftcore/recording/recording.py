@@ -40,6 +40,7 @@ from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import check_path
 
@@ -54,6 +55,7 @@ def _document_columns(getter: _Getter) -> _Getter:
     return getter
 
 
+@public_class
 class Recording:
     """The data of a run: its trace, its scenario, and tables as pandas DataFrames.
 

@@ -28,6 +28,7 @@ from raftcore.study.networks import (
 from raftcore.study.parameters import draws, grid
 from raftcore.study.published import compare
 from raftcore.study.workload import under_load
+from raftcore.vocabulary.public import public_module
 from raftcore.workers import LocalProcesses
 
 __all__ = [
@@ -50,3 +51,5 @@ __all__ = [
     "traffic",
     "under_load",
 ]
+
+public_module(__name__)

@@ -17,7 +17,7 @@ from raftcore.study.progress import RunCounter
 from raftcore.study.source_hashes import hash_sources
 from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.validation import check_path, check_seeds
 from raftcore.workers import LocalProcesses, pack
@@ -36,7 +36,7 @@ With more points than that, each point gets one run.
 """
 
 
-@checks_keywords
+@public_function
 def campaign(
     run: Run,
     measure: Measure,

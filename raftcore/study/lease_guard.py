@@ -26,8 +26,11 @@ from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, RequestVote
+from raftcore.vocabulary.public import public_function, public_module
 
 __all__ = ["LEASE_GUARD", "LEASE_MS", "METHODS", "answered", "lose_leader"]
+
+public_module(__name__)
 
 LEASE_MS = 1_000.0
 KEYS = 1_000
@@ -117,6 +120,7 @@ Both leases last for LEASE_MS.
 """
 
 
+@public_function
 def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
     """Crash the leader of five servers while clients read and write, and run for LEASE_MS.
 
@@ -143,6 +147,7 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
     return cluster
 
 
+@public_function
 def answered(cluster: Cluster) -> dict[str, Value]:
     """Measure the shares of `reads` and `writes` answered since the crash in `lose_leader`.
 

@@ -16,6 +16,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -39,6 +40,7 @@ def recording_of(run: Run) -> "Recording":
     return cast("Recording", recording)
 
 
+@public_function
 def availability(run: Run) -> Measures:
     """Measure how much of the time a leader could commit entries, from the first such moment on.
 
@@ -62,6 +64,7 @@ def availability(run: Run) -> Measures:
     }
 
 
+@public_function
 def elections(run: Run) -> Measures:
     """Count the elections of a run, and measure how long they took.
 
@@ -81,6 +84,7 @@ def elections(run: Run) -> Measures:
     }
 
 
+@public_function
 def commit_latency(run: Run) -> Measures:
     """Measure the time from a command's arrival at the leader until it is committed (§5.3).
 
@@ -98,6 +102,7 @@ def commit_latency(run: Run) -> Measures:
     return _percentiles("commit", commands["commit_latency_ms"])
 
 
+@public_function
 def client_latency(run: Run) -> Measures:
     """Measure the time from submitting a command to its answer.
 
@@ -120,6 +125,7 @@ def client_latency(run: Run) -> Measures:
     }
 
 
+@public_function
 def throughput(cluster: Cluster) -> Measures:
     """Measure commits and messages per simulated second.
 
@@ -140,6 +146,7 @@ def throughput(cluster: Cluster) -> Measures:
     }
 
 
+@public_function
 def traffic(run: Run) -> Measures:
     """Count the messages between servers, including lost and duplicated ones.
 

@@ -12,6 +12,7 @@ from typing import Any
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import LONGEST_MS, as_float, check_positive
 
 STEPS = 200
@@ -21,6 +22,7 @@ Delays = dict[str, Any]
 """The fields `delay_ms` and `delay_quantiles` of a Config."""
 
 
+@public_function
 def normal(mean_ms: float, deviation_ms: float) -> Delays:
     """Normally distributed delays, without negative ones: `Config(**normal(5, 3))`.
 
@@ -38,6 +40,7 @@ def normal(mean_ms: float, deviation_ms: float) -> Delays:
     return _from_quantiles(lambda share: delay.inv_cdf(negative + share * (1 - negative)))
 
 
+@public_function
 def lognormal(median_ms: float, sigma: float) -> Delays:
     """Log-normally distributed delays: `Config(**lognormal(20, 0.5))`.
 
@@ -51,6 +54,7 @@ def lognormal(median_ms: float, sigma: float) -> Delays:
     )
 
 
+@public_function
 def empirical(delays_ms: Iterable[float]) -> Delays:
     """Delays drawn from your measurements: `Config(**empirical([4, 5, 30]))`.
 
@@ -72,6 +76,7 @@ def empirical(delays_ms: Iterable[float]) -> Delays:
     return _from_quantiles(lambda share: measured[int(share * len(measured))])
 
 
+@public_function
 def replies(delays: Delays) -> Delays:
     """Give replies their own delays: `Config(**normal(20, 5), **replies(lognormal(2, 0.5)))`.
 
@@ -84,6 +89,7 @@ def replies(delays: Delays) -> Delays:
     return {"reply_delays_ms": _quantiles_ms(delays)}
 
 
+@public_function
 def late_replies(delays: Delays) -> Delays:
     """Add an extra delay to replies: `Config(**late_replies(lognormal(50, 0.5)))`.
 

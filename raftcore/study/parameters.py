@@ -10,6 +10,7 @@ from typing import Any, TypeAlias
 from raftcore._support.reprs import short_repr
 from raftcore.custom_rules.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
 from raftcore.vocabulary.validation import as_list
 
@@ -34,6 +35,7 @@ class Named:
         self.value = value
 
 
+@public_function
 def grid(**values: Iterable[Any] | Mapping[str, Any]) -> list[Point]:
     """Every combination of these values, for `campaign(run, parameters=…)`.
 
@@ -64,6 +66,7 @@ def _choices(name: str, some: object) -> list[Any]:
     return [Named(str(key), some[key]) for key in values] if isinstance(some, Mapping) else values
 
 
+@public_function
 def draws(
     count: int, seed: int = 1, **values: Iterable[Any] | Mapping[str, Any] | Callable[[Random], Any]
 ) -> list[Point]:

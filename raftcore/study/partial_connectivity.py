@@ -14,8 +14,11 @@ from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function, public_module
 
 __all__ = ["FAILURES", "lose_links"]
+
+public_module(__name__)
 
 
 class Failure(Struct, frozen=True):
@@ -41,6 +44,7 @@ FAILURES: Mapping[str, Failure] = {
 """Both examples, for `grid(what=FAILURES)`."""
 
 
+@public_function
 def lose_links(
     seed: int,
     what: Failure = NOT_HEARD_BY_ALL,

@@ -8,6 +8,7 @@ from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_list
 
 if TYPE_CHECKING:
@@ -48,6 +49,7 @@ def check_columns(table: "pd.DataFrame", *names: object) -> None:
             )
 
 
+@public_function
 def compare(
     table: "pd.DataFrame",
     published: Lines,

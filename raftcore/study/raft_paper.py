@@ -27,6 +27,7 @@ from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.initial_logs import FIGURE_7
 from raftcore.vocabulary.messages import AppendEntriesReply
+from raftcore.vocabulary.public import public_function, public_module
 from raftcore.vocabulary.scalars import check_range
 from raftcore.vocabulary.validation import as_list
 
@@ -40,6 +41,8 @@ __all__ = [
     "messages_to_repair",
     "repair_logs",
 ]
+
+public_module(__name__)
 
 # ---- Figure 16
 
@@ -84,6 +87,7 @@ TWO_CANNOT_WIN: Mapping[ServerId, str] = {
 ALL_CAN_WIN: Mapping[ServerId, str] = dict.fromkeys(TWO_CANNOT_WIN, "1")
 
 
+@public_function
 def crash_leader(
     seed: int,
     timeout_ms: tuple[float, float] = (150.0, 300.0),
@@ -142,6 +146,7 @@ def _draw_delay_ms(config: Config, random: Random) -> float:
     )
 
 
+@public_function
 def downtime(run: Run) -> dict[str, Value]:
     """Measure `downtime_ms`, the simulated time from the latest crash until now.
 
@@ -187,6 +192,7 @@ or as at the end of §5.3.
 """
 
 
+@public_function
 def repair_logs(seed: int = 1, rules: Rules | None = None, node: AnyNode = None) -> Cluster:
     """Let S1 campaign with the logs of Figure 7, and run for a second to repair them.
 
@@ -201,6 +207,7 @@ def repair_logs(seed: int = 1, rules: Rules | None = None, node: AnyNode = None)
     return cluster
 
 
+@public_function
 def messages_to_repair(run: Run) -> dict[str, Value]:
     """Count the AppendEntries sent to each of the followers "a" to "f" in `repair_logs`."""
     messages = recording_of(run).messages

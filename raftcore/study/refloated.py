@@ -20,9 +20,12 @@ from raftcore.vocabulary.basic_types import CANDIDATE
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import RequestVote
+from raftcore.vocabulary.public import public_function, public_module
 from raftcore.vocabulary.scalars import check_range
 
 __all__ = ["AUTHORS_TIMERS", "REFLOATED", "TIMERS", "elect_leader", "election_time"]
+
+public_module(__name__)
 
 REFLOATED = lines_from(
     (5, 25, 50, 75, 95, 99),
@@ -56,6 +59,7 @@ The longest is twice that.
 """
 
 
+@public_function
 def elect_leader(
     seed: int,
     timeout_ms: tuple[float, float] = (150.0, 300.0),
@@ -83,6 +87,7 @@ def elect_leader(
     return cluster
 
 
+@public_function
 def election_time(run: Run) -> dict[str, Value]:
     """Measure `downtime_ms`, the simulated time without a leader.
 

@@ -8,11 +8,15 @@ from math import comb, inf
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function, public_module
 from raftcore.vocabulary.scalars import as_float, check_count
 
 __all__ = ["earliest_timeout", "expected_downtime", "split_vote_rate"]
 
+public_module(__name__)
 
+
+@public_function
 def earliest_timeout(servers: int) -> float:
     """The mean time from the shortest possible timeout to the first actual one (thesis 9.2).
 
@@ -32,6 +36,7 @@ def earliest_timeout(servers: int) -> float:
     return 1 / (check_count("servers", servers) + 1)
 
 
+@public_function
 def split_vote_rate(size: int, alive: int, latency: float) -> float:
     """The probability that no candidate wins an election (thesis 9.3).
 
@@ -67,6 +72,7 @@ def split_vote_rate(size: int, alive: int, latency: float) -> float:
     )
 
 
+@public_function
 def expected_downtime(size: int, alive: int, latency: float) -> float:
     """The mean time from a leader's crash to the next leader (thesis 9.5).
 

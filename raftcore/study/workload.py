@@ -7,9 +7,11 @@ from typing import Any
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import check_positive
 
 
+@public_function
 def under_load(
     seed: int,
     *,

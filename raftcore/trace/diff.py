@@ -9,6 +9,7 @@ from raftcore._support.reprs import short_repr, summary
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_int
 
 BATCH_EVENTS = 4_096
@@ -30,6 +31,7 @@ class Difference(Struct, frozen=True):
         return summary(self, "position", "at_ms", "event_a", "event_b")
 
 
+@public_function
 def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
     """Find the first event at which two runs differ.
 

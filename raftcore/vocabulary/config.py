@@ -3,7 +3,7 @@
 As in the paper, a "configuration" is something else: the members of a cluster (membership.py).
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from html import escape
 from itertools import pairwise
 
@@ -12,8 +12,9 @@ from msgspec.structs import asdict, force_setattr
 from raftcore._support.reprs import changed_fields, short_repr
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import KeywordsOnly, P, Replaceable, T, checks_keywords
+from raftcore.vocabulary.keywords import KeywordsOnly, Replaceable
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.public import Function, public_function
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_float,
@@ -198,9 +199,9 @@ class Config(
         )
 
 
-def takes_settings(function: Callable[P, T]) -> Callable[P, T]:
-    """Like `checks_keywords`, for a function whose `**` parameter takes the names of `Config`."""
-    return checks_keywords(function, Config.__struct_fields__)
+def takes_settings(function: Function) -> Function:
+    """Like `public_function`, for a function whose `**` parameter takes the names of `Config`."""
+    return public_function(function, Config.__struct_fields__)
 
 
 def check_config(config: object) -> Config:

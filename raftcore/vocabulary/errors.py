@@ -30,6 +30,14 @@ class ClientNotFound(RaftLabError, LookupError):
     """This is not a valid client name."""
 
 
+class EntryNotFound(RaftLabError, IndexError):
+    """The log has no entry with this index."""
+
+
+class WrongTypeError(RaftLabError, TypeError):
+    """An operator, such as `[]` or `in`, was given a value of the wrong type."""
+
+
 class ConfigError(RaftLabError, ValueError):
     """An invalid value in a Config, a link, a scenario or an argument."""
 

@@ -1,18 +1,17 @@
 """Refuses unknown keyword arguments, and suggests the closest known one."""
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Collection, Iterable
 from difflib import get_close_matches
-from functools import wraps
-from inspect import signature
-from typing import Any, ParamSpec, Self, TypeVar
+from typing import Any, Self
 
 from msgspec import Struct, StructMeta, structs
 
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.errors import ConfigError
+from raftcore._support.source_lines import drop_own_frames
+from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
-T = TypeVar("T")
-P = ParamSpec("P")
+ARTICLE_NAMES = {"nodes": ("servers", "size"), "state": ("role",), "StartCommand": ("submit",)}
+"""Our names for those in docs/use/article_names.md that don't resemble them."""
 
 
 class KeywordsOnly(StructMeta):
@@ -25,12 +24,17 @@ class KeywordsOnly(StructMeta):
 
     def __call__(self, *values: Any, **named: Any) -> Any:
         known = self.__struct_fields__
-        if values:
-            raise ConfigError(
-                f"{self.__name__} takes keyword arguments only; write {self.__name__}({known[0]}=…)"
-            )
-        _refuse_unknown(self.__name__, named, known)
-        return super().__call__(**named)
+        try:
+            if values:
+                raise ConfigError(
+                    f"{self.__name__} takes keyword arguments only; "
+                    f"write {self.__name__}({known[0]}=…)"
+                )
+            refuse_unknown(self.__name__, named, known)
+            return super().__call__(**named)
+        except RaftLabError as error:
+            drop_own_frames(error)
+            raise
 
 
 class Replaceable(Struct, frozen=True):
@@ -45,40 +49,25 @@ class Replaceable(Struct, frozen=True):
         Raises:
             ConfigError: A name is unknown, or a setting is invalid.
         """
-        _refuse_unknown(type(self).__name__, changes, self.__struct_fields__)
+        refuse_unknown(type(self).__name__, changes, self.__struct_fields__)
         return structs.replace(self, **changes)
 
 
-def checks_keywords(function: Callable[P, T], others: Iterable[str] = ()) -> Callable[P, T]:
-    """Make a function raise ConfigError for an unknown keyword argument.
-
-    others: the names that its `**` parameter takes.
-    """
-    own = [
-        name
-        for name, parameter in signature(function).parameters.items()
-        if name != "self" and parameter.kind is not parameter.VAR_KEYWORD
-    ]
-    known = dict.fromkeys([*own, *others])
-    name = function.__qualname__.removesuffix(".__init__").rpartition(".")[2]
-
-    @wraps(function)
-    def call(*values: P.args, **named: P.kwargs) -> T:
-        _refuse_unknown(name, named, known)
-        return function(*values, **named)
-
-    return call
-
-
-def _refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> None:
+def refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> None:
+    """Raise ConfigError if the function `name` was given a keyword that it does not know."""
     for word in given:
         if word not in known:
-            advice = _suggestion(word, known)
+            advice = suggestion(word, known) if known else "it takes no keyword arguments"
             raise ConfigError(f"{name} does not accept {short_repr(word)}; {advice}")
 
 
-def _suggestion(word: str, known: Collection[str]) -> str:
-    similar = get_close_matches(word, known, n=1)
+def suggestion(word: str, known: Collection[str]) -> str:
+    """The known names that resemble an unknown one, or else all of them, to end a message."""
+    similar = (
+        [name for name in ARTICLE_NAMES.get(word, ()) if name in known]
+        or [name for name in known if f"_{word}_" in f"_{name}_"]
+        or get_close_matches(word, known, n=1, cutoff=0.75)
+    )
     if similar:
-        return f"did you mean {similar[0]!r}?"
+        return f"did you mean {' or '.join(map(repr, similar))}?"
     return f"the choices are {', '.join(known)}"

@@ -19,6 +19,7 @@ from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRu
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.validation import (
     ACTION_TYPES,
@@ -37,6 +38,7 @@ LARGEST_FILE = 1 << 28  # bytes; a command has up to two megabytes
 LIVE_RUN_IS_UNIQUE = "a live run can't be repeated, so it can't be forked or turned into code"
 
 
+@public_class
 class Scenario(
     Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True, forbid_unknown_fields=True
 ):

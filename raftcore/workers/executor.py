@@ -12,6 +12,7 @@ from threading import Lock
 from typing import ParamSpec, TypeVar
 
 from raftcore._support.reprs import summary
+from raftcore.vocabulary.public import public_class
 from raftcore.workers.cores import count_cores
 from raftcore.workers.process import Worker
 
@@ -19,6 +20,7 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 
+@public_class
 class LocalProcesses(Executor):
     """An executor that calls importable functions in local processes, started on demand.
 

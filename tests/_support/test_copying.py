@@ -9,8 +9,8 @@ from threading import Lock
 import pytest
 
 from raftcore._support.copying import copy_state
-from raftcore.vocabulary.keywords import checks_keywords
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.public import public_function
 
 
 class Holder:
@@ -27,7 +27,7 @@ class Holder:
 class Decorated(Holder):
     __slots__ = ("items", "unset")
 
-    @checks_keywords
+    @public_function
     def __init__(self) -> None:
         super().__init__(1)
         self.items = [2]

@@ -81,4 +81,4 @@ def test_a_cluster_shows_a_table_of_its_servers_without_pandas():
     )
     table = subprocess.check_output([sys.executable, "-c", code], text=True)
     assert table.count("<tr>") == 4
-    assert "<td>S2</td><td>crashed</td>" in table
+    assert "<td>S2</td><td>down</td>" in table

@@ -5,6 +5,7 @@ leave behind.
 import threading
 from collections.abc import Callable
 from functools import partial
+from inspect import unwrap
 from pathlib import Path
 
 import pytest
@@ -54,7 +55,7 @@ def meanwhile(
 ) -> None:
     """Do the work. When it calls the function, another thread acts, as far as locks let it."""
     thread = threading.Thread(target=other)
-    with at_call(function.__code__, partial(start, thread, 0.2)):
+    with at_call(unwrap(function).__code__, partial(start, thread, 0.2)):
         work()
     thread.join()
 
@@ -146,7 +147,7 @@ def test_undo_in_a_cell_is_refused_if_a_click_deletes_its_run_meanwhile(cluster:
     lab.show(fork, fork.now_ms, playing=False)
     with (
         pytest.raises(ControlError, match="deleted"),
-        at_call(Cluster.run_to.__code__, lambda: lab._player.delete_run(2)),
+        at_call(unwrap(Cluster.run_to).__code__, lambda: lab._player.delete_run(2)),
     ):
         lab.undo()
     assert [branch.run for branch in lab._player.playhead.branches] == [cluster]
@@ -167,7 +168,7 @@ def test_the_views_of_a_comparison_that_has_ended_leave_with_their_cell(cluster:
     lab.compare(cluster.fork())
     lab._player.publish()
     handle_command(lab._player, {"type": "StopComparing"})
-    lab.leave_cell("cell")
+    lab._leave_cell("cell")
     assert models() == before
 
 

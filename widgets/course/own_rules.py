@@ -14,6 +14,7 @@ from raftcore.course.grading.solution import DiscardedOutput
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.vocabulary.public import public_function
 from widgets.jupyter import cell_outputs
 from widgets.lab import Lab
 from widgets.story import StoryLab
@@ -22,6 +23,7 @@ SOON_MS = 1_000.0
 """Half a minute at the lab's default speed."""
 
 
+@public_function
 def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     """Run your own rules in the lab, which pauses where they first differ from Raft's.
 

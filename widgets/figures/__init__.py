@@ -10,7 +10,7 @@ The lab changes none of plotly's settings. So before you export a notebook as HT
 
 from typing import TYPE_CHECKING
 
-from raftcore._support.lazy_names import lazy_names
+from raftcore.vocabulary.public import public_module
 from widgets.figures.canvas import TEMPLATE
 from widgets.figures.commit_index import commit_index
 from widgets.figures.history import history_figure
@@ -20,11 +20,6 @@ from widgets.figures.timeline import timeline
 
 if TYPE_CHECKING:
     from widgets.figures.campaigns import distributions, sweep
-else:  # these need raftcore.study, which is optional
-    __getattr__ = lazy_names(
-        __name__,
-        {"distributions": "widgets.figures.campaigns", "sweep": "widgets.figures.campaigns"},
-    )
 
 __all__ = [
     "TEMPLATE",
@@ -37,6 +32,8 @@ __all__ = [
     "timeline",
 ]
 
-
-def __dir__() -> set[str]:
-    return {*globals(), *__all__}
+# these need raftcore.study, which is optional
+public_module(
+    __name__,
+    lazy={"distributions": "widgets.figures.campaigns", "sweep": "widgets.figures.campaigns"},
+)

@@ -11,6 +11,7 @@ import plotly.graph_objects as go
 from raftcore._support.reprs import short_repr
 from raftcore.study.published import Lines, check_columns
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_list
 from widgets.figures.canvas import Figure, Numbers, canvas, empty
 from widgets.palette import SERVERS
@@ -20,6 +21,7 @@ POINTS = 200
 Z_95 = 1.96  # standard errors on each side of a 95 % interval
 
 
+@public_function
 def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = None) -> Figure:
     """Plot how a measure of a campaign depends on a parameter.
 
@@ -119,6 +121,7 @@ def _share(values: "pd.Series[bool]") -> tuple[float, float, float]:
     return min(centre - half, share), share, max(centre + half, share)
 
 
+@public_function
 def distributions(
     table: pd.DataFrame,
     x: str,

@@ -10,6 +10,7 @@ import pandas as pd
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
 from widgets.figures.lines import (
     LABEL_PX,
@@ -47,6 +48,7 @@ HOVER = "%{fullData.name}: index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
 
 
+@public_function
 def commit_index(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's commit index over time, at up to 500 evenly spaced moments.
 

@@ -23,6 +23,7 @@ from raftcore.checks.linearizability import (
 )
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Command, Get
+from raftcore.vocabulary.public import public_function
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import (
     BAR_LABEL,
@@ -76,6 +77,7 @@ WORDS = {
 }
 
 
+@public_function
 def history_figure(run: Run, budget: int = BUDGET) -> Figure:
     """Check a client history for linearizability, and plot its operations.
 

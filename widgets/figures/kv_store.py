@@ -10,6 +10,7 @@ from msgspec import Struct
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import GREY, ORANGE, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
     CELL_FONT,
@@ -43,6 +44,7 @@ FILLS: dict[Condition, str] = {
 }
 
 
+@public_function
 def kv_store(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's key-value store at one moment.
 

@@ -11,6 +11,7 @@ from raftcore.checks.fates import Fate
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
+from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import GREEN, GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
     CELL_FONT,
@@ -61,6 +62,7 @@ LEGENDS = {
 DASHED = "3px,2px"
 
 
+@public_function
 def log_grid(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's log at one moment.
 

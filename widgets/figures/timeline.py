@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from raftcore.trace.run import Run
 from raftcore.vocabulary.basic_types import Term
+from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import (
     BAR_LABEL,
     BARS,
@@ -47,6 +48,7 @@ NARROW = 0.2
 """A bar shorter than this share of the run gets its shortest label."""
 
 
+@public_function
 def timeline(run: Run) -> Figure:
     """Plot roles and terms, faults, commit indexes and clients' waiting times over a whole run.
 

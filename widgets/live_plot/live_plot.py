@@ -19,7 +19,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike
@@ -55,6 +55,7 @@ INTERVAL_S = 0.5
 """The pause between two updates."""
 
 
+@public_class
 class LivePlot(View):
     """A plotly figure that is updated as a run continues.
 
@@ -85,10 +86,11 @@ class LivePlot(View):
         >>> plot.close()
     """
 
+    __all__ = (*View.__all__, "data", "figure")
+
     _esm = read_assets("js/dist/live_plot.js")
     _css = read_assets("live_plot/live_plot.css")
 
-    @checks_keywords
     def __init__(
         self, run: Run, what: Part | Measure | None = None, *, layout: LayoutLike = None
     ) -> None:

@@ -25,6 +25,7 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.events import RecognitionEnded
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.step_rules import observed_rules_text
 from raftcore.vocabulary.validation import check_path
 from widgets.assets import read_assets
@@ -75,6 +76,7 @@ MAX_STEPS = 60_000
 POLICY = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'"
 
 
+@public_function
 def to_html(run: Run, path: str | Path) -> None:
     """Export a run as one HTML page that plays without a kernel, a server or a network.
 

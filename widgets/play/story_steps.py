@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import check_count
 from raftcore.vocabulary.validation import as_list, check_time
 
@@ -24,6 +24,7 @@ _UNPRINTABLE = re.compile(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 StoryMode: TypeAlias = Literal["story", "lab", "introduction"]
 
 
+@public_class
 class Step:
     """A moment of a `Story`, with its caption.
 
@@ -43,7 +44,6 @@ class Step:
         >>> step = Step(162.5, "S2 has won the election.", show=["ring", "logs"], servers=["S2"])
     """
 
-    @checks_keywords
     def __init__(
         self,
         at_ms: float,

@@ -20,6 +20,7 @@ from raftcore._support.reprs import summary
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.public import public_class
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike, OptionalLayout, place
 from widgets.jupyter.unsendable import Unsendable
@@ -47,10 +48,12 @@ def json_dict() -> "traitlets.Dict[str, Any]":
     )
 
 
+@public_class
 class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     """A view of a run: part of a lab, or alone in a notebook cell.
 
     Attributes:
+        layout: An ipywidgets layout.
         state: The data that the browser draws.
         answer: The user's open question and its answer; empty if there is none.
         handled: The number of commands that were executed or refused.
@@ -58,6 +61,8 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
         code: The model with the subclass's script (`_esm`) and styles (`_css`).
         heartbeat: The kernel's heartbeat (shared_models.py).
     """
+
+    __all__: tuple[str, ...] = ("close", "layout")
 
     _player: Player | None = None
 

@@ -25,10 +25,12 @@ from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import AppendRefused, MessageSent
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority, has_majority
 from raftcore.vocabulary.scalars import as_int
 
 
+@public_function
 def why_not_committed(view: ClusterView, index: Index, server: ServerId | None = None) -> str:
     """Explain why a log entry is not committed, or say that it is.
 

@@ -29,6 +29,7 @@ from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.reasons import Reason
 
@@ -36,6 +37,7 @@ SLOW_TIMER_MS = 60_000.0
 """A timer with more time left than this is ignored: such a run is meant to be timed out by hand."""
 
 
+@public_function
 def why_no_leader(view: ClusterView) -> str:
     """Explain why no leader has a majority of followers, or say which server leads.
 

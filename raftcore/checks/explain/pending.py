@@ -23,8 +23,10 @@ from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
+from raftcore.vocabulary.public import public_function
 
 
+@public_function
 def why_pending(view: ClusterView, operation: OperationView) -> str:
     """Explain why a client has no answer to its operation yet.
 

@@ -15,6 +15,7 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
 from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, RequestVoteReply
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.reasons import Reason
 
 _UNKNOWN = "{server} does not report why it refused."
@@ -113,6 +114,7 @@ _CLIENTS = {
 }
 
 
+@public_function
 def why_refused(event: Event) -> str:
     """Explain why a vote, entries or a request were refused, or a message was dropped.
 

@@ -16,9 +16,11 @@ from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import is_quorum
 
 
+@public_function
 def can_win(view: ClusterView) -> tuple[ServerId, ...] | None:
     """The servers that can win the next election, if no link or server changes until then.
 

@@ -20,6 +20,7 @@ from raftcore.checks.linearizability.log_order import legal_prefix
 from raftcore.checks.linearizability.search import Search
 from raftcore.vocabulary.commands import Call, StoreCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
+from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import as_int
 
 BUDGET = 2_000_000
@@ -43,6 +44,7 @@ class Verdict(StrEnum):
     UNKNOWN = "unknown"
 
 
+@public_class
 class LinearizabilityResult(Struct, frozen=True):
     """The result of `check`: a verdict with its evidence.
 
@@ -105,6 +107,7 @@ class LinearizabilityResult(Struct, frozen=True):
         )
 
 
+@public_function
 def check(history: Iterable[Operation], budget: int = BUDGET) -> LinearizabilityResult:
     """Check whether a history of client operations is linearizable.
 
@@ -121,9 +124,8 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
         ConfigError: An argument is not valid, or an operation ends before it begins.
 
     Examples:
-        >>> from raftcore.vocabulary.commands import Get, Set
-        >>> write = Operation("C1", Set("colour", "red"), began=1, ended=2, ok=True)
-        >>> read = Operation("C2", Get("colour"), began=3, ended=4, ok=True, value=None)
+        >>> write = Operation("C1", "SET colour red", began=1, ended=2, ok=True)
+        >>> read = Operation("C2", "GET colour", began=3, ended=4, ok=True, value=None)
         >>> check([write, read]).verdict.value
         'not linearizable'
     """

@@ -6,14 +6,14 @@ from math import inf
 from typing import Any, Self
 
 from msgspec import UNSET, Struct, UnsetType
-from msgspec.structs import replace
+from msgspec.structs import force_setattr, replace
 
 from raftcore._support.copying import copy_state
 from raftcore._support.reprs import BriefTuple, shortened
 from raftcore.checks.leases import LEASE_EVENTS, LeasePolicy, is_read
 from raftcore.checks.linearizability.executions import CommandId, Execution, Executions
 from raftcore.checks.reference_kv import observed_value
-from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
@@ -21,6 +21,7 @@ from raftcore.vocabulary.commands import Call, Get, OpenSession, ReadMode, Store
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event, Invoked, Started
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.public import public_function
 
 EARLIER_CLIENTS: ClientId = "earlier clients"
 """The client that is credited with the commands in a run's initial logs."""
@@ -31,7 +32,7 @@ class Operation(Struct, frozen=True):
 
     Attributes:
         client: The client's name, such as "C1".
-        command: The read or write.
+        command: The read or write. You may pass it as text, such as "GET city".
         began: The position of the call among the events of a trace, or the lines of a file.
         ended: The position of the answer. Without an answer it is `inf`, and the operation may take
             effect at any later time, or never.
@@ -51,6 +52,11 @@ class Operation(Struct, frozen=True):
     stale: bool = False
     execution: Execution | None = None
 
+    def __post_init__(self) -> None:
+        given: object = self.command
+        if isinstance(given, str):
+            force_setattr(self, "command", parse_command(given))
+
     def __repr__(self) -> str:
         return f"<Operation {shortened(self)}>"
 
@@ -68,6 +74,7 @@ class Operation(Struct, frozen=True):
         return f"{call} -> {value}" if self.ok else f"{call} -> failed, holds {value}"
 
 
+@public_function
 def history(run: Run) -> tuple[Operation, ...]:
     """Return the operations of all clients, in the order of their calls.
 

@@ -10,13 +10,13 @@ from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
 from raftcore.custom_rules.application import EVERY_SERVER
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import RaftLabError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_function
 
 SLICE_MS = 100.0
 """Simulated time between checks of whether the challenge is solved."""
 
 
-@checks_keywords
+@public_function
 def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) -> Judgement:
     """Replay a run, and judge whether it solves a challenge.
 

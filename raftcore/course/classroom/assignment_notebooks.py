@@ -19,6 +19,7 @@ from raftcore.course.grading.exercises import EXERCISES
 from raftcore.course.grading.grade import grade, no_points
 from raftcore.course.grading.report import Grade, Result
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 
 PROJECT_FILE = "raft.py"
 
@@ -127,6 +128,7 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     return _with_cell_ids(made)
 
 
+@public_function
 def check_criterion(number: int, **solution: Callable[..., Any]) -> None:
     """Assert one criterion of an exercise, in a test cell for nbgrader or Otter.
 
@@ -141,6 +143,7 @@ def check_criterion(number: int, **solution: Callable[..., Any]) -> None:
     _require_points(_graded_once(rule, function).criteria[number])
 
 
+@public_function
 def check_part(number: int, part: str) -> None:
     """Assert one criterion of the project in raft.py, in a test cell for nbgrader or Otter.
 

@@ -11,6 +11,7 @@ from msgspec import Struct
 from raftcore.cluster.viewers import viewer
 from raftcore.fuzz import Counterexample
 from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.public import public_class
 
 
 class Result(Struct, frozen=True):
@@ -96,6 +97,7 @@ class Grade(Struct, frozen=True):
         )
 
 
+@public_class
 class Report:
     """The result of `grade` or `grade_project`.
 

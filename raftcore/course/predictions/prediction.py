@@ -8,7 +8,7 @@ from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.course.student_seed import student_seed
 from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 
 ANSWER_LIMIT_S = 20.0
@@ -18,6 +18,7 @@ In some runs, what it waits for never happens.
 """
 
 
+@public_class
 class Prediction:
     """A question about a cluster as it is now.
 
@@ -40,7 +41,6 @@ class Prediction:
     answer: what is right, and why.
     """
 
-    @checks_keywords
     def __init__(
         self,
         text: str,

@@ -18,6 +18,7 @@ from raftcore._support.reprs import short_repr, summary
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.public import public_function
 
 
 class Question(Struct, frozen=True):
@@ -46,6 +47,7 @@ QUESTIONS: dict[str, Question] = {}
 """All questions by their text, in the order of the labs."""
 
 
+@public_function
 def question(
     text: str, *, lab: int, start: Callable[[int], Cluster], in_words: bool = False
 ) -> Callable[[Callable[[Cluster], Answer]], Callable[[Cluster], Answer]]:

@@ -17,6 +17,7 @@ from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
 from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.errors import UNREADABLE, ControlError, FileError, RaftLabError
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 from raftcore.vocabulary.validation import check_path
 
@@ -165,6 +166,7 @@ class Score(Struct, frozen=True):
         return "\n".join(lines)
 
 
+@public_function
 def score(path: str | Path = FILE_NAME, student: str | None = None) -> Score:
     """Score the saved answers to predictions.
 

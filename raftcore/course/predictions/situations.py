@@ -11,6 +11,7 @@ from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, Ter
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Committed
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority, majority
 
 SETTLED_MS = 1_500.0
@@ -21,6 +22,7 @@ class UnsuitableRun(ControlError):
     """A question needs a different situation; the sentence says which."""
 
 
+@public_function
 def leader_of(run: Cluster) -> ServerView:
     """Return the leader's state, for a question that needs a leader.
 
@@ -82,6 +84,7 @@ def running(view: ClusterView) -> list[ServerId]:
     return [name for name, server in view.servers.items() if server.alive]
 
 
+@public_function
 def crash_some(cluster: Cluster, count: int, random: Random) -> None:
     """Crash randomly chosen servers other than leaders.
 

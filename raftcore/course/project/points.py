@@ -26,6 +26,7 @@ from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import LIVENESS
 from raftcore.nodes.mirror import WRONG_APPLY, WRONG_SAVE
 from raftcore.vocabulary.errors import NEVER_RETURNS, RUNAWAY, RuleError
+from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.step_rules import SafetyRule
 
 RULES = tuple(name for name in (*ALL_PROPERTIES, *SafetyRule) if name not in LIVENESS)
@@ -40,6 +41,7 @@ CHECKED_LAST = (*LIVENESS, NOT_FOLLOWING, WRONG_TIMER)
 """A scenario looks for these failures only after it has tested safety."""
 
 
+@public_function
 def grade_part(
     node: NodeType,
     part: str,

@@ -20,7 +20,7 @@ from raftcore.vocabulary.errors import RuleError
 NODE_MODULES = (
     *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "custom_rules/errors"),
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
-    "vocabulary/keywords",
+    *("vocabulary/keywords", "vocabulary/public"),
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),
     *("vocabulary/reasons", "vocabulary/scalars", "_support/source_lines"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),

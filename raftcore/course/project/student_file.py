@@ -18,6 +18,7 @@ from raftcore.custom_rules.node_plugin import NodeType
 from raftcore.custom_rules.timeout import limited
 from raftcore.nodes import Node, Program
 from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.vocabulary.public import public_function
 
 GO_SETTINGS = {
     "CGO_ENABLED": "0",
@@ -30,6 +31,7 @@ GO_SETTINGS = {
 }
 
 
+@public_function
 def load_raft(file: str | Path) -> NodeType:
     """Load a student's Raft from a file, for `Cluster(node=…)` or `grade_project`.
 

@@ -10,8 +10,10 @@ from raftcore.course import grading
 from raftcore.course.grading.grade import find_exercise, no_points
 from raftcore.course.submissions.definitions import NotFound, check_imports, find_definition
 from raftcore.course.submissions.source_text import SourceCell, parsed, read_submission
+from raftcore.vocabulary.public import public_function
 
 
+@public_function
 def grade(seed: int = 0, **solution: Callable[..., Any]) -> grading.Report:
     """Grade a student's function: `grade(answer_request_vote=mine)`. Takes about 5 s.
 

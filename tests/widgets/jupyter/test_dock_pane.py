@@ -40,7 +40,7 @@ def test_the_pane_closes_after_the_cell_that_has_ended_its_lab():
     dock_pane._close_after_widget(None)
     assert shown_model() == lab.model_id
     lab._cells = {"cell"}
-    lab.leave_cell("cell")
+    lab._leave_cell("cell")
     dock_pane._close_after_widget(None)
     assert dock_pane._sidecar is None
 

@@ -25,7 +25,7 @@ OURS = ("raftcore", "widgets")
 
 def by_topic(module: str, classes: list[str]) -> dict[str, list[str]]:
     """Group a module's classes under headings, by the files that define them."""
-    topics: dict[str, list[str]] = {"Classes": [], "Commands": [], "Messages": [], "Actions": []}
+    topics: dict[str, list[str]] = {"Classes": [], "Messages": [], "Actions": []}
     for name in classes:
         home = resolve_name(f"{module}:{name}").__module__
         topics[next((it for it in topics if home.endswith(it.lower())), "Classes")].append(name)
@@ -38,11 +38,11 @@ def class_options(module: str, name: str) -> Iterator[str]:
     homes = (it.__name__ for it in (raftcore, consensus) if name in it.__all__)
     if next(homes, module) != module:  # links lead to the first module that exports it
         yield ":no-index:"
-    if issubclass(kind, View):  # most of its members serve the player and the browser
-        yield f":exclude-members: {', '.join([*dir(View), *kind.class_trait_names()])}"
-    elif {Lab, Node} & set(kind.__mro__[1:]):  # these bases have their own pages
+    if hasattr(kind, "__all__"):
+        yield f":exclude-members: {', '.join(sorted(set(dir(kind)) - set(kind.__all__)))}"
+    if {Lab, Node} & set(kind.__mro__[1:]):  # these bases have their own pages
         yield ":show-inheritance:"
-    else:
+    elif not issubclass(kind, View):
         foreign = [base.__name__ for base in kind.__mro__ if not base.__module__.startswith(OURS)]
         yield f":inherited-members: {', '.join(foreign)}"
         if not issubclass(kind, Struct):  # the fields of a struct are in its signature

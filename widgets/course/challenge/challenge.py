@@ -9,13 +9,14 @@ from raftcore.course.challenges.challenge import ALL_ACTIONS, Start
 from raftcore.course.student_seed import student_seed
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from widgets.course.challenge.challenge_panel import ChallengePanel
 from widgets.jupyter.boxes import Box, LayoutLike
 from widgets.lab import Lab
 from widgets.views.svg import column
 
 
+@public_class
 class Challenge(Lab):
     """A lab for solving a challenge. It opens paused, with the goal and your progress at the top.
 
@@ -35,7 +36,6 @@ class Challenge(Lab):
             Challenge("Three split votes").dock()
     """
 
-    @checks_keywords
     def __init__(
         self,
         challenge: str | ChallengeSpec,

@@ -10,14 +10,14 @@ from raftcore import Cluster
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.vocabulary.errors import RaftLabError
-from raftcore.vocabulary.keywords import checks_keywords
+from raftcore.vocabulary.public import public_class
 from widgets.course.challenge.challenge import Challenge
 from widgets.course.prediction.prediction import PredictionView
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, VBox, close_widgets, place
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.unsendable import Unsendable
-from widgets.lab import Lab
+from widgets.lab import Lab, has_run
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.pane import without_fates
@@ -153,7 +153,7 @@ def _lab_with(cluster: Cluster | None) -> Lab | None:
         (
             lab
             for lab in cell_outputs.all_outputs()
-            if isinstance(lab, Lab) and lab.is_open and lab.has(cluster)
+            if isinstance(lab, Lab) and lab.is_open and has_run(lab, cluster)
         ),
         None,
     )
@@ -175,6 +175,7 @@ def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[P
     return prediction, ""
 
 
+@public_class
 class Predict:
     """Ask the reader to predict how a run continues.
 
@@ -204,7 +205,6 @@ class Predict:
     def __repr__(self) -> str:
         return "<predict: call predict(question) or predict.score()>"
 
-    @checks_keywords
     def __call__(
         self,
         question: str,

@@ -9,6 +9,7 @@ from raftcore.vocabulary.commands import VERBS, Call, ReadMode
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientRequest
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.commands import UiCommand, free_client
@@ -30,6 +31,7 @@ CLIENTS = ("C1", "C2", "C3")
 LONGEST_DETAILS = 1_000
 
 
+@public_class
 class CommandBar(View):
     """Controls to crash servers, partition the network and submit commands.
 

@@ -5,6 +5,7 @@ Only the seconds around the moment shown are sent, so the cost does not grow wit
 
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.models.window import Window
@@ -19,6 +20,7 @@ AHEAD_MS = 1_000.0
 """How far the lines extend beyond the plot, so that they need not be sent with every frame."""
 
 
+@public_class
 class CommitPlot(View):
     """Each server's commit index over time. Click to go to a moment.
 

@@ -20,6 +20,7 @@ from raftcore.vocabulary.events import (
     VoteDenied,
 )
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
@@ -39,6 +40,7 @@ REFUSALS = (VoteDenied, AppendRefused, MessageDropped)
 """Events for which the lab offers an explanation."""
 
 
+@public_class
 class EventFeed(View):
     """The latest events in words, with filters. Click on an event to go to it.
 

@@ -25,6 +25,7 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.models.logs import (
@@ -54,6 +55,7 @@ from widgets.views.ring.servers import place
 FRAMES_PER_UPDATE = 2
 
 
+@public_class
 class LogGrid(View):
     """Each server's log, with entries coloured by term. Long logs are folded.
 

@@ -14,6 +14,7 @@ from raftcore.recipes import RECIPES, Recipe
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike
@@ -53,6 +54,7 @@ def recipe_state(recipe: Recipe) -> RecipeState:
     return {"name": recipe.name, "group": recipe.group, "watch": recipe.watch}
 
 
+@public_class
 class PlaybackBar(View, PlayerTraits):
     """The playback controls: play, pause, step, speed, the scrubber, recipes, forks and sharing.
 
@@ -63,6 +65,19 @@ class PlaybackBar(View, PlayerTraits):
         run: The cluster or recording to follow. Only a lab omits it, for its own views.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
     """
+
+    __all__ = (
+        *View.__all__,
+        "cluster",
+        "commit_index",
+        "leader",
+        "observe",
+        "playing",
+        "servers",
+        "shown_ms",
+        "speed",
+        "unobserve",
+    )
 
     overview = json_dict()
     recipes = traitlets.List([dict(recipe_state(recipe)) for recipe in RECIPES.values()]).tag(

@@ -30,6 +30,7 @@ from raftcore.vocabulary.messages import (
     Opaque,
     RequestVoteReply,
 )
+from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
@@ -58,6 +59,7 @@ DROPS_LAST_MS = 1000.0
 """How long a drop stays in the state, in real time, so that no browser misses it."""
 
 
+@public_class
 class Ring(View):
     """The servers in a ring, with their roles, timers, links and the messages in flight.
 

@@ -6,6 +6,7 @@ from itertools import islice
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import MAX_KEY_BYTES
+from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.models.stores import MAX_KEYS, StoreKeys
@@ -17,6 +18,7 @@ from widgets.views.stores.state import KeyState, StoreHeading, StoresState
 from widgets.views.stores.stores_svg import stores_svg
 
 
+@public_class
 class KvTable(View):
     """Each server's key-value store and how far it is behind, with the keys that differ first.
 

@@ -1,0 +1,166 @@
+"""Makes public modules, classes and functions answer a user's mistakes in the same way.
+
+They list only their public names, suggest a name for an unknown one, and leave our frames out of
+the traceback. The hooks are added at run time, so type checkers still report unknown names.
+Don't use them on the engine's own classes: `__getattr__` slows down every attribute.
+"""
+
+import inspect
+import sys
+from collections.abc import Callable, Collection, Mapping
+from functools import wraps
+from importlib import import_module
+from types import FrameType
+from typing import Any, TypeVar, cast
+
+from raftcore._support.source_lines import drop_own_frames, is_user_code
+from raftcore.vocabulary.errors import RaftLabError, Refused
+from raftcore.vocabulary.keywords import refuse_unknown, suggestion
+
+Class = TypeVar("Class", bound=type)
+Function = TypeVar("Function", bound=Callable[..., Any])
+
+EXPECTED_ERRORS = (RaftLabError, Refused)
+"""Any other error may be our bug, so it keeps its whole traceback."""
+
+
+def public_module(name: str, lazy: Mapping[str, str] | None = None) -> None:
+    """Make `dir` list only a module's `__all__`, and suggest those names.
+
+    Args:
+        name: The module's `__name__`.
+        lazy: The names to import on first use, so that programs start faster, with their modules.
+    """
+    module = sys.modules[name]
+
+    def find(attribute: str) -> object:
+        if lazy and attribute in lazy:
+            return getattr(import_module(lazy[attribute]), attribute)
+        try:
+            raise _unknown(f"module {name!r}", attribute, module.__all__)
+        except AttributeError as error:
+            drop_own_frames(error)
+            raise
+
+    vars(module).update(__getattr__=find, __dir__=lambda: module.__all__)
+
+
+def public_function(function: Function, others: Collection[str] = ()) -> Function:
+    """Raise ConfigError for an unknown keyword, and end an expected error at the user's line.
+
+    Args:
+        function: A function or a method.
+        others: The names that its `**` parameter takes. By default, it takes any.
+    """
+    title = function.__qualname__.removesuffix(".__init__").rpartition(".")[2]
+    keywords = _keywords(function, others)
+
+    @wraps(function)
+    def call(*values: Any, **named: Any) -> Any:
+        try:
+            if named and keywords is not None:
+                refuse_unknown(title, named, keywords)
+            return function(*values, **named)
+        except EXPECTED_ERRORS as error:
+            drop_own_frames(error)
+            raise
+
+    @wraps(function)
+    async def call_and_await(*values: Any, **named: Any) -> Any:
+        try:
+            return await call(*values, **named)
+        except EXPECTED_ERRORS as error:
+            drop_own_frames(error)
+            raise
+
+    return cast("Function", call_and_await if inspect.iscoroutinefunction(function) else call)
+
+
+def public_class(owner: Class) -> Class:
+    """Apply `public_function` to a class's own methods, and refuse unknown attributes.
+
+    If some members without an underscore are only for our other classes, list the public ones in
+    the class's `__all__`.
+    """
+    for name in ("__init__", "__call__", "__contains__", "__getitem__", *public_members(owner)):
+        member = vars(owner).get(name)
+        if inspect.isfunction(member):
+            setattr(owner, name, public_function(member))
+        elif isinstance(member, classmethod | staticmethod):
+            setattr(owner, name, type(member)(public_function(member.__func__)))
+
+    if not hasattr(owner, "__getattr__"):  # or else a base class has the hooks
+        hooks: dict[str, object] = {"__dir__": public_members, "__getattr__": _refuse_attribute}
+        if owner.__dictoffset__:  # slots refuse unknown names by themselves
+            hooks["__setattr__"] = _assign
+        for name, hook in hooks.items():
+            setattr(owner, name, hook)
+    return owner
+
+
+def public_members(value: object) -> list[str]:
+    """The names that an object or a class offers to users."""
+    kind = value if isinstance(value, type) else type(value)
+    names = dir(kind) if value is kind else object.__dir__(value)
+    return sorted(name for name in getattr(kind, "__all__", names) if not name.startswith("_"))
+
+
+def _keywords(function: Callable[..., Any], others: Collection[str]) -> list[str] | None:
+    """The keywords that a function accepts, or None if it accepts any."""
+    keywords: list[str] = []
+    for name, parameter in inspect.signature(function).parameters.items():
+        if parameter.kind is parameter.VAR_KEYWORD:
+            return list(dict.fromkeys([*keywords, *others])) if others else None
+        is_positional = parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL)
+        if not is_positional and name not in ("self", "cls"):
+            keywords.append(name)
+    return keywords
+
+
+def _unknown(owner: str, name: str, known: Collection[str]) -> AttributeError:
+    message = f"{owner} has no attribute {name!r}"
+    if not name.startswith("_"):  # libraries probe for many of those
+        message += f"; {suggestion(name, known)}"
+    # With a name and no object, Python adds no suggestion of its own.
+    return AttributeError(message, name=name)
+
+
+def _refuse_attribute(instance: object, name: str) -> object:
+    """Suggest a member in place of an unknown one."""
+    if name.startswith("_") or hasattr(type(instance), name):
+        # If a property raised AttributeError, Python has discarded that error. This repeats it.
+        return object.__getattribute__(instance, name)
+    try:
+        raise _unknown(type(instance).__name__, name, public_members(instance))
+    except AttributeError as error:
+        drop_own_frames(error)
+        raise
+
+
+def _assign(instance: object, name: str, value: object) -> None:
+    """Let users assign only traits and properties, since nothing else would take effect."""
+    if name.startswith("_"):
+        object.__setattr__(instance, name, value)
+        return
+    try:
+        has_setter = hasattr(getattr(type(instance), name, None), "__set__")
+        if not has_setter and _is_user(sys._getframe(1), instance):  # noqa: SLF001  documented
+            raise _not_assignable(instance, name)
+        object.__setattr__(instance, name, value)
+    except (AttributeError, RaftLabError) as error:
+        drop_own_frames(error)
+        raise
+
+
+def _is_user(caller: FrameType, instance: object) -> bool:
+    """Whether the caller is a user's code, other than a method of the user's subclass."""
+    return is_user_code(caller.f_code.co_filename) and caller.f_locals.get("self") is not instance
+
+
+def _not_assignable(instance: object, name: str) -> AttributeError:
+    owner = type(instance).__name__
+    if not hasattr(instance, name):
+        return _unknown(owner, name, public_members(instance))
+    if callable(getattr(instance, name)):
+        return AttributeError(f"{owner}.{name} is a method; call it instead of assigning to it")
+    return AttributeError(f"{owner}.{name} is read-only")

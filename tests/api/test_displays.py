@@ -17,6 +17,10 @@ CELLS = {
     "cluster": "leader",
     "cluster.servers": "S3",
     "cluster.servers['S1']": "S1",
+    "cluster.servers['S1'].log": "key299",
+    "cluster.servers['S1'].log[-1]": "key299",
+    "write": "SET last",
+    "read": "GET key0",
     "cluster.client()": "C1",
     "cluster.config": "heartbeat_ms",
     "cluster.scenario": "key299",
@@ -52,6 +56,9 @@ def notebook(tmp_path_factory: pytest.TempPathFactory) -> dict[str, object]:
         cluster.client().set(f"key{number}", "long" * 1_500)
     fork = cluster.fork()
     fork.crash("S1")
+    read = fork.submit("GET key0")
+    read.result()
+    write = fork.submit("SET last " + "long" * 1_500)
     cluster.run_for(100)
     path = tmp_path_factory.mktemp("displays") / "run.parquet"
     cluster.recording.save(path)
@@ -59,6 +66,8 @@ def notebook(tmp_path_factory: pytest.TempPathFactory) -> dict[str, object]:
     return {
         "cluster": cluster,
         "fork": fork,
+        "read": read,
+        "write": write,
         "loaded": Recording.load(path),
         "difference": diff(cluster, fork),
         "operations": history(cluster),

@@ -9,7 +9,7 @@ from collections.abc import ItemsView, Iterable, Iterator, Mapping, ValuesView
 from collections.abc import Set as AbstractSet
 from itertools import chain, compress, islice
 from operator import is_not
-from typing import Any, NoReturn, Self, TypeAlias, TypeVar
+from typing import Any, Self, TypeAlias, TypeVar
 
 from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, rounded_repr, short_repr
 
@@ -82,10 +82,6 @@ class Map(Mapping[K, V]):
         if len(self) > MAX_ITEMS:
             shown.append(f"... {len(self) - MAX_ITEMS:,} more")
         return "Map({" + ", ".join(shown) + "})"
-
-    def __array__(self, *_arguments: object, **_options: object) -> NoReturn:
-        """Refuse to be a column: pandas would take the keys as its values, without a word."""
-        raise TypeError("pandas and NumPy need a dict here; write dict(server.kv_store)")
 
     def __reduce__(self) -> tuple[type[Self], tuple[dict[K, V]]]:
         """Pickle without the branches, since hashes differ between processes."""

@@ -226,7 +226,7 @@ class ClusterState:
     def followers(self) -> tuple[ServerId, ...]:
         """The names of the running servers in the follower role."""
         servers = self._view.servers.values()
-        return tuple(server.id for server in servers if server.alive and server.role is FOLLOWER)
+        return tuple(server.id for server in servers if server.role is FOLLOWER)
 
     @property
     def servers(self) -> Servers:

@@ -268,6 +268,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
     return ServerView(
         id=server.id,
         alive=False,
+        role=None,
         current_term=server.current_term,
         voted_for=server.voted_for,
         log=server.log,

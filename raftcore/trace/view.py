@@ -107,6 +107,8 @@ class ServerView(Struct, frozen=True, kw_only=True):
             `synced_index` are unknown.
         saved_log: The log that an opaque node has saved, if the lab can read it.
         halted: Why the server stopped by itself, or "".
+        role: Its role, or None while it is down.
+        kv_store: Its store, with each value as the text of `encode_value`.
         lost_commit_index: The commit index at the time of its crash, or 0 while it runs.
         configuration: The membership that it uses, from `configuration_index` in its log.
         timer_ms: The simulated start and end of the current timer, or None while crashed.
@@ -139,7 +141,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     alive: bool = True
     paused: bool = False
     halted: str = ""
-    role: Role = Role.FOLLOWER
+    role: Role | None = Role.FOLLOWER
     current_term: Term = 0
     voted_for: ServerId | None = None
     leader: ServerId | None = None
@@ -186,7 +188,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         if self.paused:
             return "paused"
         is_role_known = self.role is LEADER or self.known >= Facts.FIGURE_2
-        return self.role.value if is_role_known else "not leader"
+        return str(self.role) if is_role_known else "not leader"
 
     @property
     def snapshot(self) -> SnapshotView | None:

@@ -88,6 +88,7 @@ def test_a_server_shows_one_moment_and_cannot_be_changed(cluster):
     cluster.crash(leader.id)
     assert leader.kv_store == {"city": "Oslo", "seats": [1, 2]}
     assert (leader.role, cluster.servers[leader.id].role) == ("leader", "down")
+    assert cluster.recording.view.servers[leader.id].role is None
     assert leader.id not in cluster.followers
     for owner in (cluster.servers, leader, leader.log, leader.log[1]):
         for name in ("term", "unknown"):

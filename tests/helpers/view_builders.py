@@ -22,7 +22,10 @@ def server(
     entries: tuple[Entry, ...] = (),
     **more: object,
 ) -> ServerView:
-    return ServerView(id=name, current_term=term, role=role, log=LogView().append(entries), **more)
+    own_role = role if more.get("alive", True) else None
+    return ServerView(
+        id=name, current_term=term, role=own_role, log=LogView().append(entries), **more
+    )
 
 
 def cluster_view(*servers: ServerView, at_ms: float = 1_000.0, **more: object) -> ClusterView:

@@ -27,9 +27,9 @@ def python_blocks(text: str) -> str:
     return "\n".join(re.findall(r"```python\n(.*?)```", text, re.DOTALL))
 
 
-def stores(cluster: Cluster) -> list[dict[str, str]]:
+def stores(cluster: Cluster) -> list[dict[str, object]]:
     cluster.run_for(200)
-    return [dict(server.kv_store) for server in cluster.servers.values()]
+    return [server.kv_store for server in cluster.servers.values()]
 
 
 def hunt_after_correction(hunt_cell: str) -> Any:
@@ -39,7 +39,7 @@ def hunt_after_correction(hunt_cell: str) -> Any:
 
 def test_a_command_runs_once_on_each_server_and_again_after_a_restart():
     cluster = names_after(code_of())["cluster"]
-    assert stores(cluster) == [{"visits": "1"}] * 3
+    assert stores(cluster) == [{"visits": 1}] * 3
     cluster.crash("S3")
     cluster.restart("S3")
     cluster.run_for(1_000)
@@ -49,7 +49,7 @@ def test_a_command_runs_once_on_each_server_and_again_after_a_restart():
 
 def test_get_and_set_lose_money_although_raft_is_correct():
     cluster = names_after(code_of(2))["cluster"]
-    assert stores(cluster) == [{"ada": "70", "bo": "110"}] * 3
+    assert stores(cluster) == [{"ada": 70, "bo": 110}] * 3
     assert not cluster.violations
 
 
@@ -58,7 +58,7 @@ def test_a_refused_transfer_is_committed_and_changes_nothing():
     committed = cluster.servers[cluster.leader].commit_index
     answer = answer_to(cluster, "TRANSFER ada bo 500")
     assert (answer.ok, answer.index) == (False, committed + 1)
-    assert stores(cluster) == [{"ada": "60", "bo": "140"}] * 3
+    assert stores(cluster) == [{"ada": 60, "bo": 140}] * 3
 
 
 @pytest.mark.parametrize("after_ms", [0, 20, 35, 50])
@@ -68,7 +68,7 @@ def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
     cluster.run_for(after_ms)
     cluster.crash(cluster.leader)
     cluster.run_for(2_000)
-    assert stores(cluster).count({"ada": "55", "bo": "145"}) >= 2
+    assert stores(cluster).count({"ada": 55, "bo": 145}) >= 2
     assert not cluster.violations
 
 

@@ -48,8 +48,8 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
     ),
     "server as a list": (
         lambda c: c.resume(["S1"]),
-        ServerNotFound,
-        r"no server \['S1'\]; this cluster has S1 … S5",
+        ConfigError,
+        r"resume\(\*\['S1'\]\)",
     ),
     "no leader to crash": (
         lambda c: c.crash(None),

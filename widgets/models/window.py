@@ -4,6 +4,7 @@ from math import inf
 
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import FOLLOWER
 from raftcore.vocabulary.events import ClockRateChanged, ConfigurationChanged, DiskChanged
 from widgets.models.series import (
     LIVE_RETENTION,
@@ -88,7 +89,7 @@ def server_series(server: ServerView, at_ms: float) -> ServerSeries:
         condition = Condition.PAUSED
     else:
         condition = Condition.RUNNING
-    series.open = Band(at_ms, inf, server.role, server.current_term, condition)
+    series.open = Band(at_ms, inf, server.role or FOLLOWER, server.current_term, condition)
     return series
 
 

@@ -106,7 +106,7 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
         return Step(cluster.now_ms, caption, show=PARTS, servers=servers, entry=entry)
 
     yield step("Raft keeps the same data on several servers. First they need a leader.")
-    name = wait_for(lambda server: server.role is not Role.FOLLOWER).id
+    name = wait_for(lambda server: server.role in (Role.CANDIDATE, Role.LEADER)).id
     yield step(f"{name}'s timer ran out first, so it asks the others to vote for it.", name)
     leader = wait_for(lambda server: server.role is Role.LEADER)
     name = leader.id

@@ -114,12 +114,10 @@ def _end(play: Play, config: Config, rules: Rulebook) -> dict[ServerId, str]:
 
 
 def _state(server: ServerView) -> str:
+    role = server.role or "crashed server"
     log = (
         f"the log {' '.join(str(entry.term) for entry in server.log)}"
         if len(server.log)
         else "an empty log"
     )
-    return (
-        f"{server.role.value} of term {server.current_term} with {log} and commitIndex "
-        f"{server.commit_index}"
-    )
+    return f"{role} of term {server.current_term} with {log} and commitIndex {server.commit_index}"

@@ -12,7 +12,7 @@ from raftcore.checks.fates import Fate
 from raftcore.checks.format import counted
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
-from raftcore.vocabulary.basic_types import FollowerState, Index, ServerId
+from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.events import (
     Applied,
@@ -268,7 +268,7 @@ def row(
         "halted": server.halted,
         "paused": server.paused,
         "place": place(server.id, view.configuration),
-        "role": role_name(server.role, server.known),
+        "role": role_name(server.role or Role.FOLLOWER, server.known),
         "commit": server.known_committed,
         "synced": server.synced_index,
         "snapshot": snapshot_state(server),

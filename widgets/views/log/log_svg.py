@@ -55,7 +55,7 @@ def _x(characters: float) -> float:
 
 
 def _name(server: ServerView, y: float) -> Iterator[str]:
-    if not server.alive:
+    if server.role is None:
         role = "crashed"
     elif role_name(server.role, server.known) == "non-leader":
         role = "–"

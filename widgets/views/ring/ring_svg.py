@@ -134,7 +134,7 @@ def disc(
     if can_win is not None:
         notes.append("can win" if can_win else "can't win")
     below = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
-    if not server.alive:
+    if server.role is None:
         body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb", stroke_dasharray="2 4")
         return (
             body

@@ -164,7 +164,7 @@ def minority_leader() -> Cluster:
     for client in ("C1", "C2"):
         cluster.client(client).set("x", 0)
     cluster.partition(["S1", "S2", "C1"], ["S3", "S4", "S5", "C2"])
-    cluster.run_until(lambda view: view.leader not in ("S1", None))
+    cluster.run_until(lambda cluster: cluster.leader not in ("S1", None))
     cluster.submit("SET x 1", client="C1", through="S1")
     cluster.submit("SET x 2", client="C2", through=cluster.leader)
     return cluster
@@ -220,7 +220,7 @@ def late_entries() -> Cluster:
     for message in entries_in_flight(cluster.view):
         cluster.delay_message(message, 600)
     cluster.isolate("S1")
-    cluster.run_until(lambda view: view.leader not in ("S1", None))
+    cluster.run_until(lambda cluster: cluster.leader not in ("S1", None))
     cluster.client("C2").set("x", 2)
     cluster.heal()
     return cluster

@@ -96,7 +96,7 @@ def led_cluster(seed: int, sizes: Collection[int] = (5,), config: Config = FIGUR
     # a separate stream, independent of the caller's own Random(seed)
     random = Random(f"led cluster {seed}")
     cluster = Cluster(random.choice(tuple(sizes)), seed, config)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     for number in range(random.randint(1, 3)):
         cluster.client("C1").set("xyz"[number], random.randint(1, 9))
     cluster.run_for(2 * config.heartbeat_ms)

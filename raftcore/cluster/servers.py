@@ -51,7 +51,7 @@ class ServerState:
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, ServerState):
             return NotImplemented
-        if self._server.kv_store != other._server.kv_store:
+        if self._server.encoded_store != other._server.encoded_store:
             return False
         return all(getattr(self, name) == getattr(other, name) for name in _COMPARED)
 
@@ -154,7 +154,7 @@ class ServerState:
     @property
     def kv_store(self) -> dict[str, Any]:
         """A copy of its store, sorted by key. It is empty while the server is down."""
-        return {key: decode_value(text) for key, text in sorted(self._server.kv_store.items())}
+        return {key: decode_value(text) for key, text in sorted(self._server.encoded_store.items())}
 
 
 # Stores are compared as text, which needs no copy.
@@ -194,7 +194,7 @@ class Servers(Mapping[ServerId, ServerState]):
         role = server.role or "not leader"
         if server.paused:
             role += " (paused)"
-        keys = len(self._view.servers[server.id].kv_store) if server.alive else None
+        keys = len(self._view.servers[server.id].encoded_store) if server.alive else None
         numbers = server.term, server.last_index, server.commit_index, server.last_applied, keys
         missing = "unknown" if server.alive else "-"
         return [server.id, role, *(missing if number is None else number for number in numbers)]

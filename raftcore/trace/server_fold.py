@@ -111,25 +111,28 @@ def _synced(server: ServerView, event: ev.Synced) -> ServerView:
 
 
 def _applied(server: ServerView, event: ev.Applied) -> ServerView:
-    kv_store = server.kv_store
+    encoded_store = server.encoded_store
     if event.changed_key is not None and event.new_value is not None:
-        kv_store = kv_store.set(event.changed_key, event.new_value)
-    elif event.changed_key is not None and event.changed_key in kv_store:
-        kv_store = kv_store.delete(event.changed_key)
+        encoded_store = encoded_store.set(event.changed_key, event.new_value)
+    elif event.changed_key is not None and event.changed_key in encoded_store:
+        encoded_store = encoded_store.delete(event.changed_key)
     return replace(
-        server, last_applied=event.index, kv_store=kv_store, sessions=_sessions_after(server, event)
+        server,
+        last_applied=event.index,
+        encoded_store=encoded_store,
+        sessions=_sessions_after(server, event),
     )
 
 
 def _called(server: ServerView, event: ev.Called) -> ServerView:
-    kv_store = server.kv_store
+    encoded_store = server.encoded_store
     for key, value in event.changes:
         if value is not None:
-            kv_store = kv_store.set(key, value)
-        elif key in kv_store:
-            kv_store = kv_store.delete(key)
+            encoded_store = encoded_store.set(key, value)
+        elif key in encoded_store:
+            encoded_store = encoded_store.delete(key)
     # Without last_applied, the store would look diverged until the Applied event that follows.
-    return replace(server, last_applied=event.index, kv_store=kv_store)
+    return replace(server, last_applied=event.index, encoded_store=encoded_store)
 
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
@@ -157,7 +160,7 @@ def _session_expired(server: ServerView, event: ev.SessionExpired) -> ServerView
 def _snapshot_taken(server: ServerView, event: ev.SnapshotTaken) -> ServerView:
     index = event.last_included_index
     term = event.last_included_term
-    snapshot = SnapshotView(index, term, event.size_bytes, server.kv_store, server.sessions)
+    snapshot = SnapshotView(index, term, event.size_bytes, server.encoded_store, server.sessions)
     # The snapshot starts a new file, and the damaged one is removed.
     return replace(
         server,
@@ -196,7 +199,7 @@ def _snapshot_installed(server: ServerView, event: ev.SnapshotInstalled) -> Serv
         server,
         log=log,
         snapshots=(*server.snapshots, snapshot),
-        kv_store=snapshot.kv_store,
+        encoded_store=snapshot.encoded_store,
         sessions=snapshot.sessions,
         commit_index=index,
         last_applied=index,
@@ -319,7 +322,9 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
     )
     if snapshot is None:
         return started
-    return replace(started, kv_store=snapshot.kv_store, sessions=snapshot.sessions, snapshots=kept)
+    return replace(
+        started, encoded_store=snapshot.encoded_store, sessions=snapshot.sessions, snapshots=kept
+    )
 
 
 def _clock_rate_changed(server: ServerView, event: ev.ClockRateChanged) -> ServerView:

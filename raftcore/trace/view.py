@@ -91,7 +91,7 @@ class SnapshotView(Struct, frozen=True):
     last_included_index: Index
     last_included_term: Term
     size_bytes: int
-    kv_store: Map[str, str]
+    encoded_store: Map[str, str]
     sessions: Map[Index, SessionView]
     synced: bool = False
 
@@ -108,7 +108,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         saved_log: The log that an opaque node has saved, if the lab can read it.
         halted: Why the server stopped by itself, or "".
         role: Its role, or None while it is down.
-        kv_store: Its store, with each value as the text of `encode_value`.
+        encoded_store: Its store, with each value as the text of `encode_value`.
         lost_commit_index: The commit index at the time of its crash, or 0 while it runs.
         configuration: The membership that it uses, from `configuration_index` in its log.
         timer_ms: The simulated start and end of the current timer, or None while crashed.
@@ -151,7 +151,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     commit_index: Index = 0
     lost_commit_index: Index = 0
     last_applied: Index = 0
-    kv_store: Map[str, str] = Map()
+    encoded_store: Map[str, str] = Map()
     sessions: Map[Index, SessionView] = Map()
     snapshots: tuple[SnapshotView, ...] = ()
     configuration: Configuration = Configuration()
@@ -177,7 +177,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
 
     def __repr__(self) -> str:
         return summary(
-            self, "id", "status", "current_term", "last_applied", keys=len(self.kv_store)
+            self, "id", "status", "current_term", "last_applied", keys=len(self.encoded_store)
         )
 
     @property

@@ -29,7 +29,7 @@ CELLS = {
     "cluster.totals": "commit_index",
     "cluster.view": "leader",
     "cluster.view.messages": "Map",
-    "cluster.view.servers['S1'].kv_store": "key",
+    "cluster.view.servers['S1'].encoded_store": "key",
     "cluster.recording": "elections",
     "loaded": "elections",
     "loaded.trace": "AppendEntries",

@@ -38,7 +38,7 @@ from raftcore import Cluster
 from widgets import Lab
 
 cluster = Cluster(size=5, seed=1)
-cluster.run_until(lambda view: view.leader is not None)
+cluster.run_until(lambda cluster: cluster.leader is not None)
 leader = cluster.leader
 cluster.client("C1").set("x", 1)
 cluster.partition([leader, "S1" if leader != "S1" else "S2"])

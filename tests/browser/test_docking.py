@@ -32,7 +32,7 @@ def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):
     opened(
         notebook,
         DOCKED,
-        "cluster.run_until(lambda view: view.leader)\ncluster.crash('S1')\ncluster",
+        "cluster.run_until(lambda cluster: cluster.leader)\ncluster.crash('S1')\ncluster",
     )
     lab, cell = (
         notebook.locator(".rl-lab").bounding_box(),

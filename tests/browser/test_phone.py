@@ -11,7 +11,7 @@ from browser.notebook_page import DARK, use_theme
 LAB = """from raftcore import Cluster
 from widgets import Lab
 cluster = Cluster(size=5, seed=7)
-cluster.run_until(lambda view: view.leader is not None)
+cluster.run_until(lambda cluster: cluster.leader is not None)
 Lab(cluster, playing=False)"""
 TOO_WIDE = (
     "(views) => views.filter((view) => view.scrollWidth > view.clientWidth + 1).map((view) => "

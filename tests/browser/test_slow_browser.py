@@ -20,7 +20,7 @@ from raftcore import Cluster
 from widgets import Lab
 {WRITE}
 cluster = Cluster(size=5, seed=7)
-cluster.run_until(lambda view: view.leader)
+cluster.run_until(lambda cluster: cluster.leader)
 write(*range(30))
 lab = Lab(cluster).dock()
 lab.pause()

@@ -172,7 +172,7 @@ def test_why_not_converged() -> None:
     follower = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.isolate(follower)
     cluster.submit("SET x 1", through=cluster.leader)
-    run_until_view(cluster, lambda view: view.servers[view.leader].kv_store)
+    run_until_view(cluster, lambda view: view.servers[view.leader].encoded_store)
     log_end = cluster.view.servers[cluster.leader].log.last_index
     assert Mentions(
         f"{follower} … applied index 1 … {cluster.leader} … {log_end}"

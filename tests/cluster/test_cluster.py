@@ -25,7 +25,7 @@ from raftcore.vocabulary.messages import AppendEntries
 
 def led(size: int = 5, seed: int = 7, config: Config | None = None) -> tuple[Cluster, str]:
     cluster = Cluster(size, seed, config or Config())
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     leader = cluster.leader
     assert leader is not None
     return cluster, leader
@@ -84,7 +84,7 @@ def test_run_until_checks_only_after_events_of_the_given_types() -> None:
 
     cluster.run_until(has_leader, after={RoleChanged, LeaderRecognized})
     often = Cluster(3)
-    often.run_until(lambda view: view.leader is not None)
+    often.run_until(lambda cluster: cluster.leader is not None)
     assert cluster.trace.to_bytes() == often.trace.to_bytes()
     assert len(asked) < len(cluster.trace) / 4
 
@@ -113,14 +113,14 @@ def test_a_crashed_leader_is_replaced_and_restarts_as_a_follower() -> None:
     cluster.client("C1").set("x", 1)
     cluster.crash(leader)
     assert (cluster.view.servers[leader].alive, cluster.leader) == (False, None)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     assert cluster.leader != leader
     cluster.client("C1").set("y", 2)
 
     cluster.restart(leader)
     cluster.run_for(500)
     server = cluster.view.servers[leader]
-    assert (server.role, server.leader, dict(server.kv_store)) == (
+    assert (server.role, server.leader, dict(server.encoded_store)) == (
         Role.FOLLOWER,
         cluster.leader,
         {"x": "1", "y": "2"},
@@ -155,7 +155,7 @@ def test_a_cluster_without_a_majority_stops_and_recovers_after_restarts() -> Non
     for name in cluster.server_ids:
         if not cluster.view.servers[name].alive:
             cluster.restart(name)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     assert cluster.client("C1").get("x") == 1
 
 
@@ -166,11 +166,11 @@ def test_a_paused_server_processes_its_messages_when_it_resumes() -> None:
     cluster.pause(follower)
     cluster.client("C1").set("x", 1)
     cluster.run_for(1_000)
-    assert dict(cluster.view.servers[follower].kv_store) == {}
+    assert dict(cluster.view.servers[follower].encoded_store) == {}
     assert cluster.view.servers[follower].paused
     cluster.resume(follower)
     cluster.run_for(100)
-    assert dict(cluster.view.servers[follower].kv_store) == {"x": "1"}
+    assert dict(cluster.view.servers[follower].encoded_store) == {"x": "1"}
     assert cluster.view.servers[follower].current_term == cluster.view.servers[leader].current_term
     assert [type(event) for event in cluster.trace if isinstance(event, Paused | Resumed)] == [
         Paused,
@@ -208,11 +208,11 @@ def test_a_minority_commits_nothing_and_its_entries_are_truncated() -> None:
     minority = [leader, others(cluster, leader)[0]]
     cluster.partition(minority)
     cluster.submit(Set("x", "minority"), client="C1", through=leader)
-    cluster.run_until(lambda view: view.leader not in (None, leader))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, leader))
     assert cluster.view.servers[leader].role is Role.LEADER  # it has not heard of the new term
     cluster.submit(Set("x", "majority"), client="C2", through=cluster.leader)
     cluster.run_for(200)
-    assert dict(cluster.view.servers[leader].kv_store) == {}
+    assert dict(cluster.view.servers[leader].encoded_store) == {}
 
     cluster.heal()
     cluster.run_for(500)

@@ -26,7 +26,7 @@ def everything_done() -> Cluster:
         config=replace(PRODUCTION, reads=ReadMode.LEASE, sync_ms=2),
         rules={"S3": Rules(hears_leader=stickiness.hears_leader)},
     )
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.client("C1").set("x", 'it\'s "1"')
     cluster.submit(Get("x y", ReadMode.STALE), client="C2", through="S2")
     cluster.set_link("S1", "S2", loss=0.25, delay_ms=(5, 40.125))
@@ -41,7 +41,7 @@ def everything_done() -> Cluster:
     cluster.flip_bit("S1")
     cluster.run_for(500)
     cluster.restart("S3")
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.take_snapshot(cluster.leader)
     run_until_view(
         cluster,
@@ -116,7 +116,7 @@ def assertions(cluster: Cluster) -> str:
 
 def test_generated_test_asserts_leader_committed_entries_and_answers() -> None:
     cluster = Cluster(5, seed=7)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.client("C1").set("x", 1)
     cluster.client("C1").get("x")
     cluster.crash(cluster.leader)
@@ -132,7 +132,7 @@ s1 = cluster.servers['S1']
 assert s1.term == 2
 assert s1.commit_index == 4
 assert s1.log[4].term == 2
-assert s1.kv_store == {'x': '1'}
+assert s1.kv_store == {'x': 1}
 
 answers = [(done.client, done.ok, done.value) for done in cluster.view.completed[-8:]]
 assert answers == [
@@ -167,7 +167,7 @@ def test_generated_test_of_a_run_without_delays_passes() -> None:
 
 def test_generated_test_shows_two_leaders() -> None:
     cluster = Cluster(5, seed=7, config=Config(pre_vote=True, leader_guard=True))
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.isolate(cluster.leader)
     cluster.run_for(900)
     assert (
@@ -179,18 +179,18 @@ def test_generated_test_shows_two_leaders() -> None:
 def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() -> None:
     cluster = Cluster(3, seed=7)
     assert assertions(cluster) == "assert cluster.leader is None\n"
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.client("C1").set("x", 1)
     for server in cluster.server_ids:
         cluster.isolate(server)
     cluster.run_for(1_000)
     assert "cluster.leader is None" in assertions(cluster)
-    assert "kv_store == {'x': '1'}" in assertions(cluster)
+    assert "kv_store == {'x': 1}" in assertions(cluster)
 
 
 def test_assertions_do_not_grow_with_the_run() -> None:
     cluster = Cluster(3, seed=7)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     for number in range(100):
         cluster.client("C1").set(f"key {number}", 'a "quoted"\n\x00 value' * 3)
     assert len(assertions(cluster)) < 1_500

@@ -29,7 +29,7 @@ def term(cluster: Cluster, server: ServerId) -> int:
 
 def another_leads(cluster: Cluster, than: ServerId) -> ServerId:
     """Run until there is another leader."""
-    cluster.run_until(lambda view: view.leader not in (None, than))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, than))
     leader = cluster.leader
     assert leader
     return leader
@@ -96,7 +96,7 @@ def test_snapshots_keep_the_log_short_and_replace_entries_for_a_slow_follower(on
 
     assert (longest < 30) is on
     assert any(type(event) is SnapshotInstalled for event in cluster.trace) is on
-    assert cluster.view.servers[laggard].kv_store["x"] == "59"
+    assert cluster.view.servers[laggard].encoded_store["x"] == "59"
     assert cluster.leader == leader
 
 

@@ -25,7 +25,7 @@ def with_entries_in_flight() -> tuple[Cluster, int]:
         checks="full",
     )
     cluster.time_out("S1")
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.client("C1").set("x", 1)
     cluster.run_for(200)
     cluster.submit("SET x 2")

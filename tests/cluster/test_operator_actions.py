@@ -20,7 +20,7 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 
 def led(size: int = 3, seed: int = 7, config: Config | None = None) -> Cluster:
     cluster = Cluster(size, seed, config or Config())
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(200)
     return cluster
 
@@ -175,7 +175,7 @@ def test_an_added_server_receives_the_log_then_votes_and_can_lead() -> None:
     name = cluster.add_server()
     cluster.run_for(1_000)
     assert cluster.view.configuration == Configuration(("S1", "S2", "S3", "S4"))
-    assert dict(cluster.view.servers[name].kv_store) == {"x": "1"}
+    assert dict(cluster.view.servers[name].encoded_store) == {"x": "1"}
     cluster.transfer_leadership(name)
     cluster.run_for(500)
     assert cluster.leader == name
@@ -240,8 +240,8 @@ def test_a_follower_catches_up_by_a_snapshot_and_no_log_grows_meanwhile() -> Non
     assert [event.server for event in cluster.trace if isinstance(event, SnapshotInstalled)] == [
         name
     ]
-    assert dict(cluster.view.servers[name].kv_store) == dict(
-        cluster.view.servers[cluster.leader or ""].kv_store
+    assert dict(cluster.view.servers[name].encoded_store) == dict(
+        cluster.view.servers[cluster.leader or ""].encoded_store
     )
 
 
@@ -315,7 +315,7 @@ def test_a_lease_holds_when_all_clocks_change_by_the_same_rate() -> None:
     cluster.partition({old, "C2"}, {*cluster.server_ids, "C1"} - {old})
     for name in cluster.server_ids:
         cluster.set_clock_rate(name, 4.0)
-    cluster.run_until(lambda view: view.leader not in (None, old))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, old))
     cluster.client("C1").set("x", "new")
     operation = cluster.submit("GET x", client="C2", through=old)
     cluster.run_for(50)

@@ -50,7 +50,9 @@ def logs(cluster: Cluster) -> list[str]:
 
 def stores(cluster: Cluster) -> list[str | None]:
     """The value of x at each running server."""
-    return [server.kv_store.get("x") for server in cluster.view.servers.values() if server.alive]
+    return [
+        server.encoded_store.get("x") for server in cluster.view.servers.values() if server.alive
+    ]
 
 
 # ---- elections
@@ -175,7 +177,7 @@ def test_snapshot_for_a_follower() -> None:
     assert [it.server for it in cluster.trace[begin:] if isinstance(it, SnapshotInstalled)] == [
         "S3"
     ]
-    assert cluster.view.servers["S3"].kv_store == cluster.view.servers["S1"].kv_store
+    assert cluster.view.servers["S3"].encoded_store == cluster.view.servers["S1"].encoded_store
 
 
 # ---- clients
@@ -233,7 +235,7 @@ def test_power_failure() -> None:
         3,
         3,
     ]  # 3: x = 1
-    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].kv_store)
+    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].encoded_store)
     assert "1" in stores(cluster)
     assert leaders(cluster, begin) == [("S3", 2)]
 

@@ -26,7 +26,7 @@ def run() -> Recording:
 
 def test_a_recording_keeps_its_values_faults_and_commands(run: Recording):
     store = {"ada": "100", "bo": "130", "code": "007", "city": "Oslo"}
-    assert [dict(server.kv_store) for server in run.view.servers.values()] == [store] * 3
+    assert [dict(server.encoded_store) for server in run.view.servers.values()] == [store] * 3
     assert len(run.faults) == 2
     assert list(run.operations["function"].dropna()) == ["DEPOSIT"]
 

@@ -27,7 +27,7 @@ def cluster() -> Cluster:
     """Each log has a no-op, a session, and two writes."""
     cluster = Cluster(size=3)
     cluster.client().set("city", "Oslo")
-    cluster.client().run("SET seats [1,2]")
+    cluster.client().set("seats", [1, 2])
     cluster.run_for(200)
     return cluster
 

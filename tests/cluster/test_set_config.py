@@ -22,7 +22,7 @@ FAST = {"election_timeout_ms": (150.0, 300.0), "heartbeat_ms": 50.0}
 
 def led(seed: int = 1, **more: object) -> Cluster:
     cluster = Cluster(5, seed=seed, checks="full", **more)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(400)
     return cluster
 

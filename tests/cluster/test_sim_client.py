@@ -408,7 +408,7 @@ def test_without_sessions_no_command_has_one() -> None:
 @pytest.mark.parametrize("through", ["S1", "S2", "S3"])
 def test_any_server_of_a_cluster_redirects_to_the_leader(through: str) -> None:
     cluster = Cluster(3, seed=4)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     operation = cluster.submit(Set("x", "1"), through=through)
     cluster.run_for(200)
     assert operation.attempts == (1 if through == cluster.leader else 2)

@@ -50,7 +50,7 @@ def test_the_state_stays_and_the_next_message_is_handled_by_the_new_rule() -> No
     cluster.run_for(3_000)
     assert cluster.leader is None
     cluster.swap_rules(Rules())
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     assert cluster.client("C1").get("x") == 1
     assert not cluster.violations
 

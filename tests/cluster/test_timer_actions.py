@@ -14,7 +14,7 @@ SLOW = Config(election_timeout_ms=(1_000, 2_000), check_quorum=True)
 def led_by_s1(config: Config = SLOW) -> Cluster:
     cluster = Cluster(5, seed=3, config=config, checks="full")
     cluster.set_timers({"S1": 0})
-    cluster.run_until(lambda view: view.leader == "S1")
+    cluster.run_until(lambda cluster: cluster.leader == "S1")
     cluster.run_for(200)
     return cluster
 
@@ -58,7 +58,7 @@ def test_the_timer_runs_out_at_that_time() -> None:
     now_ms = cluster.now_ms
     cluster.set_timers({"S3": 70})
     assert cluster.view.servers["S3"].timer_ms == (now_ms, now_ms + 70)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     assert candidates_after(cluster, now_ms) == [(now_ms + 70, "S3")]
     assert cluster.leader == "S3"
 
@@ -102,7 +102,7 @@ def test_a_timer_can_also_be_set_to_a_later_time() -> None:
     crash_leader(cluster)
     now_ms = cluster.now_ms
     cluster.set_timers({"S2": 2_000, "S3": 2_000, "S4": 1_500, "S5": 2_000})
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     assert candidates_after(cluster, now_ms) == [(now_ms + 1_500, "S4")]
 
 

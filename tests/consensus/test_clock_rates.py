@@ -216,7 +216,7 @@ def test_view_converts_the_transfer_deadline_after_a_clock_rate_change(
     rates: tuple[float, ...],
 ) -> None:
     cluster = Cluster(3, 7, Config(pre_vote=True, leader_guard=True))
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     leader = cluster.leader or ""
     target = next(name for name in cluster.server_ids if name != leader)
     cluster.isolate(target)

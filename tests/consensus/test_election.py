@@ -199,13 +199,13 @@ def test_only_server_with_a_majority_is_elected_whatever_its_name(centre: str, s
     succeeds.
     """
     cluster = Cluster(5, seed=seed, config=replace(PRODUCTION, delay_ms=(30.0, 50.0)))
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(500)
     others = [name for name in cluster.server_ids if name != centre]
     for one, other in combinations(others, 2):
         cluster.cut(one, other)
 
-    cluster.run_until(lambda view: view.leader == centre, limit_ms=2_000)
+    cluster.run_until(lambda cluster: cluster.leader == centre, limit_ms=2_000)
     cluster.run_for(5_000)
     assert cluster.leader == centre
     assert not cluster.violations

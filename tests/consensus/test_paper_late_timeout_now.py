@@ -84,7 +84,7 @@ def test_transfer_over_a_slow_link_fails_and_the_leader_stays(
     delay_ms: float, restarts: bool
 ) -> None:
     cluster = Cluster(3, seed=1, config=PRODUCTION)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.run_for(300)
     leader = cluster.leader or ""
     target = next(name for name in cluster.server_ids if name != leader)

@@ -175,7 +175,7 @@ def test_created_server_keeps_its_configuration_after_a_restart() -> None:
         1,
         Config(snapshot_every=0, max_entries_per_message=4, max_messages_in_flight=1),
     )
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     for number in range(40):
         cluster.submit(f"SET x {number}")
         cluster.run_for(50)

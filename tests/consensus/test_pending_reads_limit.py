@@ -119,7 +119,7 @@ def test_leader_stays_leader_with_many_rounds_in_flight(heartbeat_ms: float) -> 
         election_timeout_ms=(300.0, 400.0),
     )
     cluster = Cluster(3, seed=1, config=config)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     leader = cluster.leader
     assert leader
     term = cluster.view.servers[leader].current_term
@@ -248,7 +248,7 @@ def test_leader_deposed_before_its_first_commit_refuses_its_reads() -> None:
 @pytest.mark.usefixtures("three_reads")
 def test_clients_retry_refused_reads() -> None:
     cluster = Cluster(3, seed=1)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     reading = [
         cluster.submit(Get("x", ReadMode.READ_INDEX), client=f"C{number}")
         for number in range(1, 30)

@@ -182,7 +182,7 @@ def test_server_whose_disk_lied_catches_up_under_the_same_leader(compacts: bool)
     """Even if the leader has compacted the lost entries away."""
     cluster = Cluster(3, seed=1, config=Config(snapshot_every=0))
     cluster.set_disk("S3", loses_writes=True)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     leader, term = cluster.leader, cluster.view.servers["S1"].current_term
     for number in range(8):
         cluster.client("C1").set("x", number)

@@ -313,7 +313,7 @@ def test_a_fork_of_a_nondeterministic_run_is_refused(trace) -> None:
 def test_a_fork_is_refused_at_the_very_moment_of_a_nondeterministic_call() -> None:
     cluster = bank()
     cluster.submit("TICK")
-    run_until_view(cluster, lambda view: "tick" in view.servers[view.leader].kv_store)
+    run_until_view(cluster, lambda view: "tick" in view.servers[view.leader].encoded_store)
     with pytest.raises(RuleError, match="TICK"):
         cluster.fork()
 

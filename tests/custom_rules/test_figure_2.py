@@ -131,7 +131,7 @@ def test_a_follower_continues_with_entries_after_a_snapshot() -> None:
     cluster = with_outdated_follower(Rules(answer_install_snapshot=answer_install_snapshot))
     assert cluster.client("C1").set("x", 40)
     cluster.run_for(200)
-    assert {server.kv_store["x"] for server in cluster.view.servers.values()} == {"40"}
+    assert {server.encoded_store["x"] for server in cluster.view.servers.values()} == {"40"}
     assert sum(isinstance(event, SnapshotInstalled) for event in cluster.trace) == 1
 
 

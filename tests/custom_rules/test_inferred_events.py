@@ -50,7 +50,7 @@ def test_assigned_fields_produce_the_same_view_as_methods(names: list[str]) -> N
     cluster = Cluster(
         5, seed=1, config=FIGURE_2_CONFIG, rules=Rules(**{name: FIGURE_2[name] for name in names})
     )
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(300)
     cluster.crash(cluster.leader)
     cluster.run_for(1_500)
@@ -98,7 +98,7 @@ def test_votes_count_that_a_rule_adds_before_it_becomes_leader() -> None:
 
 def test_transfer_with_such_rules_emits_its_result() -> None:
     cluster = Cluster(3, seed=1, rules=Rules(**FIGURE_2))
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.run_for(100)
     target = next(name for name in cluster.server_ids if name != cluster.leader)
     cluster.transfer_leadership(target)
@@ -214,7 +214,7 @@ def take_back(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
 
 def test_decreasing_commit_index_is_found() -> None:
     cluster = Cluster(3, seed=1, rules=Rules(answer_append_entries=take_back))
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.submit(Set("x", "1"))
     cluster.run_for(500)
     violation = next(found for found in cluster.violations if found.property == "Monotonic Commit")

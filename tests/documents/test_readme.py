@@ -80,7 +80,9 @@ def test_the_example_story_is_written_and_its_captions_are_true(tmp_path, monkey
     exec(example, names)
     waiting, elected, written = (names["cluster"].fork(step.at_ms).view for step in names["steps"])
     assert (waiting.leader, elected.leader) == (None, names["leader"])
-    assert all(one.kv_store["x"] == one.log[3].command.value for one in written.servers.values())
+    assert all(
+        one.encoded_store["x"] == one.log[3].command.value for one in written.servers.values()
+    )
     assert (tmp_path / "first_write.html").is_file()
 
 
@@ -93,7 +95,7 @@ def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     exec(control, names)
     cluster = names["cluster"]
     assert names["reply"].ok
-    assert cluster.view.servers["S1"].kv_store["x"] == "1"
+    assert cluster.view.servers["S1"].encoded_store["x"] == "1"
     assert names["fork"].now_ms == 1_000
     assert cluster.violations == ()
 

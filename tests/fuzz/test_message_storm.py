@@ -144,4 +144,4 @@ def catch_up(cluster: Cluster, values: list[str]) -> None:
         cluster.client("C1").set(f"key{number}", value)
     cluster.restart(follower)
     cluster.run_for(500)
-    assert len(cluster.view.servers[follower].kv_store) == len(values)
+    assert len(cluster.view.servers[follower].encoded_store) == len(values)

@@ -102,11 +102,11 @@ def test_linearizability_is_checked_without_convergence() -> None:
     """An isolated leader answers with an old value, and another server does not restart."""
     book = Rulebook(everywhere=Rules(answer_read=read_at_once), server=StartsOnce)
     cluster = Cluster(5, 1, Config(pre_vote=True, leader_guard=True), book)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     old = cluster.leader or ""
     cluster.client("C1").set("x", 1)
     cluster.isolate(old)
-    cluster.run_until(lambda view: view.leader not in (None, old))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, old))
     cluster.submit("SET x 2", client="C2", through=cluster.leader)
     run_until_view(cluster, lambda view: "C2" not in view.pending)
     cluster.submit("GET x", client="C3", through=old)

@@ -8,6 +8,6 @@ def led(
 ) -> Cluster:
     """A cluster that has had a leader for a while."""
     cluster = Cluster(size, seed, config or Config(), rules)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(500)
     return cluster

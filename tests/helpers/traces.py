@@ -19,9 +19,9 @@ def written_out(view: ClusterView) -> object:
     """A view as plain values that share nothing with it."""
     servers = {
         name: (
-            replace(server, log=None, kv_store=None, progress=None),
+            replace(server, log=None, encoded_store=None, progress=None),
             list(server.log),
-            dict(server.kv_store),
+            dict(server.encoded_store),
             dict(server.progress),
         )
         for name, server in view.servers.items()

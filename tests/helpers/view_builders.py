@@ -41,11 +41,11 @@ def cluster_view(*servers: ServerView, at_ms: float = 1_000.0, **more: object) -
 def split_brain() -> ClusterView:
     """S1 leads term 2 in the minority; S4 leads term 3 with a majority."""
     return cluster_view(
-        server("S1", 2, Role.LEADER, leader="S1", kv_store=Map({"x": "1"})),
-        server("S2", 2, leader="S1", kv_store=Map({"x": "1"})),
-        server("S3", 3, leader="S4", kv_store=Map({"x": "1", "y": "2"})),
-        server("S4", 3, Role.LEADER, leader="S4", kv_store=Map({"x": "1", "y": "2"})),
-        server("S5", 3, leader="S4", kv_store=Map({"x": "1"})),
+        server("S1", 2, Role.LEADER, leader="S1", encoded_store=Map({"x": "1"})),
+        server("S2", 2, leader="S1", encoded_store=Map({"x": "1"})),
+        server("S3", 3, leader="S4", encoded_store=Map({"x": "1", "y": "2"})),
+        server("S4", 3, Role.LEADER, leader="S4", encoded_store=Map({"x": "1", "y": "2"})),
+        server("S5", 3, leader="S4", encoded_store=Map({"x": "1"})),
         links={("S1", "S3"): CUT},
     )
 

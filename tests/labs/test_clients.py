@@ -65,7 +65,7 @@ def test_without_sessions_a_repeated_write_undoes_a_later_one():
         run.run_for(300)
         server = run.view.servers["S1"]
         commands = [server.log[index].command for index in range(1, server.log.last_index + 1)]
-        assert (server.kv_store["x"], commands.count(Set("x", "1"))) == (expected, 2)
+        assert (server.encoded_store["x"], commands.count(Set("x", "1"))) == (expected, 2)
         run.client("C2").get("x")
         assert (judged(run).verdict is Verdict.LINEARIZABLE) == (expected == "2")
 

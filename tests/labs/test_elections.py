@@ -52,7 +52,7 @@ def test_three_of_five_servers_elect_a_leader_but_not_two():
     assert cluster.leader is None
     assert cluster.view.servers["S4"].current_term > 5
     cluster.restart("S2")
-    cluster.run_until(lambda view: view.leader, limit_ms=1_000)
+    cluster.run_until(lambda cluster: cluster.leader, limit_ms=1_000)
 
 
 def test_the_vote_is_split_once():

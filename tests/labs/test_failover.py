@@ -15,7 +15,9 @@ LAB = "03_failover.ipynb"
 
 def stores(cluster: Cluster) -> list[str | None]:
     """The value of x in each running server."""
-    return [server.kv_store.get("x") for server in cluster.view.servers.values() if server.alive]
+    return [
+        server.encoded_store.get("x") for server in cluster.view.servers.values() if server.alive
+    ]
 
 
 def waits(printed: str) -> list[float]:
@@ -77,7 +79,7 @@ def test_a_command_is_carried_out_twice_only_without_sessions(sessions: str, val
 
 def test_the_second_copy_does_not_change_the_sessions_latest_command():
     cluster = run_cell(code_cells(LAB)[3].replace("sessions=False", "sessions=True"))
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     leader = cluster.leader
     assert leader
     assert cluster.view.pending

@@ -13,12 +13,14 @@ def test_the_minoritys_entry_is_overwritten_and_its_client_finds_the_majority(pa
     cluster = cluster_of("00_tour.ipynb", 1)
 
     def servers_with(key: str) -> list[str]:
-        return [name for name, server in cluster.view.servers.items() if key in server.kv_store]
+        return [
+            name for name, server in cluster.view.servers.items() if key in server.encoded_store
+        ]
 
     cluster.client("C1").set("mykey", "myvalue")
     cluster.run_for(pause_ms)
     cluster.crash("S2")
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.restart("S2")
     cluster.run_for(pause_ms)
 
@@ -26,7 +28,7 @@ def test_the_minoritys_entry_is_overwritten_and_its_client_finds_the_majority(pa
     assert old
     minority, majority = splits(cluster.view)[0]["groups"]
     cluster.partition(minority, majority)
-    cluster.run_until(lambda view: view.leader in majority)
+    cluster.run_until(lambda cluster: cluster.leader in majority)
     cluster.submit("SET color green", through=cluster.leader)
     cluster.run_until(lambda _: servers_with("color") == majority)
     cluster.run_for(pause_ms)

@@ -21,7 +21,7 @@ def leaders(cluster: Cluster) -> list[str]:
 
 def stores(cluster: Cluster) -> list[str | None]:
     """The value of x in each server."""
-    return [server.kv_store.get("x") for server in cluster.view.servers.values()]
+    return [server.encoded_store.get("x") for server in cluster.view.servers.values()]
 
 
 def with_production(number: int) -> Cluster:

@@ -29,10 +29,10 @@ def test_the_third_slow_disk_delays_the_client(capsys):
 def test_only_the_value_without_an_answer_is_lost_and_sent_again():
     cluster = cluster_of(LAB, 3)
     assert [server.log.last_index for server in cluster.view.servers.values()] == [4, 3, 3]
-    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].kv_store)
-    assert (cluster.leader, dict(cluster.view.servers["S3"].kv_store)) == ("S3", {"x": "1"})
+    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].encoded_store)
+    assert (cluster.leader, dict(cluster.view.servers["S3"].encoded_store)) == ("S3", {"x": "1"})
     cluster.run_for(1_000)
-    assert {server.kv_store["x"] for server in cluster.view.servers.values()} == {"2"}
+    assert {server.encoded_store["x"] for server in cluster.view.servers.values()} == {"2"}
 
 
 def test_the_records_of_the_file_begin_where_the_lab_says():

@@ -93,7 +93,7 @@ def test_the_stores_differ_during_a_partition(names):
     assert view.cut_ms
     for name, server in view.servers.items():
         assert dict(stores[stores["server"] == name][["key", "value"]].values) == dict(
-            server.kv_store
+            server.encoded_store
         )
     assert stores.groupby("key")["value"].nunique().min() > 1
 

@@ -11,7 +11,7 @@ LAB = "02_replication.ipynb"
 
 def stores(cluster: Cluster) -> list[dict[str, str]]:
     """What each running server stores."""
-    return [dict(server.kv_store) for server in cluster.view.servers.values() if server.alive]
+    return [dict(server.encoded_store) for server in cluster.view.servers.values() if server.alive]
 
 
 def test_the_client_is_answered_after_the_leader_applies_and_before_its_followers():
@@ -76,7 +76,7 @@ def test_the_next_leader_decides_on_an_uncommitted_entry():
 def test_a_leader_that_waits_for_nobody_breaks_its_promise():
     cluster = cluster_of(LAB, 5)
     assert not cluster.violations, "the lab would stop before anything has happened"
-    cluster.run_until(lambda view: view.leader not in ("S2", None))
+    cluster.run_until(lambda cluster: cluster.leader not in ("S2", None))
     assert [it.ok for it in cluster.trace if isinstance(it, Completed)] == [True]
     cluster.heal()
     cluster.run_for(300)

@@ -73,7 +73,7 @@ def test_only_the_log_with_the_later_term_wins():
 
 def test_without_the_vote_rule_a_client_loses_its_command():
     cluster = cluster_of(LAB, 2)
-    assert (cluster.leader, dict(cluster.view.servers["S2"].kv_store)) == ("S2", {"x": "1"})
+    assert (cluster.leader, dict(cluster.view.servers["S2"].encoded_store)) == ("S2", {"x": "1"})
     cluster.heal()
     cluster.time_out("S5")
     run_until_view(cluster, lambda view: view.servers["S5"].role.name == "LEADER", limit_ms=100)

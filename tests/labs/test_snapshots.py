@@ -22,7 +22,7 @@ def test_a_follower_takes_a_snapshot_alone():
     cluster.run_for(100)
     snapshots = {name: server.snapshot for name, server in cluster.view.servers.items()}
     assert snapshots["S1"] is snapshots["S3"] is None
-    assert (snapshots["S2"].last_included_index, dict(snapshots["S2"].kv_store)) == (
+    assert (snapshots["S2"].last_included_index, dict(snapshots["S2"].encoded_store)) == (
         6,
         {"x": "3", "y": "4"},
     )
@@ -34,7 +34,7 @@ def test_the_follower_gets_a_snapshot_in_pieces():
     assert cluster.view.servers["S3"].log.last_index < cluster.view.servers["S1"].log.base_index
     cluster.run_for(100)
     assert [it.server for it in cluster.trace if isinstance(it, SnapshotInstalled)] == ["S3"]
-    assert len(cluster.view.servers["S3"].kv_store) == 8
+    assert len(cluster.view.servers["S3"].encoded_store) == 8
 
 
 def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):

@@ -40,11 +40,11 @@ def names() -> Iterator[Names]:
 
 def stores(view: ClusterView) -> list[dict[str, str]]:
     """What each running server stores."""
-    return [dict(server.kv_store) for server in view.servers.values() if server.alive]
+    return [dict(server.encoded_store) for server in view.servers.values() if server.alive]
 
 
 def a_leader_appears(cluster: Cluster, _: Names) -> None:
-    cluster.run_until(lambda view: view.leader, limit_ms=100)
+    cluster.run_until(lambda cluster: cluster.leader, limit_ms=100)
 
 
 def three_servers_store_the_command_before_the_answer(cluster: Cluster, _: Names) -> None:
@@ -53,7 +53,9 @@ def three_servers_store_the_command_before_the_answer(cluster: Cluster, _: Names
     cluster.submit("SET city Rome")
     run_until_view(cluster, lambda view: {"city": "Rome"} in stores(view), limit_ms=100)
     assert [
-        name for name, server in cluster.view.servers.items() if server.kv_store["city"] == "Rome"
+        name
+        for name, server in cluster.view.servers.items()
+        if server.encoded_store["city"] == "Rome"
     ] == [cluster.leader]
     leader = cluster.view.servers[cluster.leader]
     assert (

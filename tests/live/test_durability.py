@@ -60,7 +60,7 @@ def test_acknowledged_writes_survive_the_end_of_all_servers(kind: type[LiveClust
         written, values = await write_during_kills(cluster, ROUNDS)
         assert values == written
         latest = max(cluster.view.servers.values(), key=lambda server: server.last_applied)
-        assert dict(latest.kv_store) == written
+        assert dict(latest.encoded_store) == written
 
     with kind(size=3, config=replace(DEFAULTS, snapshot_every=2)) as cluster:
         run_async(play(), limit_s=30 + 10 * ROUNDS)

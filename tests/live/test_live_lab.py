@@ -24,7 +24,7 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
     with Lab(cluster) as lab:
         player = lab._player
         handle_command(player, {"type": "SubmitText", "client": "C1", "text": "SET lab 1"})
-        wait_until(lambda: player.playhead.view.servers[first].kv_store.get("lab") == "1")
+        wait_until(lambda: player.playhead.view.servers[first].encoded_store.get("lab") == "1")
 
         handle_command(player, {"type": "Crash", "server": first})
         assert not cluster.is_running(first)
@@ -62,7 +62,7 @@ def test_a_recording_keeps_what_clients_did_before_a_cluster_was_reopened(tmp_pa
         with LiveCluster(size=1, data=tmp_path / "data") as cluster:
             cluster.act_now(Submit(0.0, "C1", Append("x", "1")))
             wait_until(
-                lambda written=written: cluster.view.servers["S1"].kv_store.get("x") == written
+                lambda written=written: cluster.view.servers["S1"].encoded_store.get("x") == written
             )
     assert len(cluster.recording.operations) == 2
 

@@ -59,7 +59,7 @@ def test_a_server_joins_leads_and_leaves(
         wait_until(
             lambda: (
                 {
-                    server.kv_store.get("x")
+                    server.encoded_store.get("x")
                     for name, server in cluster.view.servers.items()
                     if name != "S4"
                 }

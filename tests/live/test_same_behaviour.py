@@ -27,7 +27,7 @@ def test_simulated_servers_repeat_a_live_run(tmp_path: Path):
         run_async(use())
         wait_until(
             lambda: all(
-                "!" in server.kv_store.get("x", "") for server in cluster.view.servers.values()
+                "!" in server.encoded_store.get("x", "") for server in cluster.view.servers.values()
             )
         )
     for name in cluster.server_ids:
@@ -51,6 +51,6 @@ def test_simulated_servers_repeat_a_live_run(tmp_path: Path):
             live.last_applied,
         )
         assert state.log.after(0, state.log.last_index) == tuple(live.log)
-        assert {key: replayed.server._machine.read(key) for key in live.kv_store} == dict(
-            live.kv_store
+        assert {key: replayed.server._machine.read(key) for key in live.encoded_store} == dict(
+            live.encoded_store
         )

@@ -347,7 +347,7 @@ def test_trace_has_a_command_from_request_to_reply() -> None:
     while not model_path.view.completed:
         choose(model_path, "deliver AppendEntries")
     assert model_path.view.completed[0].ok
-    assert model_path.view.servers["S1"].kv_store["x"] == "1"
+    assert model_path.view.servers["S1"].encoded_store["x"] == "1"
 
 
 def choose(model_path: ModelPath, beginning: str) -> None:

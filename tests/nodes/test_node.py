@@ -33,7 +33,7 @@ MIXED = {"S1": PlainRaft, "S2": PlainRaft}
 
 def elected(node=PlainRaft, **options) -> Cluster:
     cluster = Cluster(node=node, **{"size": 3, "config": Config()} | options)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     return cluster
 
 
@@ -70,7 +70,7 @@ def test_a_snapshot_passes_between_a_node_and_the_built_in_raft(leader):
     cluster.run_for(500)
     assert cluster.leader == leader
     assert behind in {event.server for event in events(cluster, ev.SnapshotInstalled)}
-    assert len(cluster.view.servers[behind].kv_store) == 20
+    assert len(cluster.view.servers[behind].encoded_store) == 20
     assert cluster.violations == ()
 
 

@@ -35,7 +35,7 @@ def written(node=OpaqueRaft, size=3) -> Cluster:
 
 
 def stores(cluster):
-    return [dict(server.kv_store) for server in cluster.view.servers.values()]
+    return [dict(server.encoded_store) for server in cluster.view.servers.values()]
 
 
 def test_snapshots_and_commands_survive_restarts_and_reach_a_follower():

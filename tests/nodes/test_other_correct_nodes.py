@@ -108,5 +108,5 @@ def test_a_node_may_apply_entries_in_the_step_in_which_it_then_saves_a_snapshot(
         cluster.client("C1").set("x", number)
     cluster.heal()
     cluster.run_for(500)
-    assert cluster.view.servers["S3"].kv_store
+    assert cluster.view.servers["S3"].encoded_store
     assert cluster.violations == ()

@@ -21,7 +21,7 @@ pytestmark = needs_pysyncobj
 
 def elected(node=PySyncObj, size=3, **options) -> Cluster:
     cluster = Cluster(size=size, node=node, **options)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     return cluster
 
 

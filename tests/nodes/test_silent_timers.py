@@ -14,6 +14,6 @@ def test_a_step_and_a_wait_end_although_a_sole_server_only_ticks():
     assert cluster.step()
     start_ms = cluster.now_ms
     with pytest.raises(ConditionNotReached):
-        cluster.run_until(lambda view: view.leader is None, 100)
+        cluster.run_until(lambda cluster: cluster.leader is None, 100)
     assert cluster.now_ms <= start_ms + 100
     assert len(cluster.trace) == events

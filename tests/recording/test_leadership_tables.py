@@ -165,7 +165,7 @@ def test_leaderships_equal_the_trace(seed: int) -> None:
 
 def test_leaderships_have_a_reason_for_their_end() -> None:
     cluster = Cluster(size=3, seed=7, config=PRODUCTION)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.isolate(cluster.leader)
     cluster.run_for(1_000)  # check-quorum
     cluster.heal()
@@ -175,7 +175,7 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
     )
     cluster.run_for(500)
     cluster.crash(cluster.leader)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.run_for(500)
     cluster.set_disk(cluster.leader, sync_fails=True)
     cluster.submit("SET x 1", through=cluster.leader)
@@ -187,7 +187,7 @@ def test_leaderships_have_a_reason_for_their_end() -> None:
         "halted",
     ]
     cluster = Cluster(size=3, seed=7, config=PRODUCTION)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     assert cluster.recording.leaderships["ended_by"].tolist() == ["leads"]
 
 
@@ -240,12 +240,12 @@ def test_every_reason_for_a_removal_occurs() -> None:
 
 def test_the_removal_of_a_conflicting_entry_names_the_leader() -> None:
     cluster = Cluster(size=5, seed=7, config=Config(pre_vote=True, leader_guard=True))
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     old = cluster.leader
     cluster.run_for(200)
     cluster.isolate(old)
     cluster.submit("SET x 1", through=old)
-    cluster.run_until(lambda view: view.leader not in (None, old))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, old))
     cluster.heal()
     cluster.run_for(1_000)
     (removal,) = cluster.recording.removals.itertuples()

@@ -17,7 +17,7 @@ DEFAULTS = Config()
 def led_by(size: int = 3, seed: int = 2, config: Config = DEFAULTS) -> Cluster:
     """A cluster whose leader has committed its first entry."""
     cluster = Cluster(size=size, seed=seed, config=config)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(200)
     return cluster
 
@@ -86,15 +86,15 @@ def test_an_outage_lasts_as_long_as_no_leader_can_commit(seed: int) -> None:
 
 def test_outages_have_causes() -> None:
     cluster = Cluster(size=3, seed=7)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     first = cluster.leader
     cluster.crash(first)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster.restart(first)
     cluster.run_for(500)
     second = cluster.leader
     cluster.isolate(second)
-    cluster.run_until(lambda view: view.leader not in (None, second))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, second))
     cluster.heal()
     cluster.run_for(500)
     cluster.pause(cluster.leader)
@@ -171,7 +171,7 @@ def test_a_leader_with_a_stuck_disk_causes_an_outage() -> None:
     cluster.set_disk(leader, sync_ms=60_000)
     began_ms = cluster.now_ms
     cluster.submit("SET x 1", through=leader)
-    cluster.run_until(lambda view: view.leader not in (None, leader))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, leader))
     cluster.run_for(200)
     outage = cluster.recording.outages.iloc[-1]
     assert (outage["cause"], outage["leader"], outage["next_leader"]) == (
@@ -194,7 +194,7 @@ def test_a_repaired_disk_ends_the_outage_at_once() -> None:
         cluster.set_disk(server, sync_ms=1)
     cluster.run_for(1_000)
     assert outage_ms(cluster, began_ms) == pytest.approx(100)
-    assert cluster.view.servers["S1"].kv_store["x"] == "1"
+    assert cluster.view.servers["S1"].encoded_store["x"] == "1"
 
 
 def test_a_slightly_slow_disk_is_no_outage() -> None:

@@ -45,7 +45,7 @@ def test_each_moment_equals_its_view(seed: int) -> None:
         if view.leader and view.servers[view.leader].current_term == states["term"].max():
             assert set(states.query("member")["server"]) == set(view.configuration.members)
         assert {row[1:4] for row in stores if row[0] == at_ms} == {
-            (it.id, *item) for it in servers for item in it.kv_store.items()
+            (it.id, *item) for it in servers for item in it.encoded_store.items()
         }
         active = faults[(faults["from_ms"] <= at_ms) & ~(faults["to_ms"] <= at_ms)]
         stopped = active[active["kind"].isin(["crash", "halt", "pause"])]["servers"]

@@ -345,7 +345,7 @@ def test_violations_of_state_invariants_survive_an_interrupted_check(
     monkeypatch: pytest.MonkeyPatch,
 ):
     cluster = Cluster(size=3, seed=1, checks="full", config=PRODUCTION)
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     cluster._world.servers[cluster.leader].node.state.voted_for = None
     cluster.run_for(cluster.config.heartbeat_ms)
     before = cluster.violations

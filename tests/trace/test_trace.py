@@ -77,7 +77,7 @@ def test_view_matches_the_servers_states(seed: int) -> None:
             )  # fmt: skip
             assert (seen.commit_index, seen.paused) == (state.commit_index, server.paused)
             assert (set(seen.votes), set(seen.pre_votes)) == (state.votes, state.pre_votes)
-            assert dict(seen.kv_store) == dict(server._machine.kv_store)
+            assert dict(seen.encoded_store) == dict(server._machine.kv_store)
             assert {
                 peer: (progress.next_index, progress.match_index)
                 for peer, progress in seen.progress.items()
@@ -107,13 +107,13 @@ def test_view_shows_the_snapshot_restored_by_a_power_failure(seed: int) -> None:
         cluster.crash("S1", power_loss=power_loss)
         cluster.restart("S1")
         server, shown = cluster._world.servers["S1"], cluster.view.servers["S1"]
-        assert shown.kv_store == server._machine.kv_store
+        assert shown.encoded_store == server._machine.kv_store
         assert list(shown.sessions) == list(server._machine.sessions)
         assert shown.log.base_term == server.node.state.log.base_term
         brought_back.add(shown.snapshot.last_included_index)
     assert latest.last_included_index in brought_back
     cluster.run_for(500)
-    assert dict(cluster.view.servers["S1"].kv_store) == {"a": "a", "b": "b"}
+    assert dict(cluster.view.servers["S1"].encoded_store) == {"a": "a", "b": "b"}
 
 
 def test_view_keeps_the_last_synced_snapshot() -> None:
@@ -132,7 +132,7 @@ def test_view_keeps_the_last_synced_snapshot() -> None:
     ]
     shown = Trace(["S1"], events).view().servers["S1"]
     assert shown.snapshot
-    assert (shown.snapshot.last_included_index, dict(shown.kv_store)) == (1, {"x": "1"})
+    assert (shown.snapshot.last_included_index, dict(shown.encoded_store)) == (1, {"x": "1"})
 
 
 def test_restarted_live_server_has_a_snapshot_that_it_could_not_record() -> None:
@@ -147,7 +147,11 @@ def test_restarted_live_server_has_a_snapshot_that_it_could_not_record() -> None
         .view()
         .servers["S1"]
     )
-    assert (dict(shown.kv_store), shown.log.base_term, shown.last_applied) == ({"x": "2"}, 3, 2)
+    assert (dict(shown.encoded_store), shown.log.base_term, shown.last_applied) == (
+        {"x": "2"},
+        3,
+        2,
+    )
 
 
 @pytest.mark.slow
@@ -176,7 +180,7 @@ def leadership(view: ClusterView) -> object:
 
 def test_view_contains_messages_in_flight() -> None:
     cluster = Cluster(3)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     gone = {
         event.id
         for event in cluster.trace

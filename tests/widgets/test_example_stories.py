@@ -37,8 +37,8 @@ class Moment:
             "".join(str(entry.term) for entry in one.log.window(1, 9)) or "-" for one in every
         )
         self.commits = " ".join(str(one.commit_index) for one in every)
-        self.city = " ".join(one.kv_store.get("city", "-") for one in every)
-        self.names = {one.kv_store.get("name") for one in every}
+        self.city = " ".join(one.encoded_store.get("city", "-") for one in every)
+        self.names = {one.encoded_store.get("name") for one in every}
         self.sent = {type(sent.message) for sent in self.view.messages.values()}
         self.answered = [
             event.command.value for event in self.events if isinstance(event, Completed)
@@ -177,7 +177,7 @@ def test_the_tasks_of_the_first_story_turn_out_as_it_teaches():
     split.submit("SET y 2", client="C2", through="S2")
     split.submit("SET z 3", client="C3", through="S3")
     split.run_for(1000)
-    assert {key for server in split.view.servers.values() for key in server.kv_store} == {
+    assert {key for server in split.view.servers.values() for key in server.encoded_store} == {
         "name",
         "city",
     }

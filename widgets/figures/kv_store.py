@@ -156,7 +156,7 @@ def _values(
         for row, server in enumerate(view.servers.values()):
             if not server.alive:
                 continue
-            value = server.kv_store.get(key)
+            value = server.encoded_store.get(key)
             text = fit(labels[value], right - left - 1, labels.values())
             whole = (
                 "is absent" if value is None else f"= {shorten(labels[value], 50, labels.values())}"
@@ -191,5 +191,7 @@ def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:
     """
     running = [server for server in view.servers.values() if server.alive]
     return [
-        StoreCell(server.id, key, server.kv_store.get(key)) for server in running for key in keys
+        StoreCell(server.id, key, server.encoded_store.get(key))
+        for server in running
+        for key in keys
     ]

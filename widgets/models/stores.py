@@ -134,7 +134,7 @@ class StoreKeys:
     def _follow_keys(self, view: ClusterView) -> None:
         """Update `all`, `differing` and the groups of differences."""
         before = self._stores
-        self._stores = {it.id: it.kv_store for it in view.servers.values() if it.alive}
+        self._stores = {it.id: it.encoded_store for it in view.servers.values() if it.alive}
         stores = list(self._stores.values())
         same_servers_run = list(before) == list(self._stores)
         if same_servers_run:
@@ -186,7 +186,9 @@ class StoreKeys:
 
     def condition_of(self, server: ServerView, key: str) -> Condition:
         """How a value is marked: as its store is, unless the reference has the same value."""
-        is_equal = server.alive and server.kv_store.get(key) == self.reference.kv_store.get(key)
+        is_equal = server.alive and server.encoded_store.get(
+            key
+        ) == self.reference.encoded_store.get(key)
         return "current" if is_equal else self.standings[server.id].condition
 
     def trouble_text(self) -> str:

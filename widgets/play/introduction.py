@@ -120,13 +120,13 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
         "and copies it to the others.",
         entry=index,
     )
-    wait_for(lambda server: server.kv_store)
+    wait_for(lambda server: server.encoded_store)
     yield step(
         f"A majority has entry {index}, so it is committed: {name} sets {KEY} in its kvStore, "
         "and then tells the others.",
         entry=index,
     )
-    wait_for(lambda _: all(server.kv_store for server in cluster.view.servers.values()))
+    wait_for(lambda _: all(server.encoded_store for server in cluster.view.servers.values()))
     yield step(
         f"All servers have {KEY}. Your turn: click Crash below, and choose the leader, {name}.",
         name,

@@ -52,7 +52,7 @@ def solve_old_value(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.set_clock_rate(leader, 0.5)
     cluster.isolate(leader)
-    cluster.run_until(lambda view: view.leader not in (leader, None))
+    cluster.run_until(lambda cluster: cluster.leader not in (leader, None))
     cluster.submit("SET x 1", client="C2", through=cluster.view.leader)
     run_until_view(
         cluster,

@@ -44,7 +44,7 @@ def solve_removed_entries(cluster: Cluster) -> None:
     cluster.partition([leader, other])
     for client in ("C1", "C2", "C3"):
         cluster.submit("SET x 1", client=client, through=leader)
-    cluster.run_until(lambda view: view.leader not in (leader, None))
+    cluster.run_until(lambda cluster: cluster.leader not in (leader, None))
     cluster.heal()
     cluster.run_for(300)
 

@@ -134,7 +134,7 @@ def judge_two_commits(start: ClusterView) -> Judge:
 
 def solve_two_commits(cluster: Cluster) -> None:
     cluster.time_out("S1")
-    cluster.run_until(lambda view: view.leader == "S1")
+    cluster.run_until(lambda cluster: cluster.leader == "S1")
     cluster.set_link("S1", "S5", up=False)
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index == 2)
     cluster.isolate("S1")

@@ -91,7 +91,7 @@ def test_figure_8_an_entry_of_an_earlier_term_is_not_committed_by_counting() -> 
     cluster.restart("S1")
     cluster.heal()
     cluster.isolate("S5")
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     leader = cluster.view.servers[cluster.leader or ""]
     assert leader.id in ("S1", "S2"), "who lacks entry 2 can't win"
     run_until_view(
@@ -140,7 +140,7 @@ def test_an_entry_that_conflicts_with_a_committed_one_is_never_committed() -> No
     cluster = led_by_s1()
     cluster.partition(["S1", "S2"])
     ask_s1(cluster)
-    cluster.run_until(lambda view: view.leader not in (None, "S1"))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, "S1"))
     view = cluster.view
     later = view.leader
     assert later
@@ -239,7 +239,7 @@ def test_a_crash_loses_the_commit_index() -> None:
         f"{unknown}A leader … votes … 2 of 3 … S2 and S3 … crashed … §5.2"
     )
     cluster.restart("S2")
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     assert "together with entry 3" in why_not_committed(cluster.view, 2)
     run_until_view(cluster, lambda view: view.servers["S1"].commit_index >= 2)
     assert why_not_committed(cluster.view, 2, "S1") == Mentions(

@@ -51,7 +51,7 @@ def conflicting_logs() -> Cluster:
     cluster.partition(["S1", "S2"])
     for client in ("C1", "C2", "C3", "C4"):
         cluster.submit("SET x 1", client=client, through="S1")
-    cluster.run_until(lambda view: view.leader not in (None, "S1"))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, "S1"))
     later = cluster.leader
     assert later
     for client in ("C5", "C6"):
@@ -367,7 +367,7 @@ def test_a_stale_read_needs_no_leader() -> None:
     cluster.crash("S1")
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … timeout. §8")
     cluster.time_out("S2")
-    cluster.run_until(lambda view: view.leader == "S2")
+    cluster.run_until(lambda cluster: cluster.leader == "S2")
     assert cluster.view.servers["S2"].commit_index == 1, "it has committed nothing of its own term"
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(f"{lost} … S2 leads … §8")
 

@@ -19,7 +19,7 @@ DEFAULTS = Config()
 
 def led_cluster(config: Config = DEFAULTS, size: int = 3) -> Cluster:
     cluster = Cluster(size=size, seed=4, config=config)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     return cluster
 
 
@@ -120,7 +120,7 @@ def test_only_a_stale_read_violates_linearizability_in_a_partition() -> None:
     assert deposed
     cluster.client("C1").set("x", "old")
     cluster.partition([deposed])
-    cluster.run_until(lambda view: view.leader not in (None, deposed))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, deposed))
     cluster.client("C2").set("x", "new")
     stale = cluster.submit("GET x STALE", client="C3", through=deposed)
     cluster.run_for(200)
@@ -248,7 +248,7 @@ def test_a_lease_read_with_a_wrong_clock_is_marked_as_stale() -> None:
     cluster.client("C1").set("x", "old")
     cluster.set_clock_rate(slow, 0.05)
     cluster.partition([slow, "C1"], [name for name in (*cluster.server_ids, "C2") if name != slow])
-    cluster.run_until(lambda view: view.leader not in (None, slow))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, slow))
     cluster.client("C2").set("x", "new")
     cluster.submit("GET x", client="C1", through=slow)
     cluster.run_for(100)

@@ -116,14 +116,14 @@ def test_an_old_leader_that_is_cut_off_can_not_win() -> None:
     cluster.run_for(100)  # until all logs are equal
     cluster.isolate(leader)
     # another server is a candidate, and may win while the question is answered
-    cluster.run_until(lambda view: view.leader is None)
+    cluster.run_until(lambda cluster: cluster.leader is None)
     right = Prediction("Who can win the election?", cluster).answer.right
     assert right == tuple(name for name in cluster.server_ids if name != leader)
     who, term = (
         Prediction(text, cluster)
         for text in ("Who will be the next leader?", "Which term will the next leader lead?")
     )
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     assert (who.answer.right, term.answer.right) == (cluster.leader, cluster.totals.term)
 
 

@@ -281,7 +281,7 @@ def test_a_compacted_log_begins_with_its_snapshot():
 def test_stale_and_diverged_stores_look_different_and_say_so():
     cluster = two_leaders()
     servers = cluster.view.servers
-    wrong = replace(servers["S5"], kv_store=servers["S5"].kv_store.set("color", "?"))
+    wrong = replace(servers["S5"], encoded_store=servers["S5"].encoded_store.set("color", "?"))
     view = replace(cluster.view, servers={**servers, "S5": wrong})
     drawn = PanelFigure(Stores())
     drawn.update(Frame(view=view, trace=cluster.trace, end_ms=view.at_ms), None)

@@ -22,13 +22,13 @@ def traces(figure: Any) -> dict[str, Any]:
 def split_run() -> Cluster:
     """The first leader is isolated and another one is elected, while clients send commands."""
     cluster = Cluster(size=5, seed=3)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.client("C1").set("x", 1)
     old = cluster.leader
     assert old
     cluster.partition([old])
     cluster.submit("SET x 2", client="C2", through=old)
-    cluster.run_until(lambda view: view.leader not in (None, old))
+    cluster.run_until(lambda cluster: cluster.leader not in (None, old))
     cluster.client("C1").get("x")
     return cluster
 

@@ -28,7 +28,7 @@ def test_the_keys_are_right_after_any_jump_in_time():
     for _ in range(60):
         view = cluster.trace.view_at(random.uniform(0, cluster.now_ms))
         keys.follow(view)
-        stores = [it.kv_store for it in view.servers.values() if it.alive]
+        stores = [it.encoded_store for it in view.servers.values() if it.alive]
         assert keys.all == sorted(set().union(*stores)) == sorted(keys.ranked())
         assert keys.differing == [
             key for key in keys.all if len({it.get(key) for it in stores}) > 1
@@ -46,10 +46,12 @@ def test_a_write_does_not_cost_a_pass_over_the_store():
             return super().__hash__()
 
     store, keys = Map({Key(number): "v" for number in range(5_000)}), StoreKeys()
-    keys.follow(cluster_view(server("S1", kv_store=store), server("S2", kv_store=store)))
+    keys.follow(cluster_view(server("S1", encoded_store=store), server("S2", encoded_store=store)))
     read.clear()
     keys.follow(
-        cluster_view(server("S1", kv_store=store.set("7", "w")), server("S2", kv_store=store))
+        cluster_view(
+            server("S1", encoded_store=store.set("7", "w")), server("S2", encoded_store=store)
+        )
     )
     assert keys.differing == ["7"]
     assert len(read) < 100
@@ -76,7 +78,7 @@ def cut_off_under_load():
     cluster.run_for(100)
     for name in clients:
         cluster.submit(f"SET seat-{name} taken", client=name, through=leader)
-    while list(cluster.view.servers[leader].kv_store.values()).count("taken") < 10:
+    while list(cluster.view.servers[leader].encoded_store.values()).count("taken") < 10:
         cluster.run_for(1)
     return cluster.view, cluster.view.servers[isolated], cluster.view.servers[healthy]
 
@@ -89,13 +91,15 @@ def test_a_cut_off_store_stands_out_from_the_usual_lag():
     assert keys.standings[view.leader].text == ""
     first = next(keys.ranked())
     assert keys.condition_of(isolated, first) == "stale"
-    assert isolated.kv_store.get(first) != healthy.kv_store.get(first)
+    assert isolated.encoded_store.get(first) != healthy.encoded_store.get(first)
     # as with a paused server, or one whose messages are lost
     assert followed(replace(view, cut_ms=Map())).standings == keys.standings
 
 
 def with_wrong_value(view, name):
-    wrong = replace(view.servers[name], kv_store=view.servers[name].kv_store.set("order-3", "?"))
+    wrong = replace(
+        view.servers[name], encoded_store=view.servers[name].encoded_store.set("order-3", "?")
+    )
     return replace(view, servers={**view.servers, name: wrong})
 
 

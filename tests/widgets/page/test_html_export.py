@@ -106,7 +106,7 @@ def test_each_state_equals_the_state_of_the_live_view_at_that_moment():
         assert picture["log"]["servers"] == rounded(log["servers"])
         assert picture["status"] == {**status_state(Frame(view=view)), "unclear": False}
         assert {row["key"] for row in picture["kv"]["keys"]} == {
-            key for server in view.servers.values() for key in server.kv_store
+            key for server in view.servers.values() for key in server.encoded_store
         }
 
 
@@ -220,7 +220,7 @@ def test_typed_text_is_escaped_in_the_page():
 def test_the_scenario_in_the_page_repeats_the_run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     run = Cluster(seed=1)
-    run.run_until(lambda view: view.leader is not None)  # at a time with many digits
+    run.run_until(lambda cluster: cluster.leader is not None)  # at a time with many digits
     page = page_html(run)
     code, scenario = re.search(
         r"<code>(cluster = .*?)</code>.*<pre data-scenario[^>]*>(.*?)</pre>", page, re.DOTALL

@@ -22,7 +22,7 @@ def sentences(run: Run) -> list[str]:
 
 def test_each_notable_moment_has_a_sentence():
     cluster = Cluster(size=3, seed=2)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     leader = cluster.leader
     cluster.crash(leader)
     beginning, candidacy, election, crash = sentences(cluster)

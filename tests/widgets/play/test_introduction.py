@@ -77,9 +77,10 @@ def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(p
     assert (leader.log[3].command, leader.commit_index) == (Set("mykey", "myvalue"), 2)
     servers = read("entry 3 … committed … S2").servers
     assert sum(server.log.last_index == 3 for server in servers.values()) >= 3
-    assert [name for name, server in servers.items() if server.kv_store] == ["S2"]
+    assert [name for name, server in servers.items() if server.encoded_store] == ["S2"]
     assert all(
-        server.kv_store["mykey"] == "myvalue" for server in player.cluster.view.servers.values()
+        server.encoded_store["mykey"] == "myvalue"
+        for server in player.cluster.view.servers.values()
     )
     watch(player, lambda _: False, limit_s=30)
     assert caption(player) == Mentions("Your turn … Crash … leader … S2")
@@ -105,7 +106,7 @@ def follow_the_readme(player: Player, pause_s: float) -> dict[str, float]:
         return watch(player, until)
 
     def stores_2(name: str) -> Callable[[ClusterView], bool]:
-        return lambda view: view.servers[name].kv_store.get("x") == "2"
+        return lambda view: view.servers[name].encoded_store.get("x") == "2"
 
     watch(player, lambda _: is_my_turn(player))
     seconds = {"Crash": click(lambda view: view.leaders, type="Crash", server="S2")}
@@ -140,7 +141,7 @@ def test_whatever_a_person_does_ends_it(player: Player, act: Callable[[Player], 
     act(player)
     watch(player, lambda _: False, limit_s=30)
     assert (caption(player), player.speed) == ("", DEFAULT_SPEED)
-    assert not any(server.kv_store for server in player.cluster.view.servers.values())
+    assert not any(server.encoded_store for server in player.cluster.view.servers.values())
 
 
 def test_a_speed_that_a_person_sets_stays(player: Player):

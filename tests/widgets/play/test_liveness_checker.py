@@ -128,7 +128,7 @@ def test_a_connected_quorum_without_a_leader_is_overdue() -> None:
     cluster = Cluster(
         5, seed=4, rules=Rules(has_lost_majority=never_lose_a_majority), config=PRODUCTION
     )
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(500)
     leader = cluster.leader
     bridge, *others = (name for name in cluster.server_ids if name != leader)
@@ -145,7 +145,7 @@ def test_a_connected_quorum_without_a_leader_is_overdue() -> None:
 
 def test_with_correct_rules_the_same_cut_links_leave_nothing_overdue() -> None:
     cluster = Cluster(5, seed=4, config=PRODUCTION)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.partition(["S1", "S2", "S3"], ["S4", "S5"])
     cluster.run_for(WAIT_MS + 5_000)
     assert sign(cluster) == ""

@@ -31,7 +31,7 @@ def kinds(run: Run) -> list[str]:
 
 def with_leader(size: int = 3) -> Cluster:
     cluster = Cluster(size=size, seed=2)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     return cluster
 
 

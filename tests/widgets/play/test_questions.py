@@ -17,7 +17,7 @@ from widgets.views.status.status_line import StatusLine
 def split() -> Cluster:
     """A leader in a minority, with a command that it can't commit."""
     cluster = Cluster(size=5, seed=1)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     leader = cluster.leader
     cluster.client("C1").set("x", 1)
     cluster.partition([leader, next(name for name in cluster.server_ids if name != leader)])

@@ -241,7 +241,7 @@ def test_a_leader_is_possible_by_another_configuration_than_the_latest():
     one, two, three, other = (name for name in cluster.server_ids if name != leader)
     cluster.partition({leader}, {one, two, three}, {other})
     cluster.remove_server(one)
-    cluster.run_until(lambda view: not view.leader)
+    cluster.run_until(lambda cluster: not cluster.leader)
     assert cluster_status(cluster.view).tone == "notable"
     assert "for pre-votes" in why_no_leader(cluster.view)
     assert cluster.run_until_elected() in (one, two, three)

@@ -95,7 +95,7 @@ def test_every_invariant_has_a_name_a_description_and_a_verdict():
 
 def test_an_invariant_is_not_exercised_before_its_premise_occurs():
     cluster = Cluster(size=3, seed=1)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(200)
     elected = cluster.situations["leader elected"]
 
@@ -280,7 +280,7 @@ def test_an_unchanged_history_is_checked_once():
 
 def applied_twice() -> Cluster:
     cluster = Cluster(size=3, seed=5, config=Config(client_sessions=False, client_retry_ms=100))
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.set_link(cluster.leader, "C1", up=False)
     cluster.submit("APPEND x a", client="C1")
     cluster.run_for(250)

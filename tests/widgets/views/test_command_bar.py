@@ -83,7 +83,7 @@ def test_a_write_on_each_side_reaches_the_logs_of_that_side(seed, sessions):
     old = cluster.leader
     minority, majority = state_of(cluster)["splits"][0]["groups"]
     cluster.partition(minority, majority)
-    cluster.run_until(lambda view: view.leader in majority)
+    cluster.run_until(lambda cluster: cluster.leader in majority)
     assert {"id": old, "status": "old leader"} in state_of(cluster)["servers"]
 
     write(cluster, "Berlin", old)

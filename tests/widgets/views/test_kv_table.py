@@ -8,7 +8,9 @@ from widgets.play.frame import Frame
 from widgets.views.stores.kv_table import KvTable
 from widgets.views.stores.stores_svg import stores_svg
 
-LARGE = cluster_view(server("S1", kv_store=Map({f"key{n:04}": "v" * 5_000 for n in range(2_000)})))
+LARGE = cluster_view(
+    server("S1", encoded_store=Map({f"key{n:04}": "v" * 5_000 for n in range(2_000)}))
+)
 
 
 def filtered(text: str, skip: int = 0) -> list[dict]:
@@ -53,7 +55,10 @@ def test_long_keys_and_values_that_differ_look_different_in_the_static_picture()
         job = f"kind: Job, version: v1, state: {state}, owner: the billing team"
         return Map({f"/registry/services/{it}/shop-system/dns": job for it in ("ends", "specs")})
 
-    servers = server("S1", kv_store=store("running")), server("S2", kv_store=store("waiting"))
+    servers = (
+        server("S1", encoded_store=store("running")),
+        server("S2", encoded_store=store("waiting")),
+    )
     svg = stores_svg(cluster_view(*servers))
     for word in ("ends", "specs", "running", "waiting", "diverged"):
         assert word in svg

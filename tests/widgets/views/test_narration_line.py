@@ -22,7 +22,7 @@ from widgets.views.narration.narration import NarrationLine
 def led() -> Cluster:
     """Paused a while after the election, during heartbeats."""
     cluster = Cluster(size=3, seed=2)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(300)
     return cluster
 

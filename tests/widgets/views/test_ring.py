@@ -143,7 +143,7 @@ def test_a_leader_has_its_lease_its_followers_progress_and_its_transfer():
 
 def test_a_leader_that_reaches_no_majority_lacks_it():
     cluster = Cluster(size=5, seed=7, config=Config(pre_vote=True, leader_guard=True))
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     first = cluster.leader
 
     def lacks_majority() -> list[str]:
@@ -437,10 +437,10 @@ def test_a_drop_is_not_drawn_before_it_happens():
 def test_a_leader_whose_majority_is_in_a_later_term_lacks_a_majority():
     """The status line says the same."""
     cluster = Cluster(size=3, seed=7, config=Config(pre_vote=True, leader_guard=True))
-    cluster.run_until(lambda view: view.leader)
+    cluster.run_until(lambda cluster: cluster.leader)
     old = cluster.leader
     cluster.isolate(old)
-    cluster.run_until(lambda view: view.leader not in (old, None))
+    cluster.run_until(lambda cluster: cluster.leader not in (old, None))
     cluster.heal()
     servers = draw_ring(cluster.view)["servers"]
     assert [one["id"] for one in servers if one["lacks_majority"]] == [old]

@@ -465,7 +465,9 @@ def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
         synced_index=2,
         lost_commit_index=1,
     )
-    view = cluster_view(server("S1", 1, Role.LEADER, leader="S1", kv_store=Map({"x": "1"})), down)
+    view = cluster_view(
+        server("S1", 1, Role.LEADER, leader="S1", encoded_store=Map({"x": "1"})), down
+    )
 
     assert LogGrid().view_state(Frame(view=view))["servers"][1]["synced"] == 2
     # an entry on its disk need not be committed
@@ -502,7 +504,7 @@ def test_a_static_picture_is_well_formed_and_text_is_escaped(draw):
     view = split_brain()
     hostile = replace(
         view.servers["S4"],
-        kv_store=Map({SCRIPT: SCRIPT}),
+        encoded_store=Map({SCRIPT: SCRIPT}),
         log=LogView().append((Entry(1, Set(SCRIPT, '"&<'), "C1", 1),)),
     )
     svg = draw(replace(view, servers={**view.servers, "S4": hostile}))

@@ -305,7 +305,7 @@ def snapshot_state(server: ServerView) -> SnapshotState | None:
     if snapshot is None:
         return {"index": index, "term": term, "text": SNAPSHOT}
     amount = (
-        f"{size(snapshot.size_bytes)}, {counted(len(snapshot.kv_store), 'key')}, "
+        f"{size(snapshot.size_bytes)}, {counted(len(snapshot.encoded_store), 'key')}, "
         f"{counted(len(snapshot.sessions), 'session')}"
     )
     text = f"{server.id}'s snapshot to {index:,}, term {term or 'unknown'}: {amount}. {SNAPSHOT}"

@@ -85,12 +85,12 @@ def store_heading(server: ServerView, keys: StoreKeys) -> StoreHeading:
 
 def key_column(key: str, keys: StoreKeys, servers: list[ServerView]) -> KeyState:
     """One key. Most servers have the same value, so each distinct value is sent once."""
-    numbers = {keys.reference.kv_store.get(key): 0}
+    numbers = {keys.reference.encoded_store.get(key): 0}
     cells = [0] * len(servers)
     if keys.differs(key):
         for row, server in enumerate(servers):
             if server.alive:
-                cells[row] = numbers.setdefault(server.kv_store.get(key), len(numbers))
+                cells[row] = numbers.setdefault(server.encoded_store.get(key), len(numbers))
     labels = keys.labels(key)
     is_searched = key == keys.text
     values = [

@@ -42,7 +42,7 @@ def stores_svg(view: ClusterView) -> str:
             if not server.alive:
                 continue
             condition = keys.condition_of(server, key)
-            label = fit(labels[server.kv_store.get(key)], characters - 1, labels.values())
+            label = fit(labels[server.encoded_store.get(key)], characters - 1, labels.values())
             ink = SOFT if condition == "behind" else INK
             drawn.append(box(x + 1, y + 1, width - 2, 29, rx=4, fill=FILLS.get(condition, PLAIN)))
             drawn.append(text(x + width / 2, y + 20, label, size=11, fill=ink))

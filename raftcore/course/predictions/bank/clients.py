@@ -55,7 +55,7 @@ def old_leader_asked(seed: int) -> Cluster:
 def stale_read(run: Cluster) -> Answer:
     """A leader always knows the latest value."""
     leaders = sorted(run.view.leaders, key=lambda server: server.current_term)
-    if len(leaders) < 2 or leaders[0].kv_store.get("x") == leaders[-1].kv_store.get("x"):
+    if len(leaders) < 2 or leaders[0].encoded_store.get("x") == leaders[-1].encoded_store.get("x"):
         raise UnsuitableRun(
             "this question needs an old leader that missed the new leader's write to x"
         )
@@ -64,7 +64,7 @@ def stale_read(run: Cluster) -> Answer:
     read = simulation_of(run).submit(Get("x"), through=old.id)
     run.run_for(250)
     right = read.answer.value or NOTHING if read.answer is not None else NOTHING
-    values = {"old": old.kv_store["x"], "new": new.kv_store["x"]}
+    values = {"old": old.encoded_store["x"], "new": new.encoded_store["x"]}
     why = {
         values[
             "old"
@@ -84,7 +84,7 @@ def stale_read(run: Cluster) -> Answer:
 
 
 def _two_values(old: ServerView, new: ServerView) -> str:
-    x = old.kv_store["x"], new.kv_store["x"]
+    x = old.encoded_store["x"], new.encoded_store["x"]
     return f"x was {x[0]} when {old.id} was cut off with C1, and {new.id} has changed it to {x[1]}."
 
 
@@ -105,10 +105,10 @@ def answer_lost(seed: int) -> Cluster:
 def retried_append(run: Cluster) -> Answer:
     """Raft carries out every command exactly once."""
     leader = leader_of(run)
-    if leader.kv_store.get("log") != "ab" or "C1" not in run.view.pending:
+    if leader.encoded_store.get("log") != "ab" or "C1" not in run.view.pending:
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
     run.run_for(600)
-    right = run.view.servers[leader.id].kv_store["log"]
+    right = run.view.servers[leader.id].encoded_store["log"]
     sessions = run.config.client_sessions
     why = {
         "ab": (
@@ -197,12 +197,12 @@ def slow_clock(run: Cluster) -> Answer:
     if (
         run.config.reads is not ReadMode.LEASE
         or old is None
-        or old.kv_store.get("x") == new.kv_store.get("x")
+        or old.encoded_store.get("x") == new.encoded_store.get("x")
     ):
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
     read = simulation_of(run).submit(Get("x"), through=old.id)
     run.run_for(100)
-    is_old = read.answer is not None and read.answer.value == old.kv_store["x"]
+    is_old = read.answer is not None and read.answer.value == old.encoded_store["x"]
     return yes_or_no(
         is_old,
         not_yes=(

@@ -169,7 +169,7 @@ def newest_entry(run: Cluster) -> Answer:
 def old_leader_down(seed: int) -> Cluster:
     """Another server leads, and the old leader is about to restart."""
     cluster = just_crashed(seed)
-    cluster.run_until(lambda view: view.leader is not None)
+    cluster.run_until(lambda cluster: cluster.leader is not None)
     cluster.run_for(100)
     return cluster
 

@@ -310,7 +310,7 @@ def removes_itself(run: Cluster) -> Answer:
         raise UnsuitableRun("this question needs a cluster with at least two voters")
     begin = len(run.trace)
     run.remove_server(leader)
-    run.run_until(lambda view: view.leader not in (leader, None))
+    run.run_until(lambda cluster: cluster.leader not in (leader, None))
     events = run.trace[begin:]
     index = run.view.servers[leader].configuration_index
     own = [event for event in events if isinstance(event, ServerEvent) and event.server == leader]

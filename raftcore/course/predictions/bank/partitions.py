@@ -187,7 +187,7 @@ def two_sides(seed: int) -> Cluster:
     cluster.partition([leader, *random.sample(others, random.randint(0, 1))])
     for number in range(random.randint(0, 4)):
         cluster.submit(f"SET z {number}", client=f"C{number + 2}", through=leader)
-    cluster.run_until(lambda view: view.leader not in (leader, None))
+    cluster.run_until(lambda cluster: cluster.leader not in (leader, None))
     cluster.run_for(100)
     return cluster
 

@@ -30,7 +30,7 @@ def memory_of(server: ServerView) -> dict[str, object]:
         "its log": [*server.log],
         "its role": server.role,
         "its commit index": server.commit_index,
-        "its key–value store": dict(server.kv_store),
+        "its key–value store": dict(server.encoded_store),
     }
 
 
@@ -38,7 +38,7 @@ def memory_of(server: ServerView) -> dict[str, object]:
 def persistent_state(run: Cluster) -> Answer:
     """A restarted server still leads, or still knows what is committed."""
     leader = leader_of(run)
-    if leader.snapshot or not leader.kv_store:
+    if leader.snapshot or not leader.encoded_store:
         raise UnsuitableRun(
             "this question needs a leader that has carried out commands and has no snapshot"
         )

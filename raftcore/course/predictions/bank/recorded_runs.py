@@ -203,7 +203,7 @@ def rows_in_elections(run: Cluster) -> Answer:
     """Only elections with a winner count, or each vote does."""
     require_no_leader(run)
     facts = timers_text(run.view)
-    run.run_until(lambda view: view.leader is not None)
+    run.run_until(lambda cluster: cluster.leader is not None)
     leader = run.view.leaders[0]
     table = run.recording.elections
     run.run_for(100)

@@ -249,7 +249,7 @@ def last_write(run: Cluster) -> Answer:
             'cluster.submit("SET x 1") and another one'
         )
     run.run_for(300)
-    right = run.view.servers[leader.id].kv_store["x"]
+    right = run.view.servers[leader.id].encoded_store["x"]
     order = " and then ".join(f"x = {write.value}" for write in writes)
     return Choice(
         right=right,

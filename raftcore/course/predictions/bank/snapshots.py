@@ -179,12 +179,12 @@ def keys_in_snapshot(run: Cluster) -> Answer:
     leader = leader_of(run)
     run.take_snapshot(leader.id)
     snapshot = run.view.servers[leader.id].snapshot
-    if snapshot is None or not snapshot.kv_store:
+    if snapshot is None or not snapshot.encoded_store:
         raise UnsuitableRun(
             'this question needs a cluster with a few keys: cluster.client("C1").set("x", 1)'
         )
     run.run_for(50)
-    right = len(snapshot.kv_store)
+    right = len(snapshot.encoded_store)
     commands = [entry.command for entry in leader.log if entry.command is not None]
     keys = {getattr(command, "key", None) for command in commands} - {None}
     mistakes = {
@@ -198,7 +198,7 @@ def keys_in_snapshot(run: Cluster) -> Answer:
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
             "A snapshot is the state after the commands, not the commands themselves: "
-            f"{', '.join(sorted(snapshot.kv_store))}. §7"
+            f"{', '.join(sorted(snapshot.encoded_store))}. §7"
         ),
     )
 

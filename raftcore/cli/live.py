@@ -19,11 +19,12 @@ from msgspec.structs import asdict
 
 from raftcore._support.reprs import shortened
 from raftcore.cli.subcommands import Subcommands
+from raftcore.cluster.client_calls import value_or_default
 from raftcore.live.client import Client, execute
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
 from raftcore.live.wire import Status
-from raftcore.statemachine.command_text import ABSENT, format_command
+from raftcore.statemachine.command_text import ABSENT, format_command, parse_shell_value
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import (
     VERBS,
@@ -36,7 +37,7 @@ from raftcore.vocabulary.commands import (
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed
-from raftcore.vocabulary.values import encode_value
+from raftcore.vocabulary.values import decode_value, encode_value
 
 if TYPE_CHECKING:
     from raftcore.live.live_cluster import LiveCluster
@@ -107,9 +108,7 @@ def add_commands(commands: Subcommands) -> None:
         command = _add_client(commands, name.lower(), kind.verb.summary, _execute)
         for field in kind.__struct_fields__:
             if field == "expected":
-                command.add_argument(
-                    field, type=_expected, help=f"{ABSENT} for a key without a value"
-                )
+                command.add_argument(field, help=f"{ABSENT} for a key without a value")
             elif field != "mode":
                 command.add_argument(field)
         command.set_defaults(kind=kind)
@@ -315,12 +314,15 @@ def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:
 # ---- clients
 
 
-def _expected(word: str) -> str | None:
-    return None if word == ABSENT else word
+def _field_text(field: str, word: str) -> str | None:
+    if field == "expected" and word == ABSENT:
+        return None
+    return word if field == "key" else parse_shell_value(word)
 
 
 def _execute(wanted: argparse.Namespace) -> int:
-    fields = [getattr(wanted, field) for field in wanted.kind.__struct_fields__ if field != "mode"]
+    names = [name for name in wanted.kind.__struct_fields__ if name != "mode"]
+    fields = [_field_text(name, getattr(wanted, name)) for name in names]
     return asyncio.run(_ask(wanted, wanted.kind(*fields)))
 
 
@@ -333,10 +335,9 @@ async def _ask(wanted: argparse.Namespace, command: Command) -> int:
             return NO_ANSWER
         servers = await client.status() if answer.ok is None else {}
     if wanted.json:
+        value = value_or_default(answer.value, None)
         _print(
-            json.dumps(
-                {"ok": answer.ok, "value": answer.value, "index": answer.index}, ensure_ascii=False
-            )
+            json.dumps({"ok": answer.ok, "value": value, "index": answer.index}, ensure_ascii=False)
         )
     if answer.ok is None:
         _print_error(_no_answer(command, servers))
@@ -354,7 +355,7 @@ def _print_answer(answer: Completed, as_json: bool) -> int:
         elif answer.value is None:
             reason = "it has no value"
         else:
-            reason = f"its value is {json.dumps(answer.value, ensure_ascii=False)}"
+            reason = f"its value is {json.dumps(decode_value(answer.value), ensure_ascii=False)}"
         _print_error(f"{shortened(format_command(command))} changed nothing: {reason}")
         return FAILED
     if isinstance(command, Get) and answer.value is None:
@@ -407,7 +408,8 @@ async def _print_values(wanted: argparse.Namespace) -> int:
                     limit.reschedule(None)
                     text = None if value is absent else encode_value(value)
                     if wanted.json:
-                        _print(json.dumps({"key": wanted.key, "value": text}, ensure_ascii=False))
+                        change = {"key": wanted.key, "value": None if value is absent else value}
+                        _print(json.dumps(change, ensure_ascii=False))
                     else:
                         _print(text if text is not None else "(no value)")
         except TimeoutError:

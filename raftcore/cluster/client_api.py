@@ -6,8 +6,7 @@ from raftcore._support.reprs import summary
 from raftcore.cluster.client_calls import cas_command, get_command, result_of
 from raftcore.cluster.simulation import Simulation
 from raftcore.vocabulary.basic_types import ClientId, ServerId
-from raftcore.vocabulary.commands import Append, Call, Command, Delete, ReadMode, Set
-from raftcore.vocabulary.errors import CommandError
+from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.values import encode_value
@@ -59,21 +58,20 @@ class Client:
         """
         return result_of(self._execute(command, through))
 
-    def call(self, name: str, *arguments: object) -> Any:
+    def call(self, name: str, /, *arguments: object, **keywords: object) -> Any:
         """Execute one of your own commands, and return what its function returned.
 
         Args:
             name: The name of a function in `Cluster(commands=[…])`, such as "transfer".
-            *arguments: Its arguments after the store.
+            *arguments: Its arguments after the store. They must fit its annotations.
+            **keywords: Arguments by name, such as `amount=30`.
 
         Raises:
             Refused: The function refused. The store is unchanged.
             CommandFailedError: The function raised another exception. The store is unchanged.
             CommandError: There is no such command, or the arguments do not fit it.
         """
-        if function_name := getattr(name, "__name__", None):
-            raise CommandError(f"call needs the function's name; write call({function_name!r}, …)")
-        return self.run(Call(name, tuple(map(encode_value, arguments))))
+        return self.run(self._simulation.world.commands.bind(name, arguments, keywords))
 
     def set(self, key: str, value: object) -> bool:
         """Set a key to a value, and return True."""

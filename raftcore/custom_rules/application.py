@@ -188,7 +188,9 @@ class CommandSet:
         """Raise CommandError unless some version of the command accepts these arguments."""
         self._try_versions(call.name, lambda parameters: parameters.convert(call.arguments))
 
-    def bind(self, name: str, arguments: Sequence[object], keywords: Mapping[str, object]) -> Call:
+    def bind(
+        self, name: object, arguments: Sequence[object], keywords: Mapping[str, object]
+    ) -> Call:
         """The command that calls a function with these Python arguments. Raises CommandError."""
         if not isinstance(name, str):
             example = getattr(name, "__name__", "transfer")

@@ -39,6 +39,9 @@ def test_commands_print_values_and_return_whether_they_had_an_effect(
             'CAS greeting hello bye changed nothing: its value is "hello world"\n',
         ),
         (("cas", "greeting", "hello world", "bye"), 0, "bye\n", ""),
+        (("set", "seat", "12"), 0, "", ""),
+        (("cas", "seat", '"12"', "a"), 1, "", 'CAS seat "12" a changed nothing: its value is 12\n'),
+        (("append", "seat", "3"), 0, '"123"\n', ""),
         (("delete", "greeting"), 0, "", ""),
         (("get", "greeting"), 1, "", "greeting has no value\n"),
         (("cas", "lock", "", "a"), 1, "", 'CAS lock "" a changed nothing: it has no value\n'),
@@ -55,10 +58,10 @@ def test_commands_print_values_and_return_whether_they_had_an_effect(
 
 
 def test_results_can_be_read_by_programs(cluster: LiveCluster, capfd: pytest.CaptureFixture[str]):
-    assert run(cluster, "set", "x", "ü", "--json") == 0
+    assert run(cluster, "set", "x", '["ü", 1]', "--json") == 0
     assert json.loads(capfd.readouterr().out)["ok"] is True
     assert run(cluster, "get", "x", "--json") == 0
-    assert json.loads(capfd.readouterr().out)["value"] == "ü"
+    assert json.loads(capfd.readouterr().out)["value"] == ["ü", 1]
     assert run(cluster, "status", "--json") == 0
     servers = json.loads(capfd.readouterr().out)
     assert sorted(servers) == ["S1", "S2", "S3"]

@@ -1,0 +1,29 @@
+"""A live cluster gives values back equal and of the same type."""
+
+import json
+
+from helpers.strategies import json_values
+from helpers.waiting import run_async
+from hypothesis import given, settings
+
+from raftcore.live import Client, LiveCluster
+
+
+def test_every_reader_gets_what_every_writer_wrote(cluster: LiveCluster):
+    async def write_and_read(value: object) -> None:
+        async with Client(cluster.data) as client:
+            await client.set("set", value)
+            await client.run(f"SET typed {json.dumps([value])}")
+            await client.delete("cas")
+            assert await client.cas("cas", None, value)
+            for key, written in {"set": value, "typed": [value], "cas": value}.items():
+                assert repr(await client.get(key, "absent")) == repr(written)
+                assert repr(await client.run(f"GET {key}")) == repr(written)
+                assert repr(await anext(client.watch(key))) == repr(written)
+
+    @settings(max_examples=15)
+    @given(json_values)
+    def check(value: object) -> None:
+        run_async(write_and_read(value))
+
+    check()

@@ -92,7 +92,7 @@ def test_every_reader_gets_what_every_writer_wrote(tmp_path_factory, value) -> N
     replayed.run_for(saved.now_ms)
     stores = [server.kv_store for run in (cluster, replayed) for server in run.servers.values()]
     for server in saved.view.servers.values():
-        decoded = {key: decode_value(text) for key, text in server.kv_store.items()}
+        decoded = {key: decode_value(text) for key, text in server.encoded_store.items()}
         stores.append(decoded)
     for store in stores:
         assert {key: repr(held) for key, held in store.items()} == dict.fromkeys(ways, repr(value))

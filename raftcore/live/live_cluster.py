@@ -86,6 +86,36 @@ class LiveCluster(LiveRun):
         ControlError: No server starts. If only some fail, there is a warning instead.
     """
 
+    __all__ = (
+        "change_membership",
+        "close",
+        "config",
+        "crash",
+        "data",
+        "followers",
+        "heal",
+        "is_running",
+        "isolate",
+        "kill",
+        "leader",
+        "now_ms",
+        "partition",
+        "pause",
+        "recording",
+        "restart",
+        "resume",
+        "scenario",
+        "server_ids",
+        "servers",
+        "set_link",
+        "start",
+        "stop",
+        "trace",
+        "transfer_leadership",
+        "view",
+        "violations",
+    )
+
     program: tuple[str, ...] = (sys.executable, "-m", "raftcore")
     """The program that runs `server`."""
 

@@ -77,6 +77,24 @@ class Recording:
         [{'client': 'C1', 'key': 'city'}]
     """
 
+    __all__ = (
+        *TABLES,
+        "config",
+        "load",
+        "now_ms",
+        "parameters",
+        "save",
+        "save_tables",
+        "scenario",
+        "server_ids",
+        "servers_at",
+        "stores_at",
+        "to_csv",
+        "to_edn",
+        "trace",
+        "view",
+    )
+
     def __init__(
         self,
         run: Source,

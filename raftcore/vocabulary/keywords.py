@@ -49,8 +49,12 @@ class Replaceable(Struct, frozen=True):
         Raises:
             ConfigError: A name is unknown, or a setting is invalid.
         """
-        refuse_unknown(type(self).__name__, changes, self.__struct_fields__)
-        return structs.replace(self, **changes)
+        try:
+            refuse_unknown(type(self).__name__, changes, self.__struct_fields__)
+            return structs.replace(self, **changes)
+        except RaftLabError as error:
+            drop_own_frames(error)
+            raise
 
 
 def refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> None:

@@ -64,6 +64,10 @@ def public_function(function: Function, others: Collection[str] = ()) -> Functio
         except EXPECTED_ERRORS as error:
             drop_own_frames(error)
             raise
+        except TypeError as error:
+            if error.__traceback__ and not error.__traceback__.tb_next:  # the arguments don't fit
+                drop_own_frames(error)
+            raise
 
     @wraps(function)
     async def call_and_await(*values: Any, **named: Any) -> Any:

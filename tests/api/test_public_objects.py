@@ -132,6 +132,8 @@ def test_help_lists_only_public_members_of_a_cluster():
         ("raftcore.Cluster(nodes=3)", ConfigError, "'nodes' … 'size'"),
         ("raftcore.Cluster(size=0)", ConfigError, "0 servers"),
         ("raftcore.Config(heartbeat=5)", ConfigError, "'heartbeat_ms'"),
+        ("cluster.config.replace(los=1)", ConfigError, "'loss'"),
+        ("cluster.heal(3)", TypeError, "heal"),
         ("raftcore.diff(1, 2)", ConfigError, "1"),
         ("cluster.run_for(seconds=2)", ConfigError, "duration_ms"),
         ("cluster.submit('SET x 1', to='S1')", ConfigError, "'to' … through"),

@@ -59,7 +59,7 @@ MISSPELT: dict[str, tuple[Callable[..., object], str, str]] = {
     "a fault of a disk": (
         Cluster(3).set_disk,
         "sync",
-        "set_disk … 'sync' … 'sync_ms'?",
+        "set_disk … 'sync' … 'sync_ms'",
     ),
     "nothing like any": (
         Bounds,
@@ -127,7 +127,7 @@ def test_a_shortened_value_ends_with_an_ellipsis() -> None:
 
 
 def test_an_action_with_too_few_or_too_many_arguments_is_refused() -> None:
-    with pytest.raises(TypeError, match=r"crash\(\) missing .*'server'"):
-        Cluster(3).crash()  # type: ignore[call-arg]
+    with pytest.raises(TypeError, match=r"isolate\(\) missing .*'server'"):
+        Cluster(3).isolate()  # type: ignore[call-arg]
     with pytest.raises(TypeError, match=r"heal\(\) takes 1 positional argument"):
         Cluster(3).heal(3)  # type: ignore[call-arg]

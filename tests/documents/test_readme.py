@@ -94,7 +94,7 @@ def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
 
     exec(control, names)
     cluster = names["cluster"]
-    assert names["reply"].ok
+    assert names["reply"]
     assert cluster.view.servers["S1"].encoded_store["x"] == "1"
     assert names["fork"].now_ms == 1_000
     assert cluster.violations == ()

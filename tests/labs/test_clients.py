@@ -80,5 +80,5 @@ def test_an_answer_from_the_store_contradicts_the_others():
 def test_the_lock_has_one_owner_at_a_time(capsys: pytest.CaptureFixture[str]):
     cluster = cluster_of(LAB, 8)
     owners = [it.value for it in cluster.trace if isinstance(it, Completed)]
-    assert owners == ["C1", "C1", "C1", None, "C2"]
+    assert owners == ["C1"] * 5 + [None, "C2"]
     assert capsys.readouterr().out.count("wait for C1") == 2

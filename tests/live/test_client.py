@@ -12,6 +12,7 @@ from helpers.histories import read_edn
 from helpers.interrupt_at_line import handler
 from helpers.waiting import run_async, wait_until
 
+from raftcore import UnknownOutcomeError
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.live import Client, LiveCluster, client
 from raftcore.live.client import execute
@@ -146,7 +147,8 @@ def test_a_closed_client_writes_to_no_other_file(tmp_path: Path):
         await asyncio.sleep(0)
         client.close()
         with (tmp_path / "other").open("wb") as other:
-            assert (await waiting).ok is None
+            with pytest.raises(UnknownOutcomeError):
+                await waiting
             client.close()
             await asyncio.sleep(2 * data.cluster.config.heartbeat_ms / 1_000)  # it would ask again
             assert os.fstat(other.fileno()).st_size == 0

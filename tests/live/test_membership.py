@@ -24,12 +24,12 @@ from widgets.play.player_commands import handle_command
 def test_a_server_joins_leads_and_leaves(
     capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
-    async def write(value: str) -> None:
+    async def write(value: int) -> None:
         async with Client(cluster.data) as client:
             assert await client.set("x", value)
 
     with LiveCluster(size=4, voters=3) as cluster:
-        run_async(write("1"))
+        run_async(write(1))
         assert cluster.view.configuration.voters == ("S1", "S2", "S3")
         # a leader that removes itself may have no successor yet
         with monkeypatch.context() as patch:
@@ -43,7 +43,7 @@ def test_a_server_joins_leads_and_leaves(
         cluster.transfer_leadership("S4")
         wait_until(lambda: cluster.leader == "S4")
         cluster.crash("S1")
-        run_async(write("2"))  # three of four servers are a majority
+        run_async(write(2))  # three of four servers are a majority
         cluster.start()
         with pytest.raises(ServerNotFound, match="no server 'S5'"):
             cluster.change_membership({"S1", "S5"})
@@ -54,7 +54,7 @@ def test_a_server_joins_leads_and_leaves(
             )
             assert lab.notice == ""
             wait_until(lambda: cluster.leader not in (None, "S4"))
-        run_async(write("3"))
+        run_async(write(3))
         assert cluster.view.configuration == Configuration(("S1", "S2", "S3"))
         wait_until(
             lambda: (

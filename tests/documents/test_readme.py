@@ -89,26 +89,13 @@ def test_the_example_story_is_written_and_its_captions_are_true(tmp_path, monkey
 def test_python_page_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     page = (ROOT / "docs" / "use" / "python.md").read_text(encoding="utf-8")
-    control, options, load, link, rule, search = examples(page)
+    *with_assertions, rule, search = examples(page)
     names: dict[str, object] = {}
 
-    exec(control, names)
-    cluster = names["cluster"]
-    assert names["reply"]
-    assert cluster.view.servers["S1"].encoded_store["x"] == "1"
-    assert names["fork"].now_ms == 1_000
-    assert cluster.violations == ()
-
-    exec(load, names)
+    for example in with_assertions:
+        exec(example, names)
+    assert names["cluster"].violations == ()
     assert names["busy"].totals.commit_index > 100
-
-    exec(link, names)
-    assert names["again"].trace.to_bytes() == cluster.trace.to_bytes()
-
-    exec(options, names)
-    view = names["small"].view
-    assert view.configuration.voters == ("S1", "S2", "S3", "S4")
-    assert view.leader == names["new"] == "S4"
 
     capsys.readouterr()
     exec(rule, names)

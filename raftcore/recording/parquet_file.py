@@ -23,12 +23,16 @@ from raftcore._support.reprs import short_repr, shortened
 from raftcore._version import __version__
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
+from raftcore.recording.untyped_commands import check_untyped_commands
 from raftcore.recording.validation import check_actions, check_names
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"
-VERSION = 7
+VERSION = 8
+_UNTYPED_VERSION = 7
+"""It has the same layout, but its APPEND and CAS treated all values as text."""
+
 _READ_BY_0_3_0 = range(3, 8)
 """The versions that release 0.3.0 reads. No release wrote an earlier one."""
 
@@ -180,6 +184,8 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     table, header = _read(data, name)
     check_names(table, name)
     check_actions(table, header.scenario, name)
+    if header.version == _UNTYPED_VERSION:
+        check_untyped_commands(table, name)
     return table, header
 
 
@@ -263,7 +269,7 @@ def _check_kind(kind: _FormatAndVersion, name: str) -> None:
             f"{name} is a recording of version {short_repr(kind.version)}, "
             f"but this lab reads version {VERSION}; load it with a newer lab"
         )
-    if kind.version < VERSION:
+    if kind.version < _UNTYPED_VERSION:
         advice = "load it with release 0.3.0"
         if kind.version not in _READ_BY_0_3_0:
             advice = "no release reads it"

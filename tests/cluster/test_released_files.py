@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Recording, Scenario
+from raftcore.checks.monitor import check_trace
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.errors import FileError
 
@@ -61,3 +62,14 @@ def test_a_link_with_code_is_refused_and_its_reader_is_named(capsys: pytest.Capt
     with pytest.raises(FileError, match=r"code.*0\.3\.0"):
         Cluster.from_url(link)
     assert capsys.readouterr().out == ""  # its code would print
+
+
+@pytest.mark.parametrize("name, verb", [("append_number", "APPEND"), ("cas_key_order", "CAS")])
+def test_a_recording_that_would_show_a_false_violation_is_refused(name: str, verb: str):
+    with pytest.raises(FileError, match=rf"{verb} x.*0\.3\.0"):
+        Recording.load(FILES / f"{name}.parquet")
+
+
+def test_appends_and_comparisons_that_kept_their_meaning_load():
+    run = Recording.load(FILES / "append_text.parquet")
+    assert check_trace(run.trace) == ()

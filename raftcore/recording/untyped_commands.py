@@ -1,0 +1,49 @@
+"""Refuses a recording of release 0.3.0 in which a command would now have another effect.
+
+That release joined and compared the texts of values, so appending 2 to 1 gave the number 12. The
+checks would report this as a violation, and a fork would not repeat the run.
+"""
+
+import pyarrow as pa
+
+from raftcore._support.reprs import short_repr
+from raftcore.checks.reference_kv import KeyState, expected_effect
+from raftcore.recording.event_rows import EventRows
+from raftcore.statemachine.command_text import format_command
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.commands import Append, Cas
+from raftcore.vocabulary.errors import FileError
+
+
+def check_untyped_commands(table: pa.Table, name: str) -> None:
+    """Raise FileError, which calls the file `name`, if an APPEND or CAS has changed its meaning."""
+    commands = {}
+    store: dict[str, KeyState] = {}
+    last_applied = 0
+    for _, event in EventRows(table).events(ev.EntriesAppended, ev.Called, ev.Applied):
+        if isinstance(event, ev.EntriesAppended):
+            for index, entry in enumerate(event.entries, event.first_index):
+                commands[event.server, index] = entry.command
+            continue
+        if event.index <= last_applied:
+            continue
+        if isinstance(event, ev.Called):
+            store.update(event.changes)
+            continue
+        last_applied = event.index
+        command = None if event.repeated else commands.get((event.server, event.index))
+        if isinstance(command, Append | Cas) and _differs(command, store.get(command.key)):
+            raise FileError(
+                f"{name} was recorded before APPEND and CAS respected the types of values, and "
+                f"its command {short_repr(format_command(command))} would now have another "
+                "result; load it with release 0.3.0"
+            )
+        if event.changed_key is not None:
+            store[event.changed_key] = event.new_value
+
+
+def _differs(command: Append | Cas, before: KeyState) -> bool:
+    effect = expected_effect(command, before)
+    if isinstance(command, Cas):
+        return effect.ok != (before == command.expected)
+    return effect.after != (before or "") + command.value

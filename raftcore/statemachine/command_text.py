@@ -14,7 +14,6 @@ import json
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
-from functools import lru_cache
 from typing import Any
 
 from msgspec import UNSET
@@ -37,7 +36,7 @@ from raftcore.vocabulary.commands import (
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.validation import as_list, check_command
-from raftcore.vocabulary.values import BRACKETS, as_string, decode_value, encode_value
+from raftcore.vocabulary.values import BRACKETS, as_string, encode_value, is_string
 
 ABSENT = "ABSENT"
 """In place of an expected value: the key must be absent."""
@@ -283,12 +282,7 @@ def _read_json(word: str) -> str:
 def _format_value(text: str, shorten: Callable[[str], str]) -> str:
     if not text.startswith(('"', *BRACKETS)):
         return _format_word(shorten(text))
-    return _TO_JSON(shorten(as_string(text))) if _is_string(text) else shorten(text)
-
-
-@lru_cache(maxsize=256)  # each frame shows the same entries again, and a list may be long
-def _is_string(text: str) -> bool:
-    return isinstance(decode_value(text), str)
+    return _TO_JSON(shorten(as_string(text))) if is_string(text) else shorten(text)
 
 
 def _format_word(word: str) -> str:

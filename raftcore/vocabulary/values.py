@@ -7,6 +7,7 @@ string, and so is 007, because no number is written like that.
 
 import re
 from collections.abc import Mapping
+from functools import lru_cache
 from math import isfinite
 from typing import Any
 
@@ -60,12 +61,23 @@ def decode_value(text: str) -> Any:
     """
     if not _MAY_BE_JSON.match(text):  # a shortcut for most strings
         return text
+    return msgspec.json.decode(text) if _is_json(text) else text
+
+
+@lru_cache(maxsize=256)  # every server and every frame reads the same texts, which may be long
+def _is_json(text: str) -> bool:
+    """Whether the text is JSON, exactly as `encode_value` writes it."""
     try:
         value = as_json_value(msgspec.json.decode(text))
     except (*UNREADABLE, CommandError):
-        return text
+        return False
     own_text = encode_string(value) if isinstance(value, str) else _to_json(value)
-    return value if own_text == text else text
+    return own_text == text
+
+
+def is_string(text: str) -> bool:
+    """Whether the value with this text is a string."""
+    return text.startswith('"') or not _is_json(text)
 
 
 def encode_string(string: str) -> str:
@@ -104,11 +116,13 @@ def as_json_value(value: object, depth: int = 0) -> object:
     """
     if depth > MAX_DEPTH:
         raise CommandError(f"a value contains itself, or is nested more than {MAX_DEPTH} deep")
-    if value is None or type(value) in (str, bool):
+    if type(value) is str:
         return value
     if type(value) is int:
         if abs(value) >= _TOO_LARGE:
             raise CommandError(f"a number may have at most {MAX_DIGITS:,} digits; use hex(…)")
+        return value
+    if value is None or type(value) is bool:
         return value
     if type(value) is float:
         if not isfinite(value):
@@ -131,6 +145,8 @@ def as_json_value(value: object, depth: int = 0) -> object:
 
 def text_key(key: object) -> str:
     """The key of a dict or of the store as a plain string. Raises CommandError."""
+    if type(key) is str:
+        return key
     if not isinstance(key, str):
         raise CommandError(f"the key {short_repr(key)} is not text; convert it with str()")
     return str.__str__(key)

@@ -7,12 +7,14 @@ as names that Python's grammar accepts (CustomRule), or in comments of printable
 of other packages are not imported unless they are trusted.
 """
 
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any, TypeAlias
 
 from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
+from raftcore.cluster.client_calls import result_of
 from raftcore.cluster.servers import ServerState
 from raftcore.custom_rules.rule_code import (
     Reference,
@@ -27,9 +29,10 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
-from raftcore.vocabulary.commands import Command, ReadMode
+from raftcore.vocabulary.commands import OUTCOMES, Cas, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
+from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.scenario import Scenario
 
 INDENT = "    "
@@ -81,7 +84,14 @@ def as_test(
         "",
         f"def test_{_outcome(view)}_at_{now_ms:.0f}_ms() -> None:",
     ]
-    body = [*_run_lines(scenario, now_ms, names, state_invariants), "", *_assertions(view)]
+    has_workload = any(isinstance(action, act.StartWorkload) for action in scenario.actions)
+    operations = {} if has_workload else _latest_operations(scenario, view)
+    body = [
+        *_run_lines(scenario, now_ms, names, state_invariants, assigned=operations),
+        "",
+        *_assertions(view),
+        *(_workload_assertions(view) if has_workload else _operation_assertions(operations)),
+    ]
     return "\n".join([*head, *(INDENT + line if line else "" for line in body)]) + "\n"
 
 
@@ -122,7 +132,9 @@ def _run_lines(
     rule_names: RuleNames,
     state_invariants: bool,
     refused: Refused = NONE_REFUSED,
+    assigned: Collection[int] = (),
 ) -> Iterator[str]:
+    variables = _operation_variables(assigned)
     checks = ['checks="full"'] if state_invariants else []
     yield f"cluster = Cluster({', '.join([*cluster_arguments(scenario, rule_names), *checks])})"
     clock_ms = 0.0
@@ -134,6 +146,8 @@ def _run_lines(
         if place in refused:
             yield f"with suppress({refused[place].__name__}):  # not possible with correct rules"
             yield INDENT + call
+        elif place in variables:
+            yield f"{variables[place]} = {call}"
         else:
             yield call
     # without delays, much may follow the last action at the same time
@@ -241,7 +255,6 @@ def _assertions(view: ClusterView) -> Iterator[str]:
         yield "leaders = [server for server in cluster.servers.values() if server.role == 'leader']"
         yield f"assert {{server.id: server.term for server in leaders}} == {believed}"
     yield from _log_assertions(ServerState(view, best_informed.id))
-    yield from _client_assertions(view)
 
 
 def _log_assertions(server: ServerState) -> Iterator[str]:
@@ -270,8 +283,44 @@ def _log_assertions(server: ServerState) -> Iterator[str]:
         yield f"assert len({name}.kv_store) == {len(server.kv_store)}"
 
 
-def _client_assertions(view: ClusterView) -> Iterator[str]:
-    """The latest answers, and which clients are still waiting.
+def _latest_operations(scenario: Scenario, view: ClusterView) -> dict[int, Completed | None]:
+    """The latest answers, and None for each client that waits, by the position of the Submit."""
+    counts: Counter[str] = Counter()
+    places = {}
+    for place, action in enumerate(scenario.actions):
+        if isinstance(action, act.Submit):
+            counts[action.client] += 1
+            places[action.client, counts[action.client]] = place
+    operations: dict[int, Completed | None] = {}
+    for answer in view.completed[-MOST_ANSWERS:]:
+        operations[places[answer.client, answer.sequence_num]] = answer
+    for client in view.pending:
+        operations[places[client, counts[client]]] = None
+    return operations
+
+
+def _operation_variables(places: Collection[int]) -> dict[int, str]:
+    return {place: f"operation_{number}" for number, place in enumerate(sorted(places), 1)}
+
+
+def _operation_assertions(operations: Mapping[int, Completed | None]) -> Iterator[str]:
+    if operations:
+        yield ""
+    for place, name in _operation_variables(operations).items():
+        answer = operations[place]
+        if answer is None:
+            yield f"assert not {name}.done()"
+            continue
+        # The outcome comes first, since result() would wait for an answer that is late.
+        yield f"assert {name}.outcome == {OUTCOMES[answer.ok]!r}  # {_comment(answer.command)}"
+        if answer.ok and not isinstance(answer.command, Set | Delete | Cas):
+            result = result_of(answer)
+            comparison = "is" if result is None or isinstance(result, bool) else "=="
+            yield f"assert {name}.result() {comparison} {result!r}"
+
+
+def _workload_assertions(view: ClusterView) -> Iterator[str]:
+    """The latest answers and the waiting clients, as events, since a workload has no operations.
 
     `ok` is None where a client has given up.
     """

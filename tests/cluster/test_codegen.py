@@ -134,12 +134,10 @@ assert s1.commit_index == 4
 assert s1.log[4].term == 2
 assert s1.kv_store == {'x': 1}
 
-answers = [(done.client, done.ok, done.value) for done in cluster.view.completed[-8:]]
-assert answers == [
-    ('C1', True, None),  # SET x 1
-    ('C1', True, '1'),  # GET x
-]
-assert sorted(cluster.view.pending) == ['C2']
+assert operation_1.outcome == 'ok'  # SET x 1
+assert operation_2.outcome == 'ok'  # GET x
+assert operation_2.result() == 1
+assert not operation_3.done()
 """
     )
 

@@ -33,6 +33,11 @@ class Parameters:
         self._verb = verb
         parameters = _after_store(verb, function)
         self._signature = inspect.Signature(parameters)
+        self._keyword_only = [
+            name
+            for name, parameter in inspect.signature(function).parameters.items()
+            if parameter.kind is Parameter.KEYWORD_ONLY
+        ]
         self._names = [parameter.name for parameter in parameters]
         self._types = [_type_of(verb, function, parameter) for parameter in parameters]
         self._required = sum(map(_is_required, parameters))
@@ -64,6 +69,12 @@ class Parameters:
         self, arguments: Sequence[object], keywords: Mapping[str, object]
     ) -> tuple[object, ...]:
         """The arguments up to the last one that is given, with defaults for those in between."""
+        for name in keywords:
+            if name in self._keyword_only:
+                raise CommandError(
+                    f"the log holds arguments by position, so {self._verb} can't get its "
+                    f"keyword-only parameter {name}; move it before the * in the function"
+                )
         try:
             self._signature.bind_partial(*arguments, **keywords)  # names a misspelled keyword
             bound = self._signature.bind(*arguments, **keywords)
@@ -88,11 +99,13 @@ class Parameters:
 
 
 def _has_type(value: object, kind: Any) -> bool:
-    """Whether the value fits the annotation. As for type checkers, an int fits `float`."""
+    """Whether the value becomes this type without loss, as an int becomes a `float`."""
     try:
-        return bool(msgspec.convert(value, kind) == value)
+        converted = msgspec.convert(value, kind)
     except msgspec.ValidationError:
         return False
+    as_json = msgspec.json.encode(converted, order="deterministic")
+    return bool(msgspec.json.decode(as_json) == value)
 
 
 def _convert(text: str, kind: Any) -> Any:
@@ -123,7 +136,7 @@ def _after_store(verb: str, function: Callable[..., Any]) -> list[Parameter]:
         if parameter.kind is Parameter.KEYWORD_ONLY and parameter.default is Parameter.empty:
             raise ConfigError(
                 f"{verb} gets its arguments by position, so its keyword-only parameter "
-                f"{parameter.name} needs a default"
+                f"{parameter.name} needs a default; or move it before the *"
             )
     return [one for one in parameters[1:] if one.kind in (*_POSITIONAL, Parameter.VAR_POSITIONAL)]
 

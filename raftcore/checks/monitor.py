@@ -31,6 +31,7 @@ class Monitor:
     Attributes:
         violations: The first few of each property, in order of detection. The list only grows.
         coverage: The situations that have occurred.
+        state: What the events so far have shown, such as the committed entries.
     """
 
     __slots__ = (
@@ -38,15 +39,15 @@ class Monitor:
         "_dispatch",
         "_handlers",
         "_invariants",
-        "_state",
         "coverage",
         "position",
+        "state",
         "violations",
     )
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config = DEFAULTS) -> None:
         state = RunState(server_ids, config)
-        self._state = state
+        self.state = state
         self.violations: list[Violation] = []
         self.coverage = CoverageTracker(state)
         self.position = 0
@@ -62,7 +63,7 @@ class Monitor:
 
     def _select_handlers(self) -> None:
         """Collect the handlers that can work with the facts that are known about the servers."""
-        state = self._state
+        state = self.state
         invariants = [one for one in self._invariants if state.known >= one.needs]
         self._handlers: dict[type, list[Handler]] = {
             ev.NodeStarted: [self._node_started],
@@ -83,9 +84,9 @@ class Monitor:
 
     def _node_started(self, position: int, event: ev.NodeStarted) -> None:
         """Drop the checks that need facts which this server's Raft does not report."""
-        known = min(self._state.known, event.known)
-        if known != self._state.known:
-            self._state.known = known
+        known = min(self.state.known, event.known)
+        if known != self.state.known:
+            self.state.known = known
             self._select_handlers()
             self.coverage.restrict_to(known)
 

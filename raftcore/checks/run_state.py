@@ -145,6 +145,19 @@ class RunState:
     def request(self, client: ClientId, sequence_num: int) -> Request | None:
         return self.requests.get(client, _NO_REQUESTS).get(sequence_num)
 
+    def committed_indexes(self, client: ClientId, sequence_num: int) -> list[Index]:
+        """The indexes of the committed entries with this command, in ascending order."""
+        request = self.request(client, sequence_num)
+        if request is None or not request.index:
+            return []
+        indexes = [request.index]
+        for index, first in reversed(self.duplicates.items()):
+            if index < request.index:
+                break
+            if first == request.index:
+                indexes.append(index)
+        return sorted(indexes)
+
     def contains(self, server: TracedServer, node: EntryNode) -> bool:
         """Whether a server's log contains this entry, and therefore all before it.
 

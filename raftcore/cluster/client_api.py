@@ -94,6 +94,8 @@ class Client:
     def append(self, key: str, value: str) -> str:
         """Append text to a key's value, and return the new value. An absent key counts as empty.
 
+        The new value is always a string, even if the old one was a number or a list.
+
         Raises:
             CommandError: The value would be too large. It is unchanged.
         """

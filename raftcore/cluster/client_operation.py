@@ -1,19 +1,26 @@
 """The public class `ClientOperation`, which `Cluster.submit` returns."""
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, NamedTuple
 
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.client_calls import result_of, short_command
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
 from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.entry_fields import changes_column, command_columns
 from raftcore.vocabulary.basic_types import ClientId, Index
-from raftcore.vocabulary.commands import OUTCOMES, Call
+from raftcore.vocabulary.commands import OUTCOMES, Call, Get
+from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.events import Applied, Called
 from raftcore.vocabulary.public import public_class
 
-if TYPE_CHECKING:
-    from raftcore.recording import Recording
+
+class _Entries(NamedTuple):
+    """The committed entries with one command, and what they did on the first server."""
+
+    indexes: list[Index]
+    applied: list[Applied]
+    calls: list[Called]
 
 
 @public_class
@@ -23,24 +30,18 @@ class ClientOperation:
     Its attributes are the columns of its row in `run.operations` at this moment, with None for a
     missing value. Only `value` is left out, since it would be mistaken for the `result()`.
 
-    `command`, `outcome`, `attempts` and the times come from the client. `index`, the effects and
-    the parts of the command are looked up in that table. This needs a trace, and builds the table
-    again if time has passed.
+    `index`, `read_index`, `took_effect` and `changes` come from the cluster's checks, since a
+    client may never learn them. They raise ControlError with `checks=False` or `trace=False`.
     """
 
-    __slots__ = ("_client", "_recording", "_simulation", "_submitted")
+    __slots__ = ("_client", "_simulation", "_submitted")
 
     def __init__(
-        self,
-        client: ClientId,
-        submitted: SubmittedCommand,
-        simulation: Simulation,
-        recording: Callable[[], "Recording"],
+        self, client: ClientId, submitted: SubmittedCommand, simulation: Simulation
     ) -> None:
         self._client = client
         self._submitted = submitted
         self._simulation = simulation
-        self._recording = recording
 
     def __repr__(self) -> str:
         command = self._submitted.command
@@ -131,50 +132,69 @@ class ClientOperation:
         """The time from submission to the answer, or None without an answer."""
         return self.duration_ms if self.outcome in ("ok", "failed") else None
 
-    # ---- from the table
+    # ---- from the committed entries
 
     @property
     def index(self) -> Index | None:
         """The index of its first committed entry, or None if it has none."""
-        return cast("Index | None", self._from_table("index"))
+        return min(self._entries().indexes, default=None)
 
     @property
     def read_index(self) -> Index | None:
         """The last applied index that a read saw."""
-        return cast("Index | None", self._from_table("read_index"))
+        answer = self._submitted.answer
+        if answer is None or not answer.ok or not isinstance(answer.command, Get):
+            return None
+        # a session answers the retry of a read with what its first entry saw
+        retries = [event.index for event in self._entries().applied if event.repeated]
+        return self.index if answer.index in retries else answer.index
 
     @property
     def took_effect(self) -> bool:
         """Whether it has written to the store, even if its client does not know that."""
-        return cast("bool", self._from_table("took_effect"))
+        entries = self._entries()
+        has_written = any(event.changed_key is not None for event in entries.applied)
+        return has_written or any(call.changes for call in entries.calls)
 
     @property
     def changes(self) -> str | None:
         """What a command of your own changed in the store, as JSON."""
-        return cast("str | None", self._from_table("changes"))
+        calls = self._entries().calls
+        return changes_column(calls[0].changes) if calls else None
+
+    def _entries(self) -> _Entries:
+        checks = self._simulation.checks
+        if not checks.is_enabled:
+            raise ControlError(
+                "an operation's index and effects come from the checks; create the cluster "
+                "without checks=False and trace=False"
+            )
+        with self._simulation.lock:
+            state = checks.update_monitor().state
+            indexes = state.committed_indexes(self._client, self.sequence_num)
+            store = state.reference_kv
+            applied = [store.applied[index] for index in indexes if index < len(store.applied)]
+            calls = [store.calls[index] for index in indexes if index in store.calls]
+            return _Entries(indexes, applied, calls)
+
+    # ---- the parts of the command
 
     @property
     def operation(self) -> str:
         """The kind of command, such as "set", or "call" for one of your own."""
-        return cast("str", self._from_table("operation"))
+        return str(command_columns(self._submitted.command)["operation"])
 
     @property
     def key(self) -> str | None:
         """The key of a built-in command."""
-        return cast("str | None", self._from_table("key"))
+        return command_columns(self._submitted.command).get("key")
 
     @property
     def function(self) -> str | None:
         """The name of a command of your own, such as "TRANSFER"."""
-        return cast("str | None", self._from_table("function"))
+        return command_columns(self._submitted.command).get("function")
 
     @property
     def arguments(self) -> str | None:
         """The arguments of a command of your own, as JSON."""
-        return cast("str | None", self._from_table("arguments"))
-
-    def _from_table(self, column: str) -> object:
-        table = self._recording().operations
-        is_own = (table["client"] == self._client) & (table["sequence_num"] == self.sequence_num)
-        values = table.loc[is_own, column].dropna().tolist()
-        return values[0] if values else None
+        return command_columns(self._submitted.command).get("arguments")

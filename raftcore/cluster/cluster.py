@@ -810,7 +810,7 @@ class Cluster(ActionMethods):
             True
         """
         submitted = self._simulation.submit(command, client=client, through=through)
-        return ClientOperation(client, submitted, self._simulation, lambda: self.recording)
+        return ClientOperation(client, submitted, self._simulation)
 
     def client(self, name: ClientId = "C1") -> Client:
         """Return a client, whose `set`, `get` and other methods wait for the answer.

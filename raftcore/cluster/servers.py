@@ -163,7 +163,10 @@ _COMPARED = [name for name in vars(ServerState) if not name.startswith("_") and 
 
 @public_class
 class Servers(Mapping[ServerId, ServerState]):
-    """The servers at one moment, by name. An unknown name raises ServerNotFound."""
+    """The servers at one moment, by name. An unknown name raises ServerNotFound.
+
+    For a DataFrame with a row for each server, use `cluster.recording.servers_at()`.
+    """
 
     __slots__ = ("_view",)
 

@@ -1,6 +1,5 @@
 """The table of entries: one row for each, however many servers had it."""
 
-import json
 from typing import Any
 
 import numpy as np
@@ -9,6 +8,7 @@ import pandas as pd
 from raftcore.recording.event_columns import decode_events
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import ENTRIES, TEXT, interval_columns, to_frame
+from raftcore.statemachine.entry_fields import changes_column
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
 
@@ -71,7 +71,7 @@ def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     called = _first_of_each_index(rows, ev.Called)
     written = [event.index for event in applied if event.changed_key is not None]
     written += [event.index for event in called if event.changes]
-    changes = {event.index: json.dumps(dict(event.changes), ensure_ascii=False) for event in called}
+    changes = {event.index: changes_column(event.changes) for event in called}
     index = table["index"].where(table["status"] == "committed")
     return table.assign(
         repeated=index.isin([event.index for event in applied if event.repeated]),

@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.basic_types import ClientId, Term
-from raftcore.vocabulary.commands import Call, Command, KeyCommand, value_argument
+from raftcore.vocabulary.commands import Call, Changes, Command, KeyCommand, value_argument
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -62,6 +62,11 @@ def command_columns(command: Command) -> dict[str, Any]:
         "key": command.key if isinstance(command, KeyCommand) else None,
         "value": value_argument(command) if isinstance(command, KeyCommand) else None,
     }
+
+
+def changes_column(changes: Changes) -> str:
+    """What a custom command changed, as JSON."""
+    return json.dumps(dict(changes), ensure_ascii=False)
 
 
 def compact_configuration(configuration: Configuration) -> str:

@@ -58,7 +58,7 @@ def test_snapshot_contains_only_the_committed_entries() -> None:
     trace = TraceBuilder()
     trace.lead()
     trace.emit(ev.SnapshotTaken, "S1", 1, 1, 10)
-    state, server = trace.monitor._state, trace.server("S1")
+    state, server = trace.monitor.state, trace.server("S1")
     assert state.contains(server, state.committed[1])
     assert not state.contains(server, EntryNode(1, no_op(2), None))
     trace.emit(ev.SnapshotInstalled, "S1", 9, 1, False, b"")

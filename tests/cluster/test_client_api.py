@@ -191,3 +191,35 @@ def test_operations_agree_with_their_rows_in_random_runs():
             assert_equal_to_rows(operations, cluster.recording.operations)
             outcomes |= {operation.outcome for operation in operations}
     assert outcomes == {"unsent", "pending", "ok", "failed", "unknown"}
+
+
+@pytest.mark.parametrize("node", [None, pytest.param(PySyncObj, marks=needs_pysyncobj)])
+def test_an_operation_builds_no_table(node: type[Node] | None):
+    cluster = Cluster(size=3, node=node)
+    write = cluster.submit("SET x 1")
+    read = cluster.submit("GET x")
+    read.result()
+    assert write.took_effect
+    assert read.read_index >= write.index
+    assert cluster._recording is None
+    assert_equal_to_rows([write, read], cluster.recording.operations)
+
+
+def test_an_index_is_not_reported_as_missing_without_checks():
+    write = Cluster(size=1, checks=False).submit("SET x 1")
+    with pytest.raises(RaftLabError, match="checks=False"):
+        _ = write.index
+
+
+def test_a_keyword_only_parameter_is_named_as_such():
+    client = Cluster(size=1, commands={"pay": lambda _store, *, fee=1: fee}).client()
+    assert client.call("pay") == 1
+    with pytest.raises(CommandError, match=r"keyword-only.*fee"):
+        client.call("pay", fee=2)
+
+
+def test_a_list_fills_a_parameter_that_is_annotated_as_a_tuple():
+    def show(_store, point: tuple[int, int]):
+        return repr(point)
+
+    assert Cluster(size=1, commands=[show]).client().call("show", [1, 2]) == "(1, 2)"

@@ -158,7 +158,7 @@ class TraceBuilder:
     # ---- what was found
 
     def server(self, server: str) -> TracedServer:
-        return self.monitor._state.servers[server]
+        return self.monitor.state.servers[server]
 
     @property
     def violations(self) -> list[Violation]:

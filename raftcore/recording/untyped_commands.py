@@ -1,8 +1,10 @@
-"""Refuses a recording of release 0.3.0 in which a command would now have another effect.
+"""Warns of a recording of release 0.3.0 in which a command would now have another effect.
 
 That release joined and compared the texts of values, so appending 2 to 1 gave the number 12. The
 checks would report this as a violation, and a fork would not repeat the run.
 """
+
+import warnings
 
 import pyarrow as pa
 
@@ -12,11 +14,10 @@ from raftcore.recording.event_rows import EventRows
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Append, Cas
-from raftcore.vocabulary.errors import FileError
 
 
 def check_untyped_commands(table: pa.Table, name: str) -> None:
-    """Raise FileError, which calls the file `name`, if an APPEND or CAS has changed its meaning."""
+    """Warn if an APPEND or CAS in the file with this name has changed its meaning."""
     commands = {}
     store: dict[str, KeyState] = {}
     last_applied = 0
@@ -33,11 +34,14 @@ def check_untyped_commands(table: pa.Table, name: str) -> None:
         last_applied = event.index
         command = None if event.repeated else commands.get((event.server, event.index))
         if isinstance(command, Append | Cas) and _differs(command, store.get(command.key)):
-            raise FileError(
+            warnings.warn(
                 f"{name} was recorded before APPEND and CAS respected the types of values, and "
                 f"its command {short_repr(format_command(command))} would now have another "
-                "result; load it with release 0.3.0"
+                "result. Its tables are right, but a replay or a new check may take that for a "
+                "violation; use release 0.3.0 for those",
+                stacklevel=1,
             )
+            return
         if event.changed_key is not None:
             store[event.changed_key] = event.new_value
 

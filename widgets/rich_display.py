@@ -4,6 +4,8 @@ A sentence comes first, as an output of its own: JupyterLab shows the first line
 output, and that of an SVG is markup.
 """
 
+from contextlib import suppress
+
 from IPython.core.getipython import get_ipython
 from IPython.display import display
 
@@ -37,6 +39,9 @@ def show_run(run: Run) -> None:
         display({"text/plain": repr(run)}, raw=True)
     else:
         show_view(view)
+    with suppress(ControlError):  # its checks are off
+        if violations := getattr(run, "violations", ()):
+            display({"text/plain": f"First violation: {violations[0]}"}, raw=True)
 
 
 def register_pictures() -> None:

@@ -173,7 +173,10 @@ class Cluster(ActionMethods):
         return self._simulation.world
 
     def __repr__(self) -> str:
-        return summary(self, "leader", servers=len(self.server_ids), now_ms=round(self.now_ms, 1))
+        facts: dict[str, object] = {"servers": len(self.server_ids), "now_ms": self.now_ms}
+        if self._simulation.checks.is_enabled and self.violations:
+            facts["violations"] = len(self.violations)
+        return summary(self, "leader", **facts)
 
     def _repr_html_(self) -> str | None:
         if self._trace is None:

@@ -337,8 +337,8 @@ class Simulation:
         with self.lock:
             state = f"the run is at {world.now_ms:,.0f} ms and the leader is {world.leader}"
         return ConditionNotReached(
-            f"{what} within {limit_ms:,g} ms; {state}. Heal links, restart servers, "
-            "or pass a longer limit_ms"
+            f"{what} within {limit_ms:,g} ms; {state}. If a fault is the cause, repair it; if the "
+            "cluster needs more time, pass a longer limit_ms"
         )
 
     def submit(

@@ -54,3 +54,14 @@ def test_the_picture_has_the_servers_and_the_ends_of_their_logs(shown: Any):
 def test_a_cluster_without_a_trace_has_no_picture(shown: Any):
     (output,) = shown(Cluster(size=3, trace=False))
     assert set(output) == {"text/plain"}
+
+
+def test_a_cluster_with_a_violation_does_not_look_healthy(shown: Any):
+    def not_negative(store):
+        return store["ada"] >= 0
+
+    cluster = Cluster(size=3, invariants=[not_negative])
+    assert "violations" not in repr(cluster)
+    cluster.client().set("ada", -1)
+    assert "violations" in repr(cluster)
+    assert "not_negative" in shown(cluster)[-1]["text/plain"]

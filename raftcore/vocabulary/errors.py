@@ -64,7 +64,7 @@ class ControlError(RaftLabError, RuntimeError):
     """An operation that is not possible in the current state of the server or the run."""
 
 
-class UnknownOutcomeError(ControlError, TimeoutError):
+class UnknownOutcomeError(TimeoutError, ControlError):
     """The outcome of a command, of a request to a live cluster or of a check is not known.
 
     A write or a request may have been carried out, or may still be.

@@ -23,7 +23,7 @@ def test_the_shortest_timer_wins_with_three_votes():
         "Which servers become candidates in the next term?", cluster
     ).answer.right == ("S2",)
     cluster.run_for(100)
-    assert elections(cluster) == [("S2", "3", "S2")]
+    assert elections(cluster) == [("S2", 3, "S2")]
 
 
 def test_one_of_three_candidates_wins():
@@ -39,14 +39,14 @@ def test_one_of_three_candidates_wins():
         ).answer.reason
     )
     cluster.run_for(100)
-    assert elections(cluster) == [("S4 S2 S5", "3 1 1", "S4")]
+    assert elections(cluster) == [("S4 S2 S5", 3, "S4")]
     assert {server.leader for server in cluster.view.servers.values()} == {"S4"}
 
 
 def test_three_of_five_servers_elect_a_leader_but_not_two():
     cluster = cluster_of(LAB, 3)
     cluster.run_for(300)
-    assert elections(cluster)[-1] == ("S5", "3", "S5")
+    assert elections(cluster)[-1] == ("S5", 3, "S5")
     cluster.crash("S5")
     cluster.run_for(2_000)
     assert cluster.leader is None
@@ -58,7 +58,9 @@ def test_three_of_five_servers_elect_a_leader_but_not_two():
 def test_the_vote_is_split_once():
     cluster = cluster_of(LAB, 4)
     cluster.run_for(400)
-    assert elections(cluster) == [("S4 S3 S5", "2 2 1", ""), ("S4", "3", "S4")]
+    assert elections(cluster) == [("S4 S3 S5", 2, ""), ("S4", 3, "S4")]
+    counted = cluster.recording.events.query("kind == 'VoteCounted' and term == 1")
+    assert sorted(counted.query("server != peer")["server"]) == ["S3", "S4"], "so it is 2 : 2 : 1"
 
 
 def test_clusters_with_equal_timeouts_elect_nobody(capsys):

@@ -11,7 +11,7 @@ from tests.helpers.transfers import money_is_kept, transfer
 
 @pytest.mark.parametrize("given", [{"commands": [transfer]}, {"invariants": [money_is_kept]}])
 def test_a_live_cluster_refuses_them(given: dict[str, Any]) -> None:
-    with pytest.raises(ConfigError, match="simulated"):
+    with pytest.raises(ConfigError, match=next(iter(given))):
         LiveCluster(**given)
     with pytest.raises(ConfigError, match="simulated"):
         LiveCluster(rules=Rulebook.of(None, **given))

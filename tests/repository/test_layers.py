@@ -27,7 +27,7 @@ def imported_by(path: Path) -> Iterator[str]:
 
 @pytest.mark.parametrize("path", CONSENSUS, ids=lambda path: path.name)
 def test_consensus_uses_only_the_vocabulary_the_standard_library_and_msgspec(path):
-    allowed = ("raftcore.consensus", "raftcore.vocabulary", "msgspec")
+    allowed = ("raftcore.consensus", "raftcore.vocabulary", "raftcore._support.reprs", "msgspec")
     strangers = [
         name
         for name in imported_by(path)

@@ -345,8 +345,8 @@ def test_an_invalid_budget_is_refused(budget: object) -> None:
 
 
 def test_invalid_operations_are_refused_with_their_number() -> None:
-    with pytest.raises(ConfigError, match="operation 2 has the command 'DELETE x'"):
-        check([wrote("1", 1, 2), Operation("C1", "DELETE x", 3, 4, True)])  # type: ignore[arg-type]
+    with pytest.raises(ConfigError, match="operation 2 has the command 7"):
+        check([wrote("1", 1, 2), Operation("C1", 7, 3, 4, True)])  # type: ignore[arg-type]
     with pytest.raises(ConfigError, match=r"operation 1, C2 GET x -> 1, ended at 1.*began at 3"):
         check([read("1", 3, 1)])
     with pytest.raises(ConfigError, match=r"item 1 .*'GET x'"):

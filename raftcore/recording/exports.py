@@ -1,7 +1,7 @@
 """Exports for other tools: tables for spreadsheets, and client histories in Jepsen's format."""
 
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 import pandas as pd
@@ -19,6 +19,7 @@ from raftcore.recording.table_schemas import natural_sort_key
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import (
+    Append,
     Call,
     Cas,
     Get,
@@ -27,7 +28,7 @@ from raftcore.vocabulary.commands import (
     value_argument,
 )
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.values import as_string
+from raftcore.vocabulary.values import as_string, with_sorted_keys
 
 # ---- spreadsheets
 
@@ -61,6 +62,7 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
     events = _without_stale_reads(rows, ClientHistory(server_ids, config))
     clients = sorted({event.client for event in events}, key=natural_sort_key)
     processes = {client: number for number, client in enumerate(clients)}
+    appended = {event.command.key for event in events if isinstance(event.command, Append)}
     open_calls: dict[tuple[ClientId, int], int] = {}  # the process of each
     for event in events:
         call = event.client, event.sequence_num
@@ -71,21 +73,26 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
         else:
             process = open_calls.pop(call)
         outcome = _OUTCOMES[event.ok] if type(event) is ev.Completed else "invoke"
-        fields = _call_fields(event) if isinstance(event.command, Call) else _key_fields(event)
+        if isinstance(event.command, Call):
+            fields = _call_fields(event)
+        elif event.command.key in appended:
+            fields = _key_fields(event, _edn_joinable)
+        else:
+            fields = _key_fields(event, _edn_comparable)
         time_ns = round(event.at_ms * NS_PER_MS)
         yield f"{{:process {process}, :type :{outcome}, {fields}, :time {time_ns}}}"
         if outcome == "info" and process == processes[event.client]:
             processes[event.client] += len(clients)
 
 
-def _key_fields(event: Any) -> str:
+def _key_fields(event: Any, to_edn: Callable[[str | None], str]) -> str:
     command = event.command
     held = observed_value(event) if _is_answer(event) else UNSET
     fields = f":f :{_function_name(command)}, :key {edn_text(command.key)}"
     if isinstance(command, Get):
-        return f"{fields}, :value {_edn_value(None if held is UNSET else held)}"
-    fields += f", :value {_command_value(command)}"
-    return fields if held is UNSET else f"{fields}, :result {_edn_value(held)}"
+        return f"{fields}, :value {to_edn(None if held is UNSET else held)}"
+    fields += f", :value {_command_value(command, to_edn)}"
+    return fields if held is UNSET else f"{fields}, :result {to_edn(held)}"
 
 
 def _call_fields(event: Any) -> str:
@@ -126,15 +133,20 @@ def _function_name(command: KeyCommand) -> str:
     return "put" if isinstance(command, Set) else command.verb.name.lower()
 
 
-def _command_value(command: KeyCommand) -> str:
+def _command_value(command: KeyCommand, to_edn: Callable[[str | None], str]) -> str:
     if isinstance(command, Cas):
-        return f"[{_edn_value(command.expected)} {_edn_value(command.value)}]"
-    return _edn_value(value_argument(command))
+        return f"[{to_edn(command.expected)} {to_edn(command.value)}]"
+    return to_edn(value_argument(command))
 
 
-def _edn_value(text: str | None) -> str:
-    """A value as a string, because the models of other checkers append by joining strings."""
+def _edn_joinable(text: str | None) -> str:
+    """A value without its type, because the models of other checkers append by joining strings."""
     return edn_text(None if text is None else as_string(text))
+
+
+def _edn_comparable(text: str | None) -> str:
+    """A string that is the same for two values exactly if a compare-and-set finds them equal."""
+    return edn_text(None if text is None else with_sorted_keys(text))
 
 
 def edn_text(text: str | None) -> str:

@@ -106,7 +106,7 @@ def is_same_value(one: str | None, other: str | None) -> bool:
         return False
     if len(one) != len(other) or not one.startswith(BRACKETS):
         return False
-    return _with_sorted_keys(one) == _with_sorted_keys(other)
+    return with_sorted_keys(one) == with_sorted_keys(other)
 
 
 def as_json_value(value: object, depth: int = 0) -> object:
@@ -170,5 +170,8 @@ def _to_json(value: object) -> str:
     return msgspec.json.encode(value).decode()
 
 
-def _with_sorted_keys(text: str) -> bytes:
-    return msgspec.json.encode(decode_value(text), order="sorted")
+def with_sorted_keys(text: str) -> str:
+    """The text of the same value, with the keys of each dict in sorted order."""
+    if is_string(text):
+        return text
+    return msgspec.json.encode(decode_value(text), order="sorted").decode()

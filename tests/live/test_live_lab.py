@@ -61,9 +61,7 @@ def test_a_recording_keeps_what_clients_did_before_a_cluster_was_reopened(tmp_pa
     for written in ("1", "11"):
         with LiveCluster(size=1, data=tmp_path / "data") as cluster:
             cluster.act_now(Submit(0.0, "C1", Append("x", "1")))
-            wait_until(
-                lambda written=written: cluster.view.servers["S1"].encoded_store.get("x") == written
-            )
+            wait_until(lambda written=written: cluster.servers["S1"].kv_store.get("x") == written)
     assert len(cluster.recording.operations) == 2
 
     cluster.recording.save(tmp_path / "run.parquet")

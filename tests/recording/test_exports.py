@@ -315,3 +315,14 @@ def test_duckdb_reads_the_tables(tmp_path):
             tuple(None if pd.isna(value) else value for value in row)
             for row in ours.itertuples(index=False)
         ]
+
+
+def test_an_exported_compare_and_set_compares_as_the_servers_did(tmp_path):
+    cluster = Cluster(size=1)
+    client = cluster.client()
+    client.set("seat", 12)
+    assert not client.cas("seat", "12", "taken")
+    client.set("job", {"id": 7, "done": False})
+    assert client.cas("job", {"done": False, "id": 7}, "taken")
+    cluster.recording.to_edn(tmp_path / "history.edn")
+    assert check(read_edn(tmp_path / "history.edn")).verdict is Verdict.LINEARIZABLE

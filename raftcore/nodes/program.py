@@ -92,14 +92,26 @@ class Program:
                 f"{short_repr(command)} is not a command; pass a list of arguments: "
                 'Program(["./raft"])'
             )
-        if not 0 < (as_float(timeout_s) or 0) <= 1e6:
-            raise ConfigError(f"timeout_s={short_repr(timeout_s)} must be a number of seconds")
         self.command = [str(word) for word in words]
         self.timeout_s = timeout_s
         self.has_pre_vote = has_pre_vote
         self.is_opaque = is_opaque
         self.folder = Path.cwd()
         self.title = shlex.join(self.command)
+
+    @property
+    def timeout_s(self) -> float:
+        """The wall-clock time that one answer may take, in seconds.
+
+        Assign it to change the limit of the servers that start afterwards.
+        """
+        return self._timeout_s
+
+    @timeout_s.setter
+    def timeout_s(self, timeout_s: float) -> None:
+        if not 0 < (as_float(timeout_s) or 0) <= 1e6:
+            raise ConfigError(f"timeout_s={short_repr(timeout_s)} must be a number of seconds")
+        self._timeout_s = timeout_s
 
     def __repr__(self) -> str:
         return f"Program({self.command!r})"

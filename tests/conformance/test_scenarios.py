@@ -98,21 +98,17 @@ def test_a_directed_scenario_needs_no_luck(node, name, monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("node", CORRECT_NODES)
+@pytest.mark.parametrize("node", CORRECT_NODES[1:])
 def test_a_correct_raft_passes(node):
+    """course/project/test_points.py runs the scenarios with the first, the model solution."""
     results = results_of(node, PARTS, seed=2 + CORRECT_NODES.index(node), runs=2)
     assert [result for result in results if not result.passed] == []
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "node, passed, failed",
-    [
-        (mistakes.OnlyElections, ["elections"], "replication"),
-        (mistakes.WithoutRestarts, ["replication"], "persistence"),
-        (mistakes.WithoutSnapshots, ["persistence", "random"], "snapshots"),
-    ],
+    "node, part", [(mistakes.OnlyElections, "elections"), (mistakes.WithoutSnapshots, "random")]
 )
-def test_an_unfinished_raft_passes_its_part_and_nothing_of_the_next(node, passed, failed):
-    results = results_of(node, [*passed, failed], runs=3)
-    assert [result for result in results if result.passed != (result.part in passed)] == []
+def test_an_unfinished_raft_passes_what_needs_no_more(node, part):
+    """course/project/test_points.py has the other parts, and those that such a Raft fails."""
+    assert [result for result in results_of(node, part, runs=3) if not result.passed] == []

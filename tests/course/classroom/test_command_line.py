@@ -38,6 +38,13 @@ def start():
 answer_request_vote = start()
 """
 
+FAILS_AT_START = """
+class Raft(Raft):
+    def on_start(self, saved):
+        raise NotImplementedError
+"""
+"""Added to the starter, it ends the grading before each scenario starts its own sandboxes."""
+
 
 @pytest.fixture
 def _isolation() -> None:
@@ -121,7 +128,7 @@ def test_a_teacher_can_follow_the_reference_with_the_example(course: Path) -> No
     shutil.make_archive(str(course / "submitted/homework-1"), "zip", work.parent)
     rules = {"1006/election.py": getsource(election), "1006/10.py": LOST_MAJORITY}
     (course / "submitted/rules.zip").write_bytes(zipped(rules))
-    starter = (course / "handout/project-1/raft.py").read_text()
+    starter = (course / "handout/project-1/raft.py").read_text() + FAILS_AT_START
     write_files(course / "submitted", {"project-1/lovelaceada_1_2_raft.py": starter})
     ran = follow("## Results", "## How an exercise is graded", course)
     assert ran.returncode == 0, ran.stderr
@@ -130,7 +137,9 @@ def test_a_teacher_can_follow_the_reference_with_the_example(course: Path) -> No
     assert list(totals["1002"].values())[2:] == ["5", "0", "0", "5", "rules: missing"]
     assert totals["1006"]["rules"] == "15"
     assert read_table(course / "grades-01/grades.csv")["1006"]["points"] == "20"
-    assert read_table(course / "grades-project/grades.csv").keys() == {"lovelaceada_1"}
+    project = read_table(course / "grades-project/grades.csv")
+    assert project.keys() == {"lovelaceada_1"}
+    assert "NotImplementedError" in project["lovelaceada_1"]["first_difference"]
     assert "copy" in (course / "grades-01/grades.html").read_text(encoding="utf-8")
     assert (course / "grades/sources/project-1/project-elections/python/Team A/raft.py").is_file()
 
@@ -209,7 +218,7 @@ def test_the_autograder_for_github_grades_the_project_with_the_time_of_the_commi
     files = {
         "teacher/autograder.py": script.replace('["--exercise", "01"]  # or ', ""),
         "student/msgspec.py": "raise SystemExit('a file of the student has run')",
-        "student/raft.py": (LABS / "project/raft.py").read_text(encoding="utf-8"),
+        "student/raft.py": (LABS / "project/raft.py").read_text(encoding="utf-8") + FAILS_AT_START,
     }
     write_files(tmp_path, files)
     copy_lab(tmp_path / "teacher")

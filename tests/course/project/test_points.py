@@ -17,7 +17,7 @@ from solutions import project_part_1
 from solutions.plain_raft import PlainRaft
 
 from raftcore._support.lab_files import LABS
-from raftcore.conformance import check_node
+from raftcore.conformance import check_node, script
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.course import grade_project
 from raftcore.course.project import PARTS, no_points, points
@@ -70,12 +70,21 @@ DESIGNS = (
 
 
 @cache
-def grade_of(node, part, seed):
-    return grade_project(node, part, seed, cores=1).grade
+def grade_of(node, part):
+    """The grade of a faulty Raft. Only `make course-check` waits the full time if it is stuck."""
+    with pytest.MonkeyPatch.context() as patch:
+        if not IS_COURSE_CHECK:
+            patch.setattr(script, "LIMIT_MS", 4_000)
+        return grade_project(node, part, cores=1).grade
 
 
-def points_of(node, part, seed=0):
-    return grade_of(node, part, seed).points
+def points_of(node, part):
+    return grade_of(node, part).points
+
+
+@cache
+def report_of(node, part, seed=0):
+    return grade_project(node, part, seed, cores=1)
 
 
 @pytest.mark.parametrize("part", PARTS.values(), ids=PARTS)
@@ -93,7 +102,10 @@ def test_the_notebook_lists_the_scenarios_and_the_points(part):
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS if IS_COURSE_CHECK else [0])
 def test_the_model_solution_gets_all_points(seed):
-    assert [points_of(PlainRaft, part, seed) for part in PARTS] == [20] * 4
+    grades = [report_of(PlainRaft, part, seed).grade for part in PARTS]
+    assert [grade.points for grade in grades] == [20] * 4
+    if seed == 0:
+        assert [grade.not_reached for grade in grades] == [()] * 4
 
 
 @pytest.mark.slow
@@ -106,13 +118,15 @@ def test_the_model_solution_gets_all_points(seed):
     ],
 )
 def test_a_part_needs_nothing_of_the_next_and_earns_nothing_there(node, solved, following):
-    assert (points_of(node, solved), points_of(node, following)) == (20, 0)
+    grade = report_of(node, solved).grade
+    assert (grade.points, grade.not_reached) == (20, ())
+    assert points_of(node, following) == 0
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", DESIGNS if IS_COURSE_CHECK else DESIGNS[:1])
 def test_other_correct_designs_get_all_points(node):
-    assert [points_of(node, part) for part in PARTS] == [20] * 4
+    assert [report_of(node, part).points for part in PARTS] == [20] * 4
 
 
 def test_the_guide_orders_ten_rafts_by_their_points():
@@ -123,7 +137,7 @@ def test_the_guide_orders_ten_rafts_by_their_points():
 @pytest.mark.slow
 @pytest.mark.parametrize("row", DOCUMENTED, ids=lambda row: row[0])
 def test_the_rafts_in_the_guide_get_these_points(row):
-    grade = grade_of(getattr(mistakes, row[0]), "replication", 0)
+    grade = grade_of(getattr(mistakes, row[0]), "replication")
     safety = grade.criteria[-1].points
     assert [grade.points - safety, safety, grade.points] == list(map(int, row[1:]))
 
@@ -138,7 +152,7 @@ def test_a_second_mistake_does_not_raise_the_points(part, one, other):
 @pytest.mark.slow
 def test_a_mistake_that_frees_a_stuck_raft_does_not_earn_the_scenario_that_forbids_it():
     stuck = mistakes.CandidateWithoutTimer
-    both = grade_of(type("Both", (mistakes.CountsRepeatedVotes, stuck), {}), "elections", 0)
+    both = grade_of(type("Both", (mistakes.CountsRepeatedVotes, stuck), {}), "elections")
     assert (both.points, both.criteria[-1].points) == (points_of(stuck, "elections"), 0)
 
 
@@ -157,7 +171,7 @@ def test_a_leader_that_commits_alone_loses_the_scenario_that_forbids_it(monkeypa
     "node, lost", [(mistakes.DoesNotSaveVote, []), (mistakes.DoesNotSaveTerm, ["lost-leader"])]
 )
 def test_a_missing_save_costs_only_safety_and_the_scenario_that_looks_for_it(node, lost):
-    criteria = grade_of(node, "elections", 0).criteria
+    criteria = grade_of(node, "elections").criteria
     assert [one.name for one in criteria if not one.points] == [*lost, "safety"]
 
 
@@ -196,7 +210,7 @@ def test_a_program_may_display_invalid_values_too():
     [(mistakes.DoesNotSaveVote, "Vote Once"), (mistakes.NoHeartbeats, "Does not send heartbeats")],
 )
 def test_a_cause_is_named_without_servers_and_times(node, cause):
-    assert cause in [one.cause for one in grade_of(node, "elections", 0).criteria]
+    assert cause in [one.cause for one in grade_of(node, "elections").criteria]
 
 
 @pytest.mark.slow
@@ -238,7 +252,7 @@ def test_an_endless_loop_is_not_run_again_to_shrink_it(monkeypatch):
 
 @pytest.mark.slow
 def test_a_report_with_all_points_says_why_it_has_no_run_to_show():
-    report = grade_project(project_part_1.Raft, "elections", cores=1)
+    report = report_of(project_part_1.Raft, "elections")
     with pytest.raises(ControlError, match=r"no run to show.*no mistake"):
         report.show()
 

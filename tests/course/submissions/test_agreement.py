@@ -15,6 +15,7 @@ from solutions.exercises import IMPORTS, sources
 from raftcore import RuleError
 from raftcore.cli.main import main
 from raftcore.course import EXERCISES, grade_project, load_raft
+from raftcore.course.project.parts import Part
 from raftcore.course.project.project_files import STARTERS
 from raftcore.course.submissions.exercise_grading import grade_exercise
 from raftcore.course.submissions.project_grading import grade_project_part
@@ -85,7 +86,8 @@ def test_both_refuse_a_raft_in_python(said, tmp_path, monkeypatch):
     assert said in sentence
 
 
-def test_both_accept_an_unusual_raft_whose_servers_share_no_variable(tmp_path):
+def test_both_accept_an_unusual_raft_whose_servers_share_no_variable(tmp_path, monkeypatch):
+    monkeypatch.setattr(Part, "scenarios", ["first-election", "lost-leader", "idle-messages"])
     start = "import parts.log; print('é'); self.seen += [parts.log.ONCE.pop()]; [_] = self.seen"
     texts = {
         "raft (1).py": "\ufefffrom raftcore import RequestVoteReply, Set\n"

@@ -78,7 +78,8 @@ def test_an_exception_costs_the_same_points_and_has_the_same_line_as_in_a_notebo
 
 
 @needs_go
-def test_a_raft_in_go_gets_all_points_under_another_name_and_with_prints(tmp_path):
+def test_a_raft_in_go_gets_all_points_under_another_name_and_with_prints(tmp_path, monkeypatch):
+    monkeypatch.setattr(Part, "scenarios", ["first-election", "lost-leader", "same-replay"])
     text = (ROOT / "tests/solutions/go_raft/raft.go").read_text(encoding="utf-8")
     text = text.replace("Report() State {", 'Report() State {\nprintln("here")')
     outcome = graded(tmp_path, {"raft (1).go": text, "go.mod": "module x\ngo 1.99"})

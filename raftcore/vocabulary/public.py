@@ -42,7 +42,8 @@ def public_module(name: str, lazy: Mapping[str, str] | None = None) -> None:
             drop_own_frames(error)
             raise
 
-    vars(module).update(__getattr__=find, __dir__=lambda: module.__all__)
+    # Sphinx respects __all__ only if dir lists it.
+    vars(module).update(__getattr__=find, __dir__=lambda: ["__all__", *module.__all__])
 
 
 def public_function(function: Function, others: Collection[str] = ()) -> Function:

@@ -96,7 +96,7 @@ def test_an_object_has_what_it_lists_and_nothing_else(code: str, names: dict[str
 @pytest.mark.parametrize("package", PUBLIC)
 def test_a_module_lists_its_public_names_and_its_classes_refuse_others(package: str):
     module = import_module(package)
-    assert dir(module) == sorted(module.__all__)
+    assert dir(module) == sorted(["__all__", *module.__all__])
     assert {name for name in GUESSES if hasattr(module, name)} <= set(vars(module)) | set(
         dir(module)
     )

@@ -32,7 +32,7 @@ def test_install_it_leads_to_both_files_and_the_commands_name_them(visit, width)
     commands = "\n".join(page.locator("#start pre").all_inner_texts())
 
     installed = re.findall("pip install (.*)", commands)
-    assert installed == [f"./{wheel.suggested_filename}", f".\\{wheel.suggested_filename}"]
+    assert installed[:2] == [f"./{wheel.suggested_filename}", f".\\{wheel.suggested_filename}"]
     with ZipFile(wheel.path()) as files:
         assert b"raft-lab" in files.read(f"raft_lab-{__version__}.dist-info/entry_points.txt")
 

@@ -53,7 +53,7 @@ def test_only_the_third_fault_makes_the_client_wait(capsys):
 
 
 def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
-    cluster = cluster_of(LAB, 3)
+    cluster = cluster_of(LAB, 4)
     cluster.run_for(200)
     assert cluster.leader == "S1"
     logs = [
@@ -64,7 +64,7 @@ def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
 
 
 def test_the_next_leader_decides_on_an_uncommitted_entry():
-    cluster = cluster_of(LAB, 4)
+    cluster = cluster_of(LAB, 5)
     other = cluster.fork()
     cluster.run_for(240)
     assert (cluster.leader, stores(cluster)) == ("S5", [{}] * 4)
@@ -74,7 +74,7 @@ def test_the_next_leader_decides_on_an_uncommitted_entry():
 
 
 def test_a_leader_that_waits_for_nobody_breaks_its_promise():
-    cluster = cluster_of(LAB, 5)
+    cluster = cluster_of(LAB, 6)
     assert not cluster.violations, "the lab would stop before anything has happened"
     cluster.run_until(lambda cluster: cluster.leader not in ("S2", None))
     assert [it.ok for it in cluster.trace if isinstance(it, Completed)] == [True]

@@ -218,7 +218,7 @@ def test_the_autograder_for_github_grades_the_project_with_the_time_of_the_commi
     files = {
         "teacher/autograder.py": script.replace('["--exercise", "01"]  # or ', ""),
         "student/msgspec.py": "raise SystemExit('a file of the student has run')",
-        "student/raft.py": (LABS / "project/raft.py").read_text(encoding="utf-8") + FAILS_AT_START,
+        "student/raft.py": (LABS / "project/raft.py").read_text(encoding="utf-8"),
     }
     write_files(tmp_path, files)
     copy_lab(tmp_path / "teacher")

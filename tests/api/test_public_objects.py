@@ -77,7 +77,9 @@ def is_documented(kind: type, name: str) -> bool:
     if any(re.search(rf"`{name}`|\b{name}:", base.__doc__ or "") for base in ours):
         return True
     attribute_docstring = re.compile(rf'\b{name}(:| =) .*\n +"""')
-    return any(attribute_docstring.search(inspect.getsource(base)) for base in ours)
+    # anywidget makes a subclass with the same name, which has no source
+    written = [getattr(inspect.getmodule(base), base.__name__) for base in ours]
+    return any(attribute_docstring.search(inspect.getsource(base)) for base in written)
 
 
 @pytest.mark.parametrize("code", OBJECTS)

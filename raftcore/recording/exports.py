@@ -63,6 +63,7 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
     clients = sorted({event.client for event in events}, key=natural_sort_key)
     processes = {client: number for number, client in enumerate(clients)}
     appended = {event.command.key for event in events if isinstance(event.command, Append)}
+    events = _without_type_mismatches(events, appended)
     open_calls: dict[tuple[ClientId, int], int] = {}  # the process of each
     for event in events:
         call = event.client, event.sequence_num
@@ -119,6 +120,22 @@ def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any
         and (event.client, event.sequence_num) not in skipped
     ]
     return [*_earlier_commands(history), *asked]
+
+
+def _without_type_mismatches(events: list[Any], untyped_keys: set[str]) -> list[Any]:
+    """Leave out each compare-and-set on these keys that failed only because of a value's type.
+
+    It changed nothing, and a checker that sees no types would expect it to succeed.
+    """
+    skipped = set()
+    for event in filter(_is_answer, events):
+        command = event.command
+        if event.ok or not isinstance(command, Cas) or command.key not in untyped_keys:
+            continue
+        looks_equal = _edn_joinable(command.expected) == _edn_joinable(event.value)
+        if looks_equal and command.expected != event.value:
+            skipped.add((event.client, event.sequence_num))
+    return [event for event in events if (event.client, event.sequence_num) not in skipped]
 
 
 def _earlier_commands(history: Iterable[Operation]) -> Iterator[Any]:

@@ -322,6 +322,8 @@ def test_an_exported_compare_and_set_compares_as_the_servers_did(tmp_path):
     client = cluster.client()
     client.set("seat", 12)
     assert not client.cas("seat", "12", "taken")
+    client.append("room", 12)
+    assert not client.cas("room", 12, "taken")
     client.set("job", {"id": 7, "done": False})
     assert client.cas("job", {"done": False, "id": 7}, "taken")
     cluster.recording.to_edn(tmp_path / "history.edn")

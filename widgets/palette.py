@@ -13,6 +13,7 @@ STYLE = read_assets("js/runtime.css")
 NO_TERM, *TERMS = re.findall(
     r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*--term-ink: (#\w{6});\s*\}", STYLE
 )
+TINT_PERCENT = int(re.findall(r"--term-tint: .* (\d+)%", STYLE)[0])
 SERVERS = re.findall(r"--server: (#\w{6});", STYLE)
 
 
@@ -24,6 +25,17 @@ def term_colours(term: Term) -> tuple[str, str]:
     """
     fill, ink = TERMS[(term - 1) % len(TERMS)] if term else NO_TERM
     return fill, ink
+
+
+def term_tint(term: Term) -> str:
+    """The pale colour of a term's area. It is translucent, and so suits both themes.
+
+    >>> term_tint(1)
+    'rgba(86,180,233,0.26)'
+    """
+    colour, _ = term_colours(term)
+    red, green, blue = bytes.fromhex(colour.removeprefix("#"))
+    return f"rgba({red},{green},{blue},{TINT_PERCENT / 100})"
 
 
 def server_colour(position: int) -> str:

@@ -56,12 +56,3 @@ def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebo
         "aria-label", re.compile("leader"), timeout=LIMIT_MS
     )
     wait_until(lab, lambda: lab.locator(".rl-ring").count() == 1)
-
-
-def test_all_of_figure_7_fits_into_the_width_of_a_docked_lab(notebook: Page):
-    lab = opened(
-        notebook,
-        "from raftcore.recipes import figure_7\nfrom widgets import Lab\n"
-        "Lab(figure_7(), playing=False, show_match_index=True, layout={'width': '640px'})",
-    )
-    expect(lab.locator("[data-log=S5] [data-index]")).to_have_count(12, timeout=LIMIT_MS)

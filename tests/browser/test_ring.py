@@ -72,3 +72,14 @@ def test_a_raft_is_named_beside_its_servers_only_in_a_mixed_cluster(notebook: Pa
         "Ring(Cluster(size=3, node={'S1': Tutorial}))",
     )
     expect(notebook.locator("[data-notes=S1]")).to_have_text(["", "Tutorial"], timeout=LIMIT_MS)
+
+
+def test_the_ring_shows_who_can_win_and_the_logs_why(notebook: Page):
+    opened(
+        notebook,
+        "from raftcore import by_hand\nfrom widgets import Lab\n"
+        "Lab(by_hand({'S1': '1 2', 'S2': '1', 'S3': '1 3'}), playing=False)",
+    )
+    marks = notebook.locator(".rl-ring .chance")
+    expect(marks).to_have_text(["can win", "can't win", "can win"], timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-log .rl-fate-open:not([role])")).to_be_visible(timeout=LIMIT_MS)

@@ -3,13 +3,12 @@
 
 import { html, setAttributes } from "./nodes.js";
 import { makeDetail, showDetail } from "./popover.js";
-import { differences, shorten } from "./shorten.js";
 import { shareTabStop } from "./tab_stop.js";
+import { TextFitter } from "./text_fitter.js";
 
 export const NAME_PX = 66;
 /** From this number of servers on, a log's row has one line, and keys are in the headings. */
 export const COMPACT_FROM = 6;
-const MAX_MEASURED = 2000;
 
 export class ServerRows {
   /**
@@ -21,12 +20,7 @@ export class ServerRows {
   constructor(root, label, draw, activate) {
     this.root = root;
     this.room = 0; // beside the names
-    this.font = "";
-    /** @type {Map<string, number>} */
-    this.widths = new Map();
-    /** @type {Map<string, string>} */
-    this.shortened = new Map();
-    this.context = /** @type {CanvasRenderingContext2D} */ (html("canvas").getContext("2d"));
+    this.text = new TextFitter("sans-serif");
     const onclick = (/** @type {any} */ event) => {
       const box = event.target.closest("[role=button]");
       if (!box) return;
@@ -47,7 +41,7 @@ export class ServerRows {
       if (!contentRect.width) return;
       const { fontSize, fontFamily } = getComputedStyle(root);
       this.room = (contentRect.width * 13) / Number.parseFloat(fontSize) - NAME_PX;
-      this.font = fontFamily;
+      this.text = new TextFitter(fontFamily);
       draw();
     });
     this.observer.observe(this.foot); // its size does not depend on what is drawn
@@ -59,36 +53,6 @@ export class ServerRows {
       style: `--servers: ${servers}`,
       "data-compact": servers >= COMPACT_FROM,
     });
-  }
-
-  /** @param {string} text */
-  measure(text, weight = 400) {
-    let width = this.widths.get(weight + text);
-    if (width === undefined) {
-      if (this.widths.size > MAX_MEASURED) this.widths.clear();
-      this.context.font = `${weight} 12px ${this.font}`;
-      width = Math.ceil(this.context.measureText(text).width);
-      this.widths.set(weight + text, width);
-    }
-    return width;
-  }
-
-  /**
-   * The text, shortened if it is too wide.
-   * @param {string} text @param {number} width
-   * @param {string[]} others Texts that are shown with it, from which it must look different.
-   */
-  fit(text, width, others, weight = 400) {
-    if (this.measure(text, weight) <= width) return text;
-    const places = differences(text, others);
-    const key = `${weight} ${width} ${places} ${text}`;
-    let short = this.shortened.get(key);
-    if (short === undefined) {
-      if (this.shortened.size > MAX_MEASURED) this.shortened.clear();
-      short = shorten(text, places, (it) => this.measure(it, weight) <= width);
-      this.shortened.set(key, short);
-    }
-    return short;
   }
 
   /** @param {HTMLElement} box */

@@ -194,7 +194,7 @@ function updateHead(head, column, grid) {
   setAttributes(head, { style: widthStyle(width), title: copies ? LOG.copies(copies) : null });
   setAttributes(index, { text: first === last ? `${first}` : `${first}–${last}` });
   setAttributes(key, {
-    text: isFold ? "" : rows.fit(sharedKey(first, grid), width, allTexts(grid)),
+    text: isFold ? "" : rows.text.fit(sharedKey(first, grid), width, allTexts(grid)),
   });
   setAttributes(count, {
     text: copies && hasRoom ? `${copies.count} of ${copies.voters}` : "",

@@ -83,9 +83,9 @@ export function entryWidth(index, grid) {
   const lines = entriesAt(index, grid.state).flatMap((entry) => linesOf(entry, index, grid));
   return Math.max(
     grid.isCompact ? NARROWEST_COMPACT_PX : NARROWEST_PX,
-    grid.rows.measure(String(index)),
-    grid.rows.measure(sharedKey(index, grid)) + PADDING_PX,
-    ...lines.map(({ text, weight, margin }) => grid.rows.measure(text, weight) + margin),
+    grid.rows.text.measure(String(index)),
+    grid.rows.text.measure(sharedKey(index, grid)) + PADDING_PX,
+    ...lines.map(({ text, weight, margin }) => grid.rows.text.measure(text, weight) + margin),
   );
 }
 
@@ -205,7 +205,7 @@ function updateEntry(cell, { first: index, width }, server, grid) {
   const texts = [
     entry && `${entry[0] || "?"}`,
     ...lines.map(({ text, weight, margin }) =>
-      grid.rows.fit(text, width - margin, allTexts(grid), weight),
+      grid.rows.text.fit(text, width - margin, allTexts(grid), weight),
     ),
   ];
   for (const [place, node] of [...box.children].entries())

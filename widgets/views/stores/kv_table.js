@@ -88,7 +88,8 @@ class KvTable {
     const { state, rows } = this;
     const long = state.servers.filter(({ standing }) => standing.length > USUAL_STANDING);
     const widths = long.map(
-      ({ id, standing }) => rows.measure(`${id} `, 600) + STANDING_SCALE * rows.measure(standing),
+      ({ id, standing }) =>
+        rows.text.measure(`${id} `, 600) + STANDING_SCALE * rows.text.measure(standing),
     );
     return Math.max(0, Math.ceil(Math.max(...widths)) + 2 - NAME_PX);
   }
@@ -104,8 +105,8 @@ class KvTable {
     for (const place of state.ranked.slice(this.skip - state.skip)) {
       const { key, values } = state.keys[place];
       const needed = Math.max(
-        rows.measure("≠ ", 600) + rows.measure(key, 600),
-        ...values.map(([text]) => rows.measure(text)),
+        rows.text.measure("≠ ", 600) + rows.text.measure(key, 600),
+        ...values.map(([text]) => rows.text.measure(text)),
       );
       const width = Math.min(Math.max(NARROWEST_PX, needed + PADDING_PX), widest);
       room -= width;
@@ -127,8 +128,8 @@ class KvTable {
       if (typeof column === "string") return;
       const { key, width } = column;
       const sign = differs(column) ? "≠ " : "";
-      const room = width - PADDING_PX - rows.measure(sign, 600);
-      const text = sign + rows.fit(key, room, names, 600);
+      const room = width - PADDING_PX - rows.text.measure(sign, 600);
+      const text = sign + rows.text.fit(key, room, names, 600);
       setAttributes(head, { text, style: widthStyle(width) });
     });
     reconcile(
@@ -192,7 +193,7 @@ class KvTable {
     setAttributes(box, {
       ...buttonRole(box, isAlive && `${server.id}: ${title}`),
       title,
-      text: isAlive ? this.rows.fit(text, width - PADDING_PX, labels) : "",
+      text: isAlive ? this.rows.text.fit(text, width - PADDING_PX, labels) : "",
     });
   }
 

@@ -1,5 +1,7 @@
 """The result of a check that failed."""
 
+from typing import NamedTuple
+
 from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -36,6 +38,30 @@ class Violation(Struct, frozen=True):
     def __str__(self) -> str:
         section = f" ({self.section})" if self.section else ""
         return f"{self.property}{section}, at {self.at_ms:,.1f} ms: {self.sentence}"
+
+
+class ComparedValue(NamedTuple):
+    """Something that a custom rule and its reference did differently, as a row of a table."""
+
+    name: str
+    actual: str
+    expected: str
+
+
+class RuleDifference(Violation, frozen=True, kw_only=True):
+    """A call in which a custom rule did not do what its reference does.
+
+    Attributes:
+        rule: The rule's name.
+        values: What differs.
+        given: The name and value of each field of the rule's request.
+        error: What one of the two rules raised, or "".
+    """
+
+    rule: str
+    values: tuple[ComparedValue, ...]
+    given: tuple[tuple[str, str], ...]
+    error: str = ""
 
 
 class RuleFailure(Violation, frozen=True):

@@ -17,13 +17,15 @@ from typing import Any, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.checks.violation import Violation
+from raftcore.checks.violation import ComparedValue, RuleDifference, Violation
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.custom_rules.difference_table import compared_values, given_values
 from raftcore.custom_rules.difference_text import (
     DECREASED,
     LOWERED,
     TIMER,
+    Effects,
     difference_text,
     value_text,
 )
@@ -67,6 +69,21 @@ class RuleComparison:
         reference = getattr(self._reference, name)
         title = rule_title(name, rule)
 
+        def report(call: RuleCall, expected: Effects, actual: Effects) -> None:
+            error = actual.get("raised", expected.get("raised", ""))
+            self.difference = RuleDifference(
+                REFERENCE_RULE,
+                clock.now_ms,
+                f"on {server}, {call.describe(title, expected, actual)}",
+                (server,),
+                (len(self._trace) - 1,) if self._trace else (),
+                rule=name,
+                values=difference_table(expected, actual),
+                given=call.given,
+                error=safe_repr(error, show=str) if "raised" in expected else str(error),
+            )
+            self._on_difference(self.difference)
+
         @rule_wrapper
         @wraps(rule)
         def compare(*arguments: Any) -> Any:
@@ -78,31 +95,28 @@ class RuleComparison:
                 answer = rule(*arguments)
             except RuleError as error:
                 if "raised" not in expected:
-                    self._report(
-                        server, clock.now_ms, f"{error}; the reference rule raises no error"
-                    )
+                    report(call, expected, {"raised": error})
                 raise
             actual = call.effects(answer)
-            difference = next(differences(expected, actual), "")
-            if difference:
-                if difference in actual:
-                    what = difference_text(arguments[-1], expected, actual, difference)
-                else:
-                    what = (
-                        "raises no error, but the reference rule does: "
-                        f"{safe_repr(expected[difference], show=str)}"
-                    )
-                self._report(server, clock.now_ms, f"{title} {what}{call.request}")
+            if any(differences(expected, actual)):
+                report(call, expected, actual)
             return answer
 
         return compare
 
-    def _report(self, server: ServerId, now_ms: float, what: str) -> None:
-        evidence = (len(self._trace) - 1,) if self._trace else ()
-        self.difference = Violation(
-            REFERENCE_RULE, now_ms, f"on {server}, {what}", (server,), evidence
-        )
-        self._on_difference(self.difference)
+
+def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue, ...]:
+    """A row for each difference, except for those that two correct rules may have."""
+    if "raised" in expected or "raised" in actual:
+        return (ComparedValue("fails", str("raised" in actual), str("raised" in expected)),)
+    # Some effects exist only in one role, and a wrong role has its own row.
+    differing = [effect for effect in differences(expected, actual) if effect in actual]
+    right = expected.get("returned")
+    wrong = actual.get("returned")
+    if isinstance(right, _REPLIES) and type(wrong) is type(right):
+        compared = {name: getattr(wrong, name) for name in _compared_fields(right)}
+        actual = {**actual, "returned": replace(right, **compared)}
+    return tuple(compared_values(expected, actual, differing))
 
 
 def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
@@ -122,7 +136,23 @@ class RuleCall:
         self._start = _Start.of(self._me, arguments[-1]) if self._me else None
 
     @property
-    def request(self) -> str:
+    def given(self) -> tuple[tuple[str, str], ...]:
+        """The fields of the rule's last argument, unless it has only one."""
+        return tuple(given_values(self._arguments[-1])) if len(self._arguments) > 1 else ()
+
+    def describe(self, title: str, expected: Effects, actual: Effects) -> str:
+        """The first difference in a sentence about the rule with this title."""
+        if "raised" in actual:
+            return f"{actual['raised']}; the reference rule raises no error"
+        effect = next(differences(expected, actual))
+        if effect in actual:
+            what = difference_text(self._arguments[-1], expected, actual, effect)
+        else:
+            error = safe_repr(expected[effect], show=str)
+            what = f"raises no error, but the reference rule does: {error}"
+        return f"{title} {what}{self._request_clause()}"
+
+    def _request_clause(self) -> str:
         """A clause that quotes the rule's last argument, or "" if it has only one."""
         if len(self._arguments) == 1:
             return ""

@@ -143,8 +143,8 @@ def test_a_run_that_does_not_converge_is_reported(notebook: Page):
     )
     first = strip(notebook).locator(".rl-invariant").first
     expect(first).to_have_attribute("aria-label", "Election Safety is not exercised")
-    first.hover()
-    expect(strip(notebook).locator(".rl-about")).to_contain_text("At most one server")
+    first.click()
+    expect(strip(notebook).locator(".rl-about:visible")).to_contain_text("At most one server")
     button(notebook, "back").click()  # to before the deadline
     expect(sign).to_be_hidden(timeout=LIMIT_MS)
 

@@ -67,8 +67,10 @@ def test_links_are_cut_healed_and_changed_in_the_matrix(lab: Page):
     lost = lab.get_by_label("S1 → S3, % lost")
     lost.fill("30")
     lost.press("Enter")
-    expect(lab.locator("[data-matrix=S1-S3]")).to_have_text("30 % lost", timeout=LIMIT_MS)
-    expect(lab.locator("[data-matrix=S3-S1]")).to_have_text("up")
+    expect(lab.locator("[data-matrix=S1-S3]")).to_have_accessible_name(
+        "S1 to S3: 30 % lost", timeout=LIMIT_MS
+    )
+    expect(lab.locator("[data-matrix=S3-S1]")).to_have_accessible_name("S3 to S1: up")
 
     lab.keyboard.press("Escape")
     expect(lost).to_be_hidden()

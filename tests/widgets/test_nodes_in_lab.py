@@ -410,7 +410,8 @@ def test_every_view_of_the_lab_shows_messages_of_an_opaque_node():
     cluster = Cluster(3, node=OpaqueRaft)
     run_until_view(cluster, lambda view: len(view.messages) > 1)
     rows = MessagesPanel().view_state(frame_of(cluster))["messages"]
-    assert rows[0]["text"] == Mentions("RequestVote … term 1 … last_log_index 0")
+    assert rows[0]["text"] == Mentions("RequestVote … term 1")
+    assert "last_log_index 0" in rows[0]["details"]
     fromstring(lab_svg(opaque_run().view))
 
 

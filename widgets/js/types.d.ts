@@ -174,12 +174,25 @@ interface EvidenceState {
   text: string;
 }
 
+/** How a user's rule differs from Raft's.
+
+Attributes:
+    values: Rows of a name, the user's value and Raft's.
+    given: Rows of a field of the request and its value.
+    error: What the rule raised, or "". */
+interface DifferenceState {
+  values: string[][];
+  given: string[][];
+  error: string;
+}
+
 /** A violation and the events that show it. */
 interface ViolationState {
   property: string;
   at_ms: number;
   sentence: string;
   events: EvidenceState[];
+  difference?: DifferenceState;
 }
 
 /** A finding that is not a violation. */
@@ -479,15 +492,16 @@ interface LogState {
 /** A message that has not arrived yet.
 
 Attributes:
-    text: Its kind and fields.
+    text: Its kind and main fields.
+    details: Its other fields, or "".
     deliver_ms: None while it is held.
     folded: Why it is listed only on request, or "". */
 interface MessageState {
   id: number;
   source: string;
   target: string;
-  term: number;
   text: string;
+  details: string;
   deliver_ms: number | null;
   folded: string;
 }

@@ -16,7 +16,7 @@ from raftcore.checks.linearizability.client_history import (
 )
 from raftcore.checks.liveness.convergence import NotConverged
 from raftcore.checks.vacuity import unchecked_invariants
-from raftcore.checks.violation import Violation
+from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.trace.run import Run, known_in, observed_rules_in
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
@@ -123,6 +123,12 @@ class CheckReport(Struct, frozen=True):
             for broken in self.first_violations
             if broken.violation.evidence[0] < self.position
         )
+
+    @property
+    def rule_difference(self) -> RuleDifference | None:
+        """The first call in the whole run in which a user's rule differs from Raft's."""
+        violations = (broken.violation for broken in self.first_violations)
+        return next((one for one in violations if isinstance(one, RuleDifference)), None)
 
     @property
     def later_violations(self) -> dict[str, float]:

@@ -3,7 +3,7 @@
 import logging
 import traceback
 
-from raftcore.checks.violation import Violation
+from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.vocabulary.errors import RaftLabError
 
 LOG = logging.getLogger(__name__)
@@ -28,6 +28,8 @@ def error_text(error: Exception) -> str:
 
 
 def violation_text(violation: Violation) -> str:
-    """The property, its section, and what violates it."""
+    """The property, its section, and what violates it. The checks panel details a difference."""
+    if isinstance(violation, RuleDifference):
+        return f"On {violation.servers[0]}, your {violation.rule} differs from Raft's."
     where = f" ({violation.section})" if violation.section else ""
     return f"{violation.property} is violated{where}: {violation.sentence}"

@@ -44,7 +44,10 @@ export const SHAPES = {
 
 export const LINKS = {
   matrix: "links between servers",
-  corner: "from ↓ to",
+  legend: "Rows send, columns receive.",
+  signs: { up: "·", cut: "/", faulty: "~" },
+  timing: "Timing",
+  shapesTitle: "Shapes",
   open: "Click to change it.",
   shapes: "shapes of the network",
   around: "around",

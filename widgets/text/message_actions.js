@@ -6,11 +6,11 @@ export const DELAY_MS = 50;
 
 /** By the type of the action, in the order of a row, with the texts of the ring's message menu. */
 export const MESSAGE_ACTIONS = {
-  DuplicateMessage: CONTROL_TEXTS.duplicate_message,
-  DelayMessage: CONTROL_TEXTS.delay_message,
   ReleaseMessage: CONTROL_TEXTS.release_message,
   HoldMessage: CONTROL_TEXTS.hold_message,
   DropMessage: CONTROL_TEXTS.drop_message,
+  DuplicateMessage: CONTROL_TEXTS.duplicate_message,
+  DelayMessage: CONTROL_TEXTS.delay_message,
 };
 
 export const MESSAGES = {

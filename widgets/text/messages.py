@@ -62,36 +62,49 @@ def message_name(message: Message) -> str:
 
 def message_text(message: Message) -> str:
     """A message and its fields, without source and target."""
-    extra = getattr(message, "extra", None)
-    return _known_fields(message) + (fields_text(extra) if extra else "")
+    summary = message_summary(message)
+    details = message_details(message)
+    return f"{summary}, {details}" if details else summary
 
 
-def _known_fields(message: Message) -> str:
+def message_details(message: Message) -> str:
+    """The fields that `message_summary` leaves out, or ""."""
+    extra = fields_text(getattr(message, "extra", None) or {})
     match message:
-        case RequestVote():
-            return f"RequestVote, term {message.term}, {_log_end(message)}"
-        case RequestVoteReply():
-            return (
-                f"RequestVote reply {sign(message.vote_granted)}, "
-                f"term {message.term}{reason_suffix(message.reason)}"
-            )
-        case PreVote():
-            return f"PreVote for term {message.next_term}, {_log_end(message)}"
-        case PreVoteReply():
-            return (
-                f"PreVote reply {sign(message.vote_granted)} for term "
-                f"{message.next_term}{reason_suffix(message.reason)}"
-            )
+        case RequestVote() | PreVote():
+            return _log_end(message) + extra
         case AppendEntries():
             prev = message.prev_log_index
             if prev or message.prev_log_term:
                 after = f"after entry {prev} of term {message.prev_log_term}"
             else:
                 after = "from the first entry"
+            return f"{after}, committed up to {message.leader_commit}{extra}"
+        case Opaque():
+            return fields_text(message.fields).removeprefix(", ")
+        case _:
+            return extra.removeprefix(", ")
+
+
+def message_summary(message: Message) -> str:
+    """The kind of a message, and its main fields."""
+    match message:
+        case RequestVote():
+            return f"RequestVote, term {message.term}"
+        case RequestVoteReply():
             return (
-                f"{entries_text(message.entries)}, term {message.term}, {after}, "
-                f"committed up to {message.leader_commit}"
+                f"RequestVote reply {sign(message.vote_granted)}, "
+                f"term {message.term}{reason_suffix(message.reason)}"
             )
+        case PreVote():
+            return f"PreVote for term {message.next_term}"
+        case PreVoteReply():
+            return (
+                f"PreVote reply {sign(message.vote_granted)} for term "
+                f"{message.next_term}{reason_suffix(message.reason)}"
+            )
+        case AppendEntries():
+            return f"{entries_text(message.entries)}, term {message.term}"
         case AppendEntriesReply(success=True):
             return f"AppendEntries reply +, has the log up to entry {message.match_index}"
         case AppendEntriesReply(reason=None, prev_log_index=0):  # a node need not name the index
@@ -119,7 +132,7 @@ def _known_fields(message: Message) -> str:
         case Opaque():
             term = f", term {message.term}" if message.term else ""
             name = message_name(message) + _opaque_commands(message)
-            return f"{name}{term}{fields_text(message.fields)}"
+            return f"{name}{term}"
         case _:
             assert_never(message)
 

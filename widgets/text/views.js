@@ -102,7 +102,12 @@ export const SESSIONS = {
   about:
     "Every server remembers each client's latest command and its result, " +
     "so a command that arrives twice is applied once (thesis 6.3).",
-  columns: ["client", "session", "latest command", "forgotten in", "servers that differ"],
+  /** @param {SessionState} session */
+  session: ({ number, sequence_num }) => `session ${number}, latest command ${sequence_num}`,
+  /** @param {SessionState} session */
+  details: ({ left_ms, differing }) =>
+    `forgotten in ${(left_ms / 1000).toFixed(1)} s` +
+    (differing.length ? `; differs on ${differing.join(", ")}` : ""),
   none: "The leader's sessions appear here. A client's first write opens one.",
   readsAbout:
     "A leader answers a read without a log entry if it is sure that it still leads (thesis 6.4).",
@@ -206,10 +211,9 @@ export const EVENTS = {
 };
 
 export const CHECKS = {
-  hint:
-    "These properties must always hold. Each is checked after every event: ✓ holds so far, – " +
-    "not exercised yet, since the run has not reached a situation that could violate it. " +
-    "Point at one to read what it says.",
+  hint: "✓ holds so far. A dash: nothing has happened yet that could violate it. Click one to read it.",
+  comparedColumns: ["What differs", "Yours", "Raft's"],
+  givenColumns: ["It was given", "Value"],
 };
 
 export const STATUS = {

@@ -63,7 +63,8 @@ def test_the_lab_pauses_at_the_first_difference_and_the_next_try_starts_before_i
     difference = lab.cluster.rule_difference
     assert difference is not None
     assert not lab.playing
-    assert f"answer_request_vote ({wrong.__name__}) {said}" in lab.notice
+    assert f"answer_request_vote ({wrong.__name__}) {said}" in difference.sentence
+    assert "answer_request_vote" in lab.notice
 
     try_it(answer_request_vote=RIGHT)
     assert lab.cluster.rule_difference is None

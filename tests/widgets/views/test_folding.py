@@ -23,7 +23,7 @@ from widgets.views.messages.messages_panel import MessagesPanel
 def rows(cluster: Cluster) -> list[tuple[str, int, str]]:
     """The receiver, the term and the reason for folding of each row."""
     return [
-        (one["target"], one["term"], one["folded"])
+        (one["target"], cluster.view.messages[one["id"]].message.term, one["folded"])
         for one in MessagesPanel().view_state(Frame(view=cluster.view))["messages"]
     ]
 

@@ -1,21 +1,22 @@
 // The checks: violations with their evidence, what is overdue, and all properties with their
-// verdicts. One that is pointed at is explained.
+// verdicts. A click on one explains it.
 
-import { button, clockText, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
+import { button, clockText, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { CHECKS } from "../../text/views.js";
+import { makeDifference } from "./difference.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
 const SIGNS = {
   holds: "✓",
-  broken: "✗",
+  broken: "◆",
   idle: "–",
   skipped: "?",
-  ahead: "→",
+  ahead: "◇",
   unknown: "?",
-  waits: "○",
+  waits: "?",
 };
 const VERDICTS = {
   holds: "holds",
@@ -33,20 +34,13 @@ class ChecksPanel {
     this.broken = html("div", { role: "group", "aria-label": "violations" });
     this.overdue = html("div", { role: "status" });
     this.unchecked = html("div", { role: "group", "aria-label": "unchecked reads" });
-    this.about = html("p", { class: "rl-about" }, CHECKS.hint);
     this.properties = html("ul", { "aria-label": "properties" });
-    root.append(this.broken, this.overdue, this.unchecked, this.about, this.properties);
+    const hint = html("p", { class: "rl-list-note" }, CHECKS.hint);
+    const findings = [this.broken, this.overdue, this.unchecked];
+    this.body = html("div", { class: "rl-list-body" }, ...findings, hint, this.properties);
+    root.classList.add("rl-list-panel");
+    root.append(this.body);
     this.refreshTabStop = shareTabStop(this.properties, "button");
-    for (const name of ["pointerover", "focusin"])
-      this.properties.addEventListener(name, ({ target }) => this.explain(target));
-    for (const name of ["pointerleave", "focusout"])
-      this.properties.addEventListener(name, () => this.explain(null));
-  }
-
-  /** Shows what a property means in place of the hint. @param {EventTarget | null} target */
-  explain(target) {
-    const node = target instanceof Element ? target.closest("[data-about]") : null;
-    setAttributes(this.about, { text: node?.getAttribute("data-about") ?? CHECKS.hint });
   }
 
   /** @param {ChecksState} state */
@@ -56,15 +50,14 @@ class ChecksPanel {
       this.properties,
       [...kept, { invariant: history, key: "history" }],
       ({ key }) => key,
-      () => html("li", {}, button("", {}, html("i", { "aria-hidden": "true" }), html("span"))),
-      (item, { invariant }) =>
-        updateInvariant(/** @type {Element} */ (item.firstElementChild), invariant),
+      makeInvariant,
+      (item, { invariant }) => updateInvariant(item, invariant),
     );
     this.refreshTabStop();
     reconcile(
       this.broken,
       broken,
-      (violation) => `${violation.property} ${violation.at_ms}`,
+      (violation) => JSON.stringify(violation), // another try may differ at the same moment
       (violation) => this.makeViolation(violation),
     );
     this.updateFinding(this.overdue, "rl-overdue", overdue);
@@ -72,15 +65,14 @@ class ChecksPanel {
   }
 
   /** @param {ViolationState} violation */
-  makeViolation(violation) {
-    const text = html(
-      "p",
-      {},
-      html("b", {}, `${violation.property}, at ${clockText(violation.at_ms)}:`),
-      ` ${violation.sentence}`,
-    );
-    const attributes = { class: "rl-violation", "data-property": violation.property };
-    return html("div", attributes, icon("warn"), text, this.makeEvidence(violation.events));
+  makeViolation({ property, at_ms, sentence, events, difference }) {
+    this.body.scrollTop = 0;
+    const attributes = { class: "rl-violation", "data-property": property };
+    const title = html("b", {}, `${property}, at ${clockText(at_ms)}:`);
+    const parts = difference
+      ? [html("p", {}, sentence), ...makeDifference(difference)]
+      : [html("p", {}, title, ` ${sentence}`)];
+    return html("div", attributes, ...parts, this.makeEvidence(events));
   }
 
   /** @param {Element} parent @param {string} className @param {FindingState | null} finding */
@@ -120,19 +112,30 @@ class ChecksPanel {
   }
 }
 
-/** @param {Element} node @param {InvariantState} invariant */
-function updateInvariant(node, { name, about, state, at_ms = 0 }) {
+function makeInvariant() {
+  const about = html("p", { class: "rl-about", hidden: true });
+  const onclick = () => {
+    about.hidden = !about.hidden;
+    setAttributes(node, { "aria-expanded": String(!about.hidden) });
+  };
+  const sign = html("i", { "aria-hidden": "true" });
+  const node = button("", { "aria-expanded": "false", onclick }, sign, html("span"));
+  return html("li", {}, node, about);
+}
+
+/** @param {Element} item @param {InvariantState} invariant */
+function updateInvariant(item, { name, about, state, at_ms = 0 }) {
+  const [node, explanation] = item.children;
+  setAttributes(explanation, { text: about });
   const verdict = state === "ahead" ? `is violated at ${clockText(at_ms)}` : VERDICTS[state];
   const label = `${name} ${verdict}`;
   setAttributes(node, {
     "data-invariant": name,
-    "data-about": about,
-    class: `rl-invariant rl-${state}`,
+    class: `rl-list-text rl-invariant rl-${state}`,
     "aria-label": label,
   });
   const [sign, text] = node.children;
   setAttributes(sign, { text: SIGNS[state] });
-  // a narrow column cuts off the end
   const shown = state === "skipped" ? `Not checked: ${name}` : name;
   setAttributes(text, { text: state === "ahead" ? label : shown });
 }

@@ -9,12 +9,14 @@ from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, NOT_REPORTED, checks_all_step_rules
+from raftcore.checks.violation import RuleDifference
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from widgets.assets import read_assets
 from widgets.play.application_checks import ApplicationCheck
 from widgets.play.frame import Frame
 from widgets.play.run_checker import LINEARIZABLE, CheckReport, UncheckedLeaseReads, ViolationReport
+from widgets.text.error_text import violation_text
 from widgets.text.events import event_text
 from widgets.text.format import clip
 from widgets.text.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVARIANT
@@ -44,7 +46,7 @@ class ChecksPanel(View):
     """Sends GoToEvent (play/commands.py)."""
 
     _esm = read_assets("js/dist/checks_panel.js")
-    _css = read_assets("views/checks/checks_panel.css")
+    _css = read_assets("js/list_panel.css", "views/checks/checks_panel.css")
 
     def inputs(self, frame: Frame) -> object:
         return frame.check_report
@@ -181,12 +183,20 @@ def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
 
 def violation_state(broken: ViolationReport, known: Facts) -> ViolationState:
     violation = broken.violation
-    return {
+    state: ViolationState = {
         "property": violation.property,
         "at_ms": violation.at_ms,
         "sentence": clip(violation.sentence, 400),
         "events": evidence_events(broken, known),
     }
+    if isinstance(violation, RuleDifference):
+        state["sentence"] = violation_text(violation)
+        state["difference"] = {
+            "values": [list(row) for row in violation.values],
+            "given": [list(row) for row in violation.given],
+            "error": violation.error,
+        }
+    return state
 
 
 def evidence_events(broken: ViolationReport, known: Facts) -> list[EvidenceState]:

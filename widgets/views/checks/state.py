@@ -34,6 +34,20 @@ class EvidenceState(TypedDict):
     text: str
 
 
+class DifferenceState(TypedDict):
+    """How a user's rule differs from Raft's.
+
+    Attributes:
+        values: Rows of a name, the user's value and Raft's.
+        given: Rows of a field of the request and its value.
+        error: What the rule raised, or "".
+    """
+
+    values: list[list[str]]
+    given: list[list[str]]
+    error: str
+
+
 class ViolationState(TypedDict):
     """A violation and the events that show it."""
 
@@ -41,6 +55,7 @@ class ViolationState(TypedDict):
     at_ms: float
     sentence: str
     events: list[EvidenceState]
+    difference: NotRequired[DifferenceState]
 
 
 class FindingState(TypedDict):

@@ -9,7 +9,7 @@ import { EVENTS } from "../../text/views.js";
 /** @import { Send } from "../../js/runtime.js" */
 
 // while lines come quickly, those out of sight would take a fifth of the browser's time
-const PLAYING_LINES = 12;
+const PLAYING_LINES = 20;
 const MAX_LINES = 120;
 
 class EventFeed {
@@ -23,7 +23,7 @@ class EventFeed {
     /** @type {Set<string>} */
     this.hiddenKinds = new Set(hiddenKinds);
     this.kinds = html("div", {
-      class: "rl-row rl-kinds",
+      class: "rl-kinds",
       role: "group",
       "aria-label": "kinds of events",
     });
@@ -40,7 +40,7 @@ class EventFeed {
       all,
     );
     this.list = html("ol", {
-      class: "rl-mono",
+      class: "rl-list-body",
       tabindex: "0",
       "aria-label": EVENTS.list,
       onscroll: () => {
@@ -48,7 +48,8 @@ class EventFeed {
       },
       onkeydown: (/** @type {KeyboardEvent} */ event) => this.moveFocus(event),
     });
-    root.append(html("div", { class: "rl-row rl-title" }, this.kinds, this.servers), this.list);
+    root.classList.add("rl-list-panel");
+    root.append(html("div", { class: "rl-list-controls" }, this.kinds, this.servers), this.list);
   }
 
   /** @param {string} kind */
@@ -89,18 +90,24 @@ class EventFeed {
     const name = `${clockText(at_ms)}: ${text}`;
     const line = html(
       "li",
-      { "data-kind": kind, class: refused ? "rl-refused" : null },
+      { "data-kind": kind },
       button(
         "",
-        { tabindex: "-1", "aria-label": name, title: `Go to this moment: ${text}`, onclick: go },
+        {
+          class: "rl-list-text",
+          tabindex: "-1",
+          "aria-label": name,
+          title: `Go to this moment: ${text}`,
+          onclick: go,
+        },
         time,
-        text,
+        html("span", {}, text),
       ),
     );
     const ask = () => this.send({ type: "AskAboutEvent", position });
     const attributes = {
       tabindex: "-1",
-      class: "rl-ask",
+      class: "rl-list-text rl-ask",
       "data-do": "why-event",
       "aria-label": `Why? ${text}`,
       title: EVENTS.why,

@@ -50,7 +50,7 @@ class EventFeed(View):
     """
 
     _esm = read_assets("js/dist/event_feed.js")
-    _css = read_assets("views/event_feed/event_feed.css")
+    _css = read_assets("js/list_panel.css", "views/event_feed/event_feed.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._lines: dict[str, deque[EventLine]] = {

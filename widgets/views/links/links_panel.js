@@ -7,7 +7,7 @@ import { shareTabStop } from "../../js/tab_stop.js";
 import { LINKS, SHAPES, shapeText } from "../../text/links.js";
 import { makeDials } from "./dials.js";
 import { makeLinkNumbers, sendChange } from "./link_numbers.js";
-import { allLinks, makeMatrix } from "./matrix.js";
+import { allLinks, makeLegend, makeMatrix } from "./matrix.js";
 import { SHAPE_ACTIONS } from "./network_shapes.js";
 
 /** @import { Send } from "../../js/runtime.js" */
@@ -28,17 +28,11 @@ class LinksPanel {
     this.numbers = makeNumbersCard(send, () => this.toggle(null));
     this.dials = makeDials(send);
     this.server = html("select", { "aria-label": LINKS.server, title: LINKS.server });
-    const matrix = html("div", { class: "rl-scroll" }, this.matrix.node);
     this.shapes = this.makeShapes();
-    const columns = html(
-      "div",
-      { class: "rl-columns" },
-      matrix,
-      this.numbers.node,
-      this.dials.node,
-      this.shapes,
-    );
-    root.append(columns);
+    const matrix = html("section", {}, this.matrix.node, makeLegend(), this.numbers.node);
+    const timing = html("section", {}, html("h4", {}, LINKS.timing), this.dials.node);
+    root.classList.add("rl-list-panel");
+    root.append(html("div", { class: "rl-list-body" }, matrix, this.shapes, timing));
     root.addEventListener("keydown", (event) => {
       if (event.key === "Escape" && this.open) this.toggle(null);
     });
@@ -64,7 +58,13 @@ class LinksPanel {
       html("span", { class: "rl-soft" }, LINKS.around),
       this.server,
     );
-    return html("div", { class: "rl-row rl-head" }, group, around);
+    const head = html(
+      "div",
+      { class: "rl-row rl-head" },
+      html("h4", {}, LINKS.shapesTitle),
+      around,
+    );
+    return html("section", {}, head, group);
   }
 
   /** @param {keyof typeof SHAPES} name */
@@ -86,10 +86,9 @@ class LinksPanel {
     const before = this.open;
     this.open = this.open === name ? null : name;
     this.update(this.state);
-    if (!this.open)
-      /** @type {HTMLElement | null} */ (
-        this.matrix.node.querySelector(`[data-matrix="${before}"]`)
-      )?.focus();
+    if (this.open) this.numbers.node.scrollIntoView({ block: "nearest" });
+    /** @type {HTMLElement | null} */ else
+      this.matrix.node.querySelector(`[data-matrix="${before}"]`)?.focus();
   }
 
   /** @param {LinksState} state */

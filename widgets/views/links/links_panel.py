@@ -13,7 +13,7 @@ class LinksPanel(View):
     """Sends SetLink, SetConfig and TakeActions (play/commands.py)."""
 
     _esm = read_assets("js/dist/links_panel.js")
-    _css = read_assets("views/links/links_panel.css")
+    _css = read_assets("js/list_panel.css", "views/links/links_panel.css")
 
     def inputs(self, frame: Frame) -> object:
         view = frame.view

@@ -26,13 +26,18 @@ export function allLinks({ servers, links, timing: { delay_ms, loss } }) {
   return all;
 }
 
-/**
- * What a cell says: a cut hides all else, and several faults are counted.
- * @param {LinkState} link
- */
-export function cellText({ up, faults }) {
-  if (!up) return "✕ cut";
-  return faults.length > 1 ? `${faults.length} faults` : (faults[0] ?? "up");
+/** A cut hides all other faults. @param {LinkState} link */
+function conditionOf({ up, faults }) {
+  if (!up) return "cut";
+  return faults.length ? "faulty" : "up";
+}
+
+/** How to read the matrix. */
+export function makeLegend() {
+  const signs = Object.entries(LINKS.signs).map(([condition, sign]) =>
+    html("span", {}, html("i", { class: `rl-${condition}` }, sign), condition),
+  );
+  return html("p", { class: "rl-list-note rl-signs" }, LINKS.legend, html("span", {}, ...signs));
 }
 
 /** @param {MatrixActions} actions */
@@ -53,10 +58,10 @@ export function makeMatrix(actions) {
       head,
       ["", ...servers],
       (id) => id,
-      (id) => (id ? makeHead("col") : html("td", { class: "rl-soft" }, LINKS.corner)),
+      (id) => (id ? makeHead("col") : html("td")),
       (cell, id) => {
         const heard = [...links.values()].filter((link) => link.target === id);
-        if (id) updateHead(cell, `→ ${id}`, heard, (isCut) => hearingText(id, isCut), actions);
+        if (id) updateHead(cell, id, heard, (isCut) => hearingText(id, isCut), actions);
       },
     );
     reconcile(
@@ -110,12 +115,11 @@ function updateRow(row, source, servers, links, open, actions) {
       id === ""
         ? makeHead("row")
         : id === source
-          ? html("td", { class: "rl-self" })
+          ? html("td")
           : makeCell(`${source}-${id}`, actions),
     (cell, id) => {
       const link = links.get(`${source}-${id}`);
-      if (id === "")
-        updateHead(cell, `${source} →`, sent, (isCut) => sendingText(source, isCut), actions);
+      if (id === "") updateHead(cell, source, sent, (isCut) => sendingText(source, isCut), actions);
       else if (link)
         updateCell(
           /** @type {Element} */ (cell.firstElementChild),
@@ -135,8 +139,8 @@ function makeCell(name, actions) {
 function updateCell(node, link, isOpen) {
   const faults = link.up ? link.faults.join(", ") || "up" : "cut";
   setAttributes(node, {
-    text: cellText(link),
-    class: link.up ? (link.faults.length ? "rl-faulty" : "rl-up") : "rl-cut",
+    text: LINKS.signs[conditionOf(link)],
+    class: `rl-${conditionOf(link)}`,
     title: `${link.source} → ${link.target}: ${faults}. ${LINKS.open}`,
     "aria-label": `${link.source} to ${link.target}: ${faults}`,
     "aria-expanded": String(isOpen),

@@ -1,7 +1,7 @@
 // The messages that have not arrived: held ones first, folded ones (folding.py) on request.
 // A selected one shows its rarer actions, and is marked in the other views.
 
-import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
+import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { DELAY_MS, MESSAGE_ACTIONS, MESSAGES } from "../../text/message_actions.js";
@@ -33,23 +33,19 @@ class MessagesPanel {
     );
     this.byHand = this.makeButton("by-hand", MESSAGES.byHand, () => this.toggleByHand());
     this.unfold = button("", {
+      class: "rl-list-text",
       "data-do": "unfold",
       title: MESSAGES.folded.about,
       onclick: () => this.toggleFolded(),
     });
-    this.hint = html("span", { class: "rl-soft rl-grow" });
+    this.hint = html("p", { class: "rl-list-note" });
     this.list = html("ol", { "aria-label": MESSAGES.list });
-    this.more = html("p", { class: "rl-soft" });
-    const head = html(
-      "div",
-      { class: "rl-row rl-head" },
-      this.holdAll,
-      this.releaseAll,
-      this.byHand,
-      this.hint,
-      this.unfold,
-    );
-    root.append(head, html("div", { class: "rl-list" }, this.list, this.more));
+    this.more = html("p", { class: "rl-list-note" });
+    const head = html("div", { class: "rl-list-controls" }, this.holdAll, this.byHand);
+    const body = html("div", { class: "rl-list-body" }, this.hint, this.list, this.more);
+    const foot = html("div", { class: "rl-list-controls" }, this.unfold, this.releaseAll);
+    root.classList.add("rl-list-panel");
+    root.append(head, body, foot);
     this.refreshHead = shareTabStop(head, "button");
     this.refreshList = shareTabStop(this.list, "button");
     root.addEventListener("rl-select-message", (/** @type {any} */ event) =>
@@ -101,11 +97,11 @@ class MessagesPanel {
     const { messages, playing, more } = state;
     const held = messages.filter((message) => message.deliver_ms === null).length;
     setAttributes(this.holdAll, { disabled: held === messages.length && more === 0 });
-    setAttributes(this.releaseAll, { disabled: held === 0 });
+    setHidden(this.releaseAll, held === 0);
     setAttributes(this.byHand, { "aria-pressed": String(this.isByHand) });
     const hint =
       messages.length === 0 ? MESSAGES.none : playing && !this.isByHand ? MESSAGES.pauseFirst : "";
-    setAttributes(this.hint, { text: hint });
+    setAttributes(this.hint, { text: hint, hidden: !hint });
     const folded = messages.filter((message) => message.folded).length;
     setAttributes(this.unfold, {
       text: MESSAGES.folded.label(folded),
@@ -118,7 +114,8 @@ class MessagesPanel {
         (message) => this.showsFolded || !message.folded || message.id === this.selected,
       ),
       // another run has another message with this number
-      (message) => `${message.id} ${message.text}`,
+      (message) =>
+        `${message.id} ${message.source} ${message.target} ${message.text} ${message.details}`,
       (message) => this.makeRow(message),
       (row, message) => this.updateRow(row, message),
     );
@@ -128,44 +125,41 @@ class MessagesPanel {
   }
 
   /** @param {MessageState} message */
-  makeRow({ id, source, target, term, text }) {
+  makeRow({ id, source, target, text, details }) {
+    const ends = `${source} → ${target}`;
+    const name = [ends, text, details].filter(Boolean).join(", ");
     const onclick = () =>
       shareInLab(this.root, "rl-select-message", this.selected === id ? null : id);
-    const ends = html("b", {}, `${source} → ${target}`);
-    const mark = html(
-      "i",
-      { class: termClass(term), title: term ? `term ${term}` : "" },
-      term ? String(term) : "",
-    );
-    const choose = button(
-      "",
-      { class: "rl-message", title: text, "data-message": id, onclick },
-      ends,
-      mark,
-      html("span", {}, text),
-    );
-    const actions = Object.entries(MESSAGE_ACTIONS).map(([type, { label, about }]) => {
-      const act = () => this.act(/** @type {ActionName} */ (type), id);
-      return button(label, {
+    const choose = button(ends, {
+      class: "rl-list-text rl-message",
+      "aria-label": name,
+      "data-message": id,
+      onclick,
+    });
+    const actions = Object.entries(MESSAGE_ACTIONS).map(([type, { label, about }]) =>
+      button(label, {
         "data-do": type,
         title: about,
-        "aria-label": `${label}: ${source} → ${target}, ${text}`,
-        onclick: act,
-      });
-    });
-    return html(
-      "li",
-      {},
-      html("span", { class: "rl-when" }),
-      choose,
-      html("small", { class: "rl-soft" }),
-      ...actions,
+        "aria-label": `${label}: ${name}`,
+        onclick: () => this.act(/** @type {ActionName} */ (type), id),
+      }),
     );
+    const description = html(
+      "p",
+      { onclick },
+      html("span", { class: "rl-when" }),
+      html("span", {}, text),
+      html("small", {}, details),
+      html("small", { class: "rl-fold-reason" }),
+    );
+    const usual = actions.slice(0, -RARE.size);
+    return html("li", {}, choose, ...usual, description, ...actions.slice(usual.length));
   }
 
   /** @param {Element} row @param {MessageState} message */
   updateRow(row, { id, deliver_ms, folded }) {
-    const [when, choose, reason, ...actions] = row.children;
+    const [choose, ...actions] = row.querySelectorAll("button");
+    const [when, reason] = row.querySelectorAll(".rl-when, .rl-fold-reason");
     const isHeld = deliver_ms === null;
     const isSelected = id === this.selected;
     setAttributes(row, { class: isSelected ? "rl-selected" : null });
@@ -174,7 +168,7 @@ class MessagesPanel {
       class: isHeld ? "rl-when rl-held" : "rl-when",
     });
     setAttributes(choose, { "aria-pressed": String(isSelected) });
-    setAttributes(reason, { text: folded, hidden: isSelected }); // the rarer actions take its room
+    setAttributes(reason, { text: folded });
     for (const action of actions) {
       const name = /** @type {string} */ (action.getAttribute("data-do"));
       setAttributes(action, {

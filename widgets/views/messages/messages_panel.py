@@ -3,11 +3,10 @@
 from raftcore.vocabulary.events import MessageSent
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
-from widgets.text.messages import message_text
+from widgets.text.messages import message_details, message_summary
 from widgets.views.base import View
 from widgets.views.messages.folding import fold_reasons
 from widgets.views.messages.state import MessagesState, MessageState
-from widgets.views.ring.ring import term_of
 
 MAX_ROWS = 60
 
@@ -16,7 +15,7 @@ class MessagesPanel(View):
     """Sends actions on messages, alone or several in a TakeActions (play/commands.py)."""
 
     _esm = read_assets("js/dist/messages_panel.js")
-    _css = read_assets("views/messages/messages_panel.css")
+    _css = read_assets("js/list_panel.css", "views/messages/messages_panel.css")
 
     def view_state(self, frame: Frame) -> MessagesState:
         view = frame.view
@@ -43,8 +42,8 @@ def message_state(sent: MessageSent, folded: str, *, held: bool) -> MessageState
         "id": sent.id,
         "source": sent.source,
         "target": sent.target,
-        "term": term_of(sent.message),
-        "text": message_text(sent.message),
+        "text": message_summary(sent.message),
+        "details": message_details(sent.message),
         "deliver_ms": None if held else sent.deliver_at_ms,
         "folded": folded,
     }

@@ -2,14 +2,15 @@
 
 from typing import TypedDict
 
-from raftcore.vocabulary.basic_types import Address, ServerId, Term
+from raftcore.vocabulary.basic_types import Address, ServerId
 
 
 class MessageState(TypedDict):
     """A message that has not arrived yet.
 
     Attributes:
-        text: Its kind and fields.
+        text: Its kind and main fields.
+        details: Its other fields, or "".
         deliver_ms: None while it is held.
         folded: Why it is listed only on request, or "".
     """
@@ -17,8 +18,8 @@ class MessageState(TypedDict):
     id: int
     source: Address
     target: Address
-    term: Term
     text: str
+    details: str
     deliver_ms: float | None
     folded: str
 

@@ -8,38 +8,30 @@ import { SESSIONS } from "../../text/views.js";
 class Sessions {
   /** @param {HTMLElement} root */
   constructor(root) {
-    this.body = html("tbody");
-    const heads = SESSIONS.columns.map((name) => html("th", { scope: "col" }, name));
-    this.table = html("table", {}, html("thead", {}, html("tr", {}, ...heads)), this.body);
+    this.sessions = html("ul");
     this.more = html("p");
-    const sessions = html(
-      "section",
-      {},
-      html("h4", {}, "Sessions"),
-      html("p", {}, SESSIONS.about),
-      this.table,
-      this.more,
-    );
     this.lease = html("span");
     this.bar = html("progress", { max: "1", "aria-label": SESSIONS.lease });
     this.reads = html("ol");
     const lease = html(
       "div",
-      { class: "rl-row", title: SESSIONS.leaseAbout },
+      { class: "rl-lease", title: SESSIONS.leaseAbout },
       this.lease,
       this.bar,
     );
-    root.append(
-      sessions,
-      html(
-        "section",
-        {},
-        html("h4", {}, "Reads"),
-        html("p", {}, SESSIONS.readsAbout),
-        lease,
-        this.reads,
-      ),
+    const body = html(
+      "div",
+      { class: "rl-list-body", tabindex: "0" },
+      html("p", { class: "rl-list-note" }, SESSIONS.about),
+      this.sessions,
+      this.more,
+      html("h4", {}, "Reads"),
+      html("p", { class: "rl-list-note" }, SESSIONS.readsAbout),
+      lease,
+      this.reads,
     );
+    root.classList.add("rl-list-panel");
+    root.append(body);
   }
 
   /** @param {SessionsState} state */
@@ -47,14 +39,13 @@ class Sessions {
     setAttributes(this.lease, { text: leaseText(lease) });
     setAttributes(this.bar, { value: lease ? lease.share : 0, hidden: !lease?.left_ms });
     reconcile(
-      this.body,
+      this.sessions,
       sessions,
       (session) => session.number,
       (session) =>
-        html("tr", { "data-session": session.number }, ...SESSIONS.columns.map(() => html("td"))),
+        html("li", { "data-session": session.number }, html("b"), html("span"), html("small")),
       updateSession,
     );
-    setAttributes(this.table, { hidden: sessions.length === 0 });
     setAttributes(this.more, {
       text: sessions.length ? (more ? `+ ${more} more` : "") : SESSIONS.none,
     });
@@ -77,14 +68,8 @@ function leaseText(lease) {
 }
 
 /** @param {Element} row @param {SessionState} session */
-function updateSession(row, { client, number, sequence_num, left_ms, differing }) {
-  const texts = [
-    client,
-    String(number),
-    String(sequence_num),
-    `${(left_ms / 1000).toFixed(1)} s`,
-    differing.join(" ") || "none",
-  ];
+function updateSession(row, session) {
+  const texts = [session.client, SESSIONS.session(session), SESSIONS.details(session)];
   texts.forEach((text, place) => setAttributes(row.children[place], { text }));
 }
 

@@ -24,7 +24,7 @@ class Sessions(View):
     """The latest sessions and reads, and the lease."""
 
     _esm = read_assets("js/dist/sessions.js")
-    _css = read_assets("views/sessions/sessions.css")
+    _css = read_assets("js/list_panel.css", "views/sessions/sessions.css")
 
     def __init__(self, run: Run | None = None) -> None:
         self._served: list[ReadServed] = []

@@ -30,7 +30,7 @@ from widgets.play.traits import PlayerTraits
 from widgets.timeline_view import Timeline
 from widgets.views.caption.caption import Caption
 from widgets.views.commands.command_bar import CommandBar
-from widgets.views.drawer.drawer import make_drawer
+from widgets.views.drawer.drawer import Drawer, make_panels
 from widgets.views.forks.fork_tree import ForkTree
 from widgets.views.lab_svg import lab_svg
 from widgets.views.narration.narration import NarrationLine
@@ -192,20 +192,21 @@ class Lab(Unsendable, VBox, PlayerTraits):
         views.ring.on_watch(self._watch)
         self._plot = views.plot
         self._timeline = Timeline()
-        actions = Box([commands, forks], "rl-lab-row", "rl-lab-actions")
-        runs = CompareLayout(player, views.box, actions, self._available_commands)
+        panels = make_panels(player, self._timeline)
+        runs = CompareLayout(player, views.box, panels.values(), self._available_commands)
         player.attach(runs)
-        drawer = make_drawer(player, self._timeline)
+        tabs = Drawer(tuple(panels)).follow(player)
         self._picture = StaticOutput(self._saved_svg, "The lab")
         player.attach(self._picture)
-        self._narration = Box([narration, status], "rl-lab-narration")
+        self._narration = Box([narration, forks, status], "rl-lab-narration")
         rows = [
             Box([bar], "rl-lab-playback"),
             self._narration,
             runs.box,
-            drawer,
+            Box([commands], "rl-lab-actions"),
+            Box([tabs], "rl-drawer"),
         ]
-        super().__init__([row.add_class("rl-lab-row") for row in rows], "rl-lab")
+        super().__init__([row.add_class("rl-lab-row") for row in rows], "rl-lab", "rl-whole-lab")
 
     @property
     def run(self) -> Run:

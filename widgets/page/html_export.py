@@ -315,8 +315,10 @@ PAGE = """<!DOCTYPE html>
 <div class="rl-lab-row rl-lab-narration">
 <div data-part="narration"></div><div data-part="status"></div></div>
 <div class="rl-lab-row rl-lab-runs"><div class="rl-lab-run">
-<div class="rl-lab-plots"><div data-part="ring"></div><div data-part="{beside_ring}"></div></div>
-<div class="rl-lab-servers" {logs}><div data-part="log"></div><div data-part="kv"></div></div>
+<div class="rl-place rl-lab-ring" data-part="ring"></div>
+<div class="rl-place rl-lab-plot" data-part="{beside_ring}"></div>
+<div class="rl-place rl-lab-logs" data-part="log" {logs}></div>
+<div class="rl-place rl-lab-stores" data-part="kv" {logs}></div>
 </div></div>
 <div class="rl-lab-row"><div>{broken}<div data-part="timeline"></div></div></div>
 <div class="rl-lab-row"><div data-part="{at_bottom}"></div></div>

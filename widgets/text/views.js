@@ -133,14 +133,17 @@ export const CHALLENGE = {
 };
 
 export const FORKS = {
+  about: "Show or delete a run",
   difference: "the first difference between the two runs",
   remove: "Delete this run and its forks",
 };
 
 export const RUN_TITLE = {
   about: "Commands, timeline and events belong to this run",
-  select: "Control this run",
-  selected: "You control this run",
+  select: "Control",
+  selected: "You control",
+  alone: "Show one run",
+  parts: { logs: "Logs", stores: "kvStore" },
 };
 
 export const PLAYBACK = {
@@ -152,6 +155,8 @@ export const PLAYBACK = {
   forward: "Go to the next event (→)",
   back: "Go back by one event (←)",
   more: "Recipes, fork, share, load, faults and keys",
+  maximise: "Maximise",
+  maximiseAbout: "Fill the window, with larger type. Escape returns.",
   speedTitle: "How much simulated time passes in one second",
   undo: "Take back the latest action: continue just before it (z)",
   fork: "Start a second run from this moment; this one does not change",

@@ -1,5 +1,5 @@
-// A story's caption, with Back, Next and the way out. stage.css arranges the lab by this view's
-// classes.
+// A story's caption, with Back, Next and the way out. stage.css arranges the lab by the
+// attributes that this view gives it.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";
@@ -68,7 +68,7 @@ class Caption {
     this.listening = new AbortController();
     this.listen({ capture: true, signal: this.listening.signal });
     // the first state may come before the view is in its lab
-    this.observer = new ResizeObserver(() => this.highlight());
+    this.observer = new ResizeObserver(() => requestAnimationFrame(() => this.directLab()));
     this.observer.observe(root);
     // a story hides the playback bar, which does this in other labs
     this.leavePane = keepOnePane(model, root);
@@ -136,7 +136,7 @@ class Caption {
     const hadFocus = this.root.contains(document.activeElement); // perhaps on a button that goes
     setAttributes(this.root, { hidden: !mode, "data-arrived": arrived });
     this.setClasses();
-    this.highlight();
+    this.directLab();
     if (!mode) return;
     const step = steps[index];
     setAttributes(this.title, { text: state.title });
@@ -193,8 +193,17 @@ class Caption {
     );
   }
 
+  /** Tells the lab the mode, which parts the step shows, and what it highlights. */
+  directLab() {
+    const lab = this.root.closest(".rl-lab");
+    if (!lab || !this.state) return;
+    const { steps, index, mode } = this.state;
+    const parts = mode === "story" ? steps[index].show.join(" ") : null;
+    setAttributes(lab, { "data-story": mode || null, "data-shows": parts });
+    this.highlight();
+  }
+
   highlight() {
-    if (!this.state) return;
     const { steps, index, mode, arrived } = this.state;
     const isTrue = mode === "introduction" || (mode === "story" && arrived);
     const { servers = [], entry = 0 } = isTrue ? steps[index] : {};

@@ -1,9 +1,8 @@
-// The tabs of the drawer. It shows the panel of the open tab, which follows the tabs in the same
-// order, and hides the others. Since a panel needs room, it also fits the lab into its height.
+// The tabs of the drawer. Their panels are in the lab's grid, in the same order. It shows the panel
+// of the open tab, and gives a list its heading.
 
-import { html, reconcile, setAttributes } from "../../js/nodes.js";
+import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
-import { fitLab } from "./fit_lab.js";
 
 class Drawer {
   /** @param {HTMLElement} root */
@@ -19,15 +18,9 @@ class Drawer {
       onkeydown: (/** @type {any} */ event) => this.onArrow(event),
     });
     root.append(this.list);
-    this.request = 0;
-    /** @type {WeakSet<Element>} To observe one again would report it again. */
-    this.observed = new WeakSet();
-    // Sizes must not change while the browser reports them.
-    this.resizes = new ResizeObserver(() => {
-      cancelAnimationFrame(this.request);
-      this.request = requestAnimationFrame(() => this.arrange());
-    });
-    this.resizes.observe(root);
+    this.title = html("b");
+    const close = button("close", { "data-do": "close-panel", onclick: () => this.close() });
+    this.heading = html("div", { class: "rl-panel-heading" }, this.title, close);
   }
 
   /** @param {DrawerState} state */
@@ -43,7 +36,7 @@ class Drawer {
         setAttributes(node.children[1], { text: tab.note });
       },
     );
-    this.show();
+    this.markOpenTab();
   }
 
   /** @param {string} title */
@@ -61,29 +54,34 @@ class Drawer {
   /** @param {number} place */
   choose(place) {
     this.open = place;
-    this.arrange();
+    this.markOpenTab();
+    const grid = this.root.closest(".rl-lab")?.querySelector(".rl-lab-runs");
+    if (grid) this.showPanel(grid);
   }
 
-  arrange() {
-    this.show();
-    const lab = this.root.closest(".rl-lab");
-    if (!lab) return;
-    // The ring takes the height that is left, so it or the lab changes whenever any part does.
-    for (const part of [lab, ...lab.querySelectorAll(".rl-lab-runs, .rl-lab-plots > *")]) {
-      if (!this.observed.has(part)) this.resizes.observe(part);
-      this.observed.add(part);
-    }
-    const isStory = this.root.offsetParent === null; // it has no drawer, and its own layout
-    if (isStory) lab.removeAttribute("data-fit");
-    else fitLab(lab, this.tabs[this.open]?.title);
+  close() {
+    const tab = /** @type {HTMLElement} */ (this.list.children[this.open]);
+    this.choose(-1);
+    tab.focus({ preventScroll: true });
   }
 
-  show() {
-    const drawer = this.root.closest(".rl-drawer");
-    drawer?.setAttribute("data-open", String(this.open));
-    drawer?.querySelectorAll(":scope > .rl-panel").forEach((panel, place) => {
-      setAttributes(panel, { role: "tabpanel", "aria-label": this.tabs[place].title });
-    });
+  /** @param {Element} grid */
+  showPanel(grid) {
+    const panels = [...grid.querySelectorAll(":scope > .rl-panel")];
+    const open = panels[this.open];
+    for (const panel of panels) setAttributes(panel, { "data-open": panel === open });
+    const side = open?.matches(".rl-wide-panel") ? "bottom" : "right";
+    setAttributes(grid, { "data-panel": open ? side : null });
+    this.heading.remove();
+    if (!open) return;
+    const { title } = this.tabs[this.open];
+    setAttributes(open, { role: "tabpanel", "aria-label": title });
+    setAttributes(this.title, { text: title });
+    if (side === "right") open.prepend(this.heading);
+    open.scrollIntoView({ block: "nearest" }); // on a phone it is below the other views
+  }
+
+  markOpenTab() {
     [...this.list.children].forEach((tab, place) => {
       const isOpen = place === this.open;
       setAttributes(tab, {
@@ -101,11 +99,6 @@ class Drawer {
     this.choose((Math.max(this.open, 0) + step + this.tabs.length) % this.tabs.length);
     const tab = /** @type {HTMLElement} */ (this.list.children[this.open]);
     tab.focus();
-  }
-
-  stop() {
-    cancelAnimationFrame(this.request);
-    this.resizes.disconnect();
   }
 }
 

@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from widgets.assets import read_assets
-from widgets.jupyter.boxes import Box
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.views.base import View, ViewState
@@ -59,7 +58,8 @@ TAB_NOTES: Mapping[str, Callable[[Frame], TabNote]] = {
     "Links": links_note,
     "Messages": messages_note,
 }
-TALL_PANELS = ("Checks", "Links", "Space-time")
+WIDE_PANELS = ("Timeline", "Space-time")
+"""These take the grid's bottom row. The others are lists, and take its right column."""
 
 
 class Drawer(View):
@@ -88,21 +88,21 @@ class Drawer(View):
         return {"title": title, "note": note.text, "alarming": note.alarming}
 
 
-def make_drawer(player: Player, timeline: View) -> Box:
-    """All panels, each behind a tab with its title. None is open at first."""
+def make_panels(player: Player, timeline: View) -> dict[str, View]:
+    """All panels, by the titles of their tabs. None is open at first."""
     panels = {
         "Events": EventFeed(),
         "Checks": ChecksPanel(),
         "Links": LinksPanel(),
         "Messages": MessagesPanel(),
-        "Timeline": timeline,
         "Sessions": Sessions(),
+        "Timeline": timeline,
         "Space-time": SpaceTimePanel(),
     }
     for title, panel in panels.items():
         panel.follow(player)
         panel.add_class("rl-panel")
-        if title in TALL_PANELS:
-            panel.add_class("rl-tall")
+        if title in WIDE_PANELS:
+            panel.add_class("rl-wide-panel")
         panel.start_hidden()
-    return Box([Drawer(tuple(panels)).follow(player), *panels.values()], "rl-drawer")
+    return panels

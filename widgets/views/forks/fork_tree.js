@@ -1,5 +1,5 @@
-// The tree of runs on one time axis: each fork begins at its parent's row. A click on a name shows
-// that run. Of two, the older is on the left; in a narrow lab, the selected one is above the other.
+// Where two runs differ, and a menu with the tree of runs on one time axis: each fork begins at its
+// parent's row. A click on a name shows that run.
 
 import {
   button,
@@ -10,7 +10,9 @@ import {
   setAttributes,
   setHidden,
 } from "../../js/nodes.js";
+import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
+import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { FORKS } from "../../text/views.js";
 
@@ -24,31 +26,19 @@ class ForkTree {
     /** @type {DifferenceState | null} */
     this.difference = null;
     this.rows = html("div", { class: "rl-fork-rows", role: "group", "aria-label": "runs" });
-    this.text = html("span");
-    this.events = html("div", { class: "rl-mono rl-soft rl-fork-events" });
+    this.text = html("p", { class: "rl-fork-said", role: "status" });
+    this.sentence = new Sentence(root, this.text, "difference");
     const goThere = () => send({ type: "GoToTime", at_ms: this.difference?.at_ms ?? 0 });
     this.there = button("Go there", { "data-do": "go-parted", onclick: goThere });
-    const alone = button("Show one run", {
-      "data-do": "alone",
-      onclick: () => send({ type: "StopComparing" }),
-    });
-    const line = html(
-      "div",
-      { class: "rl-row", role: "status" },
-      this.text,
-      this.there,
-      html("span", { class: "rl-grow" }),
-      alone,
-    );
-    this.comparison = html("div", { class: "rl-fork-said" }, line, this.events);
-    root.append(this.rows, this.comparison);
-    this.refreshTabStop = shareTabStop(root, "[data-run], [data-do]");
+    this.opener = button("", { "data-do": "runs", title: FORKS.about });
+    root.append(this.text, this.there, this.opener, makePopover(this.opener, this.rows));
+    this.refreshTabStop = shareTabStop(this.rows, "[data-run], [data-do]");
   }
 
   /** @param {ForkTreeState} state */
   update(state) {
     setHidden(this.root, state.branches.length === 0);
-    if (state.branches.length === 0) return;
+    setAttributes(this.opener, { text: `${state.branches.length} runs ▾` });
     reconcile(
       this.rows,
       state.branches,
@@ -56,17 +46,16 @@ class ForkTree {
       (branch) => this.makeRow(branch),
       (row, branch) => updateRow(row, branch, state),
     );
-    setHidden(this.comparison, state.compared === null);
     this.difference = state.first_difference;
-    if (this.difference) this.showDifference(this.difference);
+    const { text = "", at_ms = null } = this.difference ?? {};
+    setAttributes(this.text, { text });
+    this.sentence.offer(text);
+    setHidden(this.there, at_ms === null);
     this.refreshTabStop();
   }
 
-  /** @param {DifferenceState} difference */
-  showDifference({ text, at_ms, events }) {
-    setAttributes(this.text, { text });
-    setAttributes(this.there, { hidden: at_ms === null });
-    setAttributes(this.events, { text: events.join("\n") });
+  stop() {
+    this.sentence.stop();
   }
 
   /** @param {BranchState} branch */
@@ -75,7 +64,6 @@ class ForkTree {
       "data-run": number,
       onclick: () => this.send({ type: "SelectRun", run: number }),
     });
-    const side = html("span", { class: "rl-soft rl-fork-place" }, html("span"), html("span"));
     const mark = html("span", { class: "rl-fork-mark", title: FORKS.difference });
     const lines = ["stem", "line", "now"].map((part) => html("i", { class: `rl-fork-${part}` }));
     const track = html("div", { class: "rl-fork-track" }, ...lines, mark);
@@ -89,18 +77,16 @@ class ForkTree {
       },
       icon("close"),
     );
-    return html("div", {}, select, side, track, remove);
+    return html("div", {}, select, track, remove);
   }
 }
 
 /** @param {Element} row @param {BranchState} branch @param {ForkTreeState} state */
 function updateRow(row, branch, { branches, selected, compared, first_difference, now_ms }) {
-  const [select, side, track, remove] = row.children;
+  const [select, track, remove] = row.children;
   const end = Math.max(1, ...branches.map((one) => one.end_ms));
   const share = (/** @type {number} */ ms) => `${(100 * ms) / end}%`;
   const isShown = branch.number === selected || branch.number === compared;
-  const isOlder = branch.number === Math.min(selected, compared ?? selected);
-  const places = [isOlder ? "left" : "right", branch.number === selected ? "above" : "below"];
   const order = branches.map((one) => one.number);
   const up =
     branch.parent === null ? 0 : order.indexOf(branch.number) - order.indexOf(branch.parent);
@@ -119,9 +105,6 @@ function updateRow(row, branch, { branches, selected, compared, first_difference
     text: branch.name,
     "aria-pressed": String(branch.number === selected),
     title: branchText(branch, isShown),
-  });
-  places.forEach((text, number) => {
-    setAttributes(side.children[number], { text: isShown && compared !== null ? text : "" });
   });
   setAttributes(track.children[3], { hidden: differs_ms === null });
 }

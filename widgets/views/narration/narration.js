@@ -3,6 +3,7 @@
 
 import { button, html, icon, setAttributes, setAvailability } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
+import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { NARRATION } from "../../text/views.js";
 
@@ -72,9 +73,10 @@ function startNarration(root, send) {
   const spoken = html("span", { class: "rl-spoken", role: "status", "aria-live": "polite" });
   root.append(previous, next, text, spoken);
   const refreshTabStop = shareTabStop(root, "[data-do]");
+  const row = new Sentence(root, text, "narration");
   const visible = new HeldText(VISIBLE_MS, (sentence) => {
-    setAttributes(text, { text: sentence, title: sentence });
-    root.classList.toggle("rl-narrating", sentence !== "");
+    setAttributes(text, { text: sentence });
+    row.offer(sentence);
   });
   const audible = new HeldText(SPEAKING_MS, (sentence) =>
     setAttributes(spoken, { text: sentence }),
@@ -92,7 +94,7 @@ function startNarration(root, send) {
         };
     const key = JSON.stringify(detail);
     // a story highlights what its caption is about
-    if (root.closest(".rl-lab")?.querySelector(".rl-mode-story, .rl-mode-introduction")) return;
+    if (root.closest("[data-story=story], [data-story=introduction]")) return;
     if (key !== highlighted) shareInLab(root, "rl-highlight", detail);
     highlighted = key;
   }
@@ -110,6 +112,7 @@ function startNarration(root, send) {
   return {
     update,
     stop: () => {
+      row.stop();
       visible.stop();
       audible.stop();
     },

@@ -3,6 +3,7 @@
 
 import { button, html, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
+import { Sentence } from "../../js/sentence_row.js";
 import { STATUS } from "../../text/views.js";
 import { makeToasts } from "./toasts.js";
 
@@ -26,7 +27,8 @@ function startStatusLine(root, send) {
     onclick: ask,
   });
   const line = html("div", { class: "rl-line" }, text, why, toNow);
-  root.append(line);
+  root.prepend(line);
+  const sentence = new Sentence(root, text, "status");
 
   /** @param {StatusState} state */
   function update(state) {
@@ -36,14 +38,19 @@ function startStatusLine(root, send) {
     setAttributes(text, {
       "aria-live": state.tone === "alarm" ? "polite" : "off",
       text: state.text,
-      title: state.text,
     });
+    sentence.offer(state.text);
     setAttributes(why, { hidden: !state.unclear });
     setAttributes(line, { "data-tone": state.tone });
     root.closest(".rl-lab")?.classList.toggle("rl-past", state.past);
   }
 
-  return { update, stop: () => toasts.stop() };
+  function stop() {
+    toasts.stop();
+    sentence.stop();
+  }
+
+  return { update, stop };
 }
 
 export default defineView("status", startStatusLine);

@@ -26,8 +26,12 @@ function makeQuestion(send) {
 
   /** @param {string} question */
   function update(question) {
+    const isNew = question !== "" && question !== text.textContent;
     setAttributes(text, { text: question });
     setHidden(node, question === "");
+    // Another copy of the lab asks too, and the person may be typing in a cell by now.
+    if (isNew && node.closest(".rl-lab")?.matches(":focus-within, :hover"))
+      yes.focus({ preventScroll: true });
   }
 
   return { node, update };

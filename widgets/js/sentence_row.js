@@ -1,0 +1,55 @@
+// The row below the toolbar has room for one sentence. Views offer theirs, and the most important
+// one is shown.
+
+import { setAttributes } from "./nodes.js";
+
+/** The most important one first. */
+const KINDS = /** @type {const} */ (["challenge", "difference", "narration", "status"]);
+
+export class Sentence {
+  /**
+   * @param {HTMLElement} root The view.
+   * @param {HTMLElement} node The element with the text.
+   * @param {(typeof KINDS)[number]} kind
+   */
+  constructor(root, node, kind) {
+    this.root = root;
+    this.node = node;
+    this.kind = kind;
+    this.text = "";
+    node.classList.add("rl-row-text");
+    // The first state may come before the view is in its row. Sizes must not change while the
+    // browser reports them.
+    this.resizes = new ResizeObserver(() => requestAnimationFrame(() => this.arrange()));
+    this.resizes.observe(root);
+  }
+
+  /** Call this after writing the text into the node. @param {string} text "" offers nothing. */
+  offer(text) {
+    if (text === this.text) return;
+    this.text = text;
+    this.arrange();
+  }
+
+  arrange() {
+    const box = this.root.parentElement;
+    if (!box) return;
+    setAttributes(box, { "data-offer": this.text ? this.kind : null });
+    const boxes = [...(box.closest(".rl-lab-narration")?.children ?? [])];
+    const [shown] = KINDS.flatMap((kind) =>
+      boxes.filter((one) => one.getAttribute("data-offer") === kind),
+    );
+    for (const one of boxes) setAttributes(one, { "data-sentence": one === shown && "shown" });
+    if (box === shown) requestAnimationFrame(() => this.fit());
+  }
+
+  /** A sentence that is too long for the row gets smaller type. */
+  fit() {
+    setAttributes(this.node, { "data-long": false });
+    setAttributes(this.node, { "data-long": this.node.scrollHeight > this.node.clientHeight });
+  }
+
+  stop() {
+    this.resizes.disconnect();
+  }
+}

@@ -17,7 +17,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.history_fold import HISTORY_FOLDS, HistoryFold
 from raftcore.trace.server_fold import SERVER_FOLDS
-from raftcore.trace.view import ClusterView, OperationView, ServerView
+from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import (
     ChangeMembership,
@@ -171,7 +171,12 @@ def _pending_after(
     mode = operation.mode
     if type(message) is ClientRequest and type(message.command) is Get:
         mode = message.command.mode
-    operation = replace(operation, latest=event, mode=mode)
+    unanswered = operation.unanswered
+    if type(message) is ClientReply:
+        unanswered = tuple(server for server in unanswered if server != event.source)
+    elif event.target not in unanswered:
+        unanswered = (*unanswered, event.target)
+    operation = replace(operation, latest=event, mode=mode, unanswered=unanswered)
     return view.pending.set(message.client_id, operation)
 
 
@@ -282,12 +287,28 @@ def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
 
 def _completed(view: ClusterView, event: ev.Completed) -> ClusterView:
     pending = view.pending.delete(event.client) if event.client in view.pending else view.pending
-    return replace(
-        view,
-        at_ms=event.at_ms,
-        pending=pending,
-        completed=_latest_results(view, event),
-    )
+    completed = _latest_results(view, event)
+    others = {done.client for done in completed} - {event.client}
+    routes = {client: route for client, route in view.routes.items() if client in others}
+    if route := _route(view, event):
+        routes[event.client] = route
+    return replace(view, at_ms=event.at_ms, pending=pending, completed=completed, routes=routes)
+
+
+def _route(view: ClusterView, done: ev.Completed) -> RouteView | None:
+    """Who answered the command that ends now; None if the trace has no answer to it."""
+    operation = view.pending.get(done.client)
+    if done.ok is None or operation is None:
+        return None
+    last = operation.latest
+    if type(last) is not ev.MessageDelivered or type(last.message) is not ClientReply:
+        return None
+    silent = [name for name in operation.unanswered if not _is_in_flight(view, name, done.client)]
+    return RouteView(last.source, tuple(silent))
+
+
+def _is_in_flight(view: ClusterView, source: Address, target: Address) -> bool:
+    return any(sent.source == source and sent.target == target for sent in view.messages.values())
 
 
 def _latest_results(view: ClusterView, event: ev.Completed) -> tuple[ev.Completed, ...]:

@@ -224,6 +224,7 @@ class OperationView(Struct, frozen=True):
         latest: The last request or reply that arrived or was dropped, for this command or for
             opening its session.
         mode: How a read is answered, as given in its requests.
+        unanswered: The servers that were asked, and whose reply has neither arrived nor been lost.
     """
 
     client: ClientId
@@ -232,10 +233,18 @@ class OperationView(Struct, frozen=True):
     invoked_at_ms: float
     latest: MessageDelivered | MessageDropped | None = None
     mode: ReadMode | None = None
+    unanswered: tuple[ServerId, ...] = ()
 
     def needs(self, sequence_num: int) -> bool:
         """Whether this is the number of the command, or a negative one, which opens a session."""
         return sequence_num < 0 or sequence_num == self.sequence_num
+
+
+class RouteView(Struct, frozen=True):
+    """The server that answered a client's command, and those that were asked but did not reply."""
+
+    answered_by: ServerId
+    silent: tuple[ServerId, ...]
 
 
 class ClusterView(Struct, frozen=True, kw_only=True):
@@ -252,6 +261,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         held_ms: When each held message was put on hold, by id.
         pending: The command that each client is waiting for.
         completed: The latest results, oldest first. A workload never displaces your own last one.
+        routes: The route of each client's latest result in `completed`, if the trace shows it.
         last_elected: The winner of the highest term so far, even if it no longer leads, or None.
         last_elected_term: That term, or 0.
         largest_snapshot_bytes: The size of the largest snapshot so far.
@@ -270,6 +280,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     held_ms: Map[int, float] = Map()
     pending: Map[ClientId, OperationView] = Map()
     completed: tuple[Completed, ...] = ()
+    routes: Mapping[ClientId, RouteView] = {}
     last_elected: ServerId | None = None
     last_elected_term: Term = 0
     largest_snapshot_bytes: int = 0

@@ -55,7 +55,7 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     expect(requests.locator("div").first).to_contain_text("W → ok", timeout=LIMIT_MS)
     assert requests.evaluate("node => node.offsetHeight") == height
     requests.locator("span").first.click()
-    expect(lab.locator(".rl-detail:visible")).to_have_text(f"SET {wide} {wide}")
+    expect(lab.locator(".rl-detail:visible")).to_contain_text(f"SET {wide} {wide}")
     lab.keyboard.press("Escape")
 
     server(lab, first).click()
@@ -194,7 +194,7 @@ def test_keys_act_or_say_why_not(lab: Page):
     field = lab.locator("[data-field=text]")
     field.fill("SET x")
     field.press("Enter")
-    expect(lab.locator(".rl-mistake")).to_contain_text("SET x 1")
+    expect(lab.locator(".rl-answer-line").get_by_text("SET x 1")).to_be_visible()
     expect(field).to_have_value("SET x")
     before = clock_ms(lab)
     wait_until(lab, lambda: clock_ms(lab) > before)  # a malformed command does not stop the run

@@ -78,7 +78,7 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(
     lab = page.locator(".jupyterlab-sidecar")
     shows(lab, "S4 is crashed")
     lab.get_by_role("button", name="Submit").click()  # its command has a null
-    shows(lab, "ok, index 4")
+    shows(lab, ", index 4")
 
     for name in ("more-controls", "share", "copy-link"):
         button(lab, name).click()

@@ -176,18 +176,22 @@ def outcome_text(done: events.Completed) -> str:
     what = f"{done.client} {command_text(done.command)} →"
     if done.ok is None:
         return f"{what} unknown: gave up after {done.latency_ms:,.0f} ms"
-    return f"{what} {_answer_text(done)}, index {done.index}, {done.latency_ms:,.0f} ms"
+    return f"{what} {answer_text(done)}, index {done.index}, {done.latency_ms:,.0f} ms"
 
 
-def _answer_text(done: events.Completed) -> str:
-    if done.ok and done.value is not None:
-        return f"ok {shorten(done.value, 40)}"
+def answer_text(done: events.Completed, server: ServerId | None = None) -> str:
+    """What a client was told, and by which server if one is given: "ok from S5: Rome"."""
+    value = "" if done.value is None else shorten(done.value, 40)
     if done.ok:
-        return "ok, the key is absent" if isinstance(done.command, Get) else "ok"
+        ok = f"ok from {server}" if server else "ok"
+        if done.value is not None:
+            return f"{ok}: {value}" if server else f"{ok} {value}"
+        return f"{ok}, the key is absent" if isinstance(done.command, Get) else ok
+    failed = f"failed on {server}" if server else "failed"
     if isinstance(done.command, Call):
-        return call_failure_text(done.value)
-    value = "" if done.value is None else f": {shorten(done.value, 40)}"
-    return f"failed{reason_suffix(failure_reason(done.command))}{value}"
+        return failed + call_failure_text(done.value).removeprefix("failed")
+    failed += reason_suffix(failure_reason(done.command))
+    return failed if done.value is None else f"{failed}: {value}"
 
 
 def call_failure_text(why: str | None) -> str:

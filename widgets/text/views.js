@@ -250,9 +250,14 @@ export const COMMANDS = {
   example: "SET mykey myvalue",
   examples: "Examples",
   /** @param {string[]} names */
-  verbs: (names) =>
+  invitations: (names) => [
     `Submit a command: ${names.slice(0, -1).join(", ")} or ${names.at(-1)}. ` +
-    "Its answer appears here.",
+      "Its answer appears here.",
+    "Submit a command. Its answer appears here.",
+  ],
+  invalid: "This is not a valid command.",
+  /** @param {string} client */
+  whyWaits: (client) => `Why does ${client} wait?`,
   through: "The server that gets the command first",
   toLeader: {
     text: "to leader",

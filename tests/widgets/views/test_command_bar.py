@@ -1,5 +1,7 @@
 """The command bar: the partitions on offer, who sends a command to whom, and the requests."""
 
+import re
+
 import pytest
 from helpers.mentions import Mentions
 
@@ -8,6 +10,7 @@ from raftcore.cluster.cluster import run_until_view
 from raftcore.staging import cluster_with_leader
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.commands import Get, ReadMode, Set
+from raftcore.vocabulary.events import MessageSent
 from widgets.example_stories import raft_in_five_minutes
 from widgets.play.commands import SubmitText
 from widgets.play.frame import Frame
@@ -19,6 +22,11 @@ from widgets.views.ring.clients import client_states
 
 def state_of(cluster: Cluster) -> CommandBarState:
     return CommandBar().view_state(Frame(view=cluster.view))
+
+
+def line_of(cluster: Cluster) -> str:
+    request = state_of(cluster)["request"]
+    return " ".join([request["command"], request["outcome"], *request["notes"]])
 
 
 def write(cluster: Cluster, city: str, through: str | None) -> None:
@@ -62,7 +70,7 @@ def test_the_write_that_a_task_of_the_story_asks_for_reaches_a_log():
     for step in steps:
         cluster = story.run.fork(at_ms=step.at_ms)
         write(cluster, "Quito", state_of(cluster)["leader"])
-        assert "Quito" in state_of(cluster)["requests"][0]["text"]
+        assert "Quito" in line_of(cluster)
         cluster.run_for(100)
         assert logs_with(cluster, "Quito"), step.task
 
@@ -106,12 +114,12 @@ def test_a_waiting_request_stays_in_view_and_says_that_it_needs_a_session():
     cluster = cluster_with_leader(0, config=Config())
     cluster.isolate("S1")
     write(cluster, "Berlin", "S1")
+    cluster.run_for(50)
+    assert line_of(cluster) == Mentions("C1 … Berlin … S1 … session")
     for key in ("first", "second"):
         cluster.client("C2").get(key, mode=ReadMode.STALE)
-    assert [line["text"] for line in state_of(cluster)["requests"]] == [
-        Mentions("C2 … second"),
-        Mentions("C1 … Berlin … S1 … session"),
-    ]
+    assert line_of(cluster) == Mentions("C2 … second")
+    assert state_of(cluster)["waiting_client"] == "C1"
     drawn = [(one["status"], one["server"]) for one in client_states(cluster.view)]
     assert drawn == [("waiting", "S1"), ("done", None)]
 
@@ -127,7 +135,7 @@ def test_a_read_says_whether_its_key_is_absent():
     for text, is_absent in [("GET x", True), ('SET x ""', False), ("GET x", False)]:
         ClusterAdapter(cluster).execute(SubmitText("C1", text))
         cluster.run_for(500)
-        assert ("absent" in state_of(cluster)["requests"][0]["text"]) == is_absent
+        assert ("absent" in line_of(cluster)) == is_absent
 
 
 def test_the_answer_to_a_person_stays_on_display_under_load():
@@ -135,6 +143,32 @@ def test_the_answer_to_a_person_stays_on_display_under_load():
     cluster.start_workload(rate=50)
     write(cluster, "Paris", None)
     cluster.run_for(2_000)
-    own, other = state_of(cluster)["requests"]
+    own = state_of(cluster)["request"]
     assert (own["client"], own["status"]) == ("C1", "ok")
-    assert cluster.view.is_in_workload(other["client"])
+    assert cluster.leader in own["outcome"]
+    assert set(cluster.view.routes) <= {done.client for done in cluster.view.completed}
+
+
+@pytest.mark.parametrize("fault", ["none", "crash", "pause", "partition"])
+@pytest.mark.parametrize("through", ["S1", "S2", "S3"])
+def test_an_answer_names_its_server_and_those_that_never_replied(fault, through):
+    cluster = cluster_with_leader(1, 3, config=Config(), clients=1)
+    if fault != "none":
+        getattr(cluster, fault)({cluster.leader} if fault == "partition" else cluster.leader)
+    before = len(cluster.trace)
+    write(cluster, "Berlin", through)
+    cluster.run_for(3_000)
+
+    sent = [event for event in list(cluster.trace)[before:] if isinstance(event, MessageSent)]
+    asked = {it.target for it in sent if it.source == "C1"}
+    replied = {it.source for it in sent if it.target == "C1"}
+    request = state_of(cluster)["request"]
+    assert re.findall(r"S\d", request["outcome"]) == [cluster.leader]
+    assert set(re.findall(r"S\d", str(request["notes"]))) == asked - replied
+
+
+def test_a_stale_read_names_the_follower_that_answered():
+    cluster = cluster_with_leader(1)
+    cluster.submit("GET x STALE", through=cluster.followers[0])
+    cluster.run_for(200)
+    assert re.findall(r"S\d", line_of(cluster)) == [cluster.followers[0]]

@@ -307,11 +307,10 @@ def test_an_outcome_has_its_command():
             32.0, "C1", 2, Set("y", "2"), ok=True, value=None, index=5, attempts=1, latency_ms=31.0
         ),
     )
-    drawn = CommandBar().view_state(
-        Frame(view=replace(split_brain(), at_ms=12_340.0, pending=pending, completed=done))
-    )
+    answered = replace(split_brain(), at_ms=12_340.0, completed=done)
+    views = [replace(answered, pending=pending), answered]
 
-    assert [line["text"] for line in drawn["requests"]] == [
+    assert [str(CommandBar().view_state(Frame(view=view))["request"]) for view in views] == [
         Mentions("C2 … y … 7 … waiting … 2.1 s"),
         Mentions("C1 … y … 2 … ok … 5 … 31 ms"),
     ]

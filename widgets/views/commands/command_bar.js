@@ -1,16 +1,9 @@
-// The faults, a field for a client's command, and below them the latest requests.
+// The faults, a field for a client's command, and below them the latest request.
 
-import {
-  button,
-  html,
-  reconcile,
-  setAttributes,
-  setAvailability,
-  setHidden,
-} from "../../js/nodes.js";
-import { makeDetail, showDetail } from "../../js/popover.js";
+import { button, html, reconcile, setAttributes, setAvailability } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { COMMANDS } from "../../text/views.js";
+import { AnswerLine } from "./answer_line.js";
 import { Dropdown } from "./dropdown.js";
 import { Faults, refusal } from "./faults.js";
 
@@ -58,10 +51,7 @@ class CommandBar {
       "data-do": "submit",
       onclick: () => this.submit(),
     });
-    this.mistake = html("div", { class: "rl-mistake rl-not-ok", role: "alert" });
-    this.hint = html("div", { class: "rl-usage", role: "status" });
-    this.requests = html("div", { class: "rl-requests", role: "group", "aria-label": "requests" });
-    this.detail = makeDetail();
+    this.answer = new AnswerLine(send);
     const field = html("span", { class: "rl-field" }, this.field, this.examples.node);
     root.append(
       this.faults.node,
@@ -73,24 +63,21 @@ class CommandBar {
         this.through,
         this.submitButton,
       ),
-      this.mistake,
-      this.hint,
-      this.requests,
-      this.detail,
+      this.answer.node,
     );
     this.listen();
     this.explain("");
   }
 
   listen() {
-    this.requests.addEventListener("click", (/** @type {any} */ { target }) => {
-      if (target.matches("span")) showDetail(this.detail, target, target.parentNode.title);
-    });
+    this.through.addEventListener("change", () => this.updateTargets(this.state));
     this.client.addEventListener("change", () => {
       this.chosenClient = this.client.value;
     });
     this.field.addEventListener("input", () => this.showHint());
-    this.field.addEventListener("blur", () => this.explain(this.mistake.textContent ?? ""));
+    this.field.addEventListener("blur", () => {
+      if (!this.answer.hint.hidden) this.explain("");
+    });
     this.field.addEventListener("keydown", (event) => {
       const control = { Enter: this.submitButton, ArrowDown: this.examples.opener }[event.key];
       if (!control || event.isComposing) return;
@@ -106,12 +93,10 @@ class CommandBar {
     this.send({ type: "SubmitText", client: this.client.value, text: this.field.value, through });
   }
 
-  /** Shows a mistake or a hint instead of the requests; "" for none. @param {string} mistake */
+  /** @param {string} mistake */
   explain(mistake, hint = "") {
-    setAttributes(this.mistake, { text: mistake, hidden: !mistake });
-    setAttributes(this.hint, { text: hint, hidden: !hint });
+    this.answer.explain(mistake, hint);
     setAttributes(this.field, { "aria-invalid": String(mistake !== "") });
-    setHidden(this.requests, Boolean(mistake || hint));
   }
 
   /** Shows the parameters of the custom commands whose verb is being typed. */
@@ -142,18 +127,22 @@ class CommandBar {
         act: () => this.fill(text),
       })),
     );
+    this.updateTargets(state);
+    setAvailability(this.submitButton, refusal(state, "Submit"), COMMANDS.submit);
+    this.answer.update(state);
+  }
+
+  /** The closed list has no room for the chosen server's status. @param {CommandBarState} state */
+  updateTargets(state) {
     setOptions(this.through, [
       { value: "leader", ...COMMANDS.toLeader },
       ...state.servers.map(({ id, status }) => ({
         value: id,
-        text: `to ${id}${status && ` (${status})`}`,
+        text: status && id !== this.through.value ? `to ${id} (${status})` : `to ${id}`,
       })),
       { value: "", ...COMMANDS.toGuess },
     ]);
-    const whyNot = refusal(state, "Submit");
-    setAvailability(this.submitButton, whyNot, COMMANDS.submit);
-    setAttributes(this.requests, { "data-empty": whyNot ? "" : COMMANDS.verbs(state.verbs) });
-    this.updateRequests(state);
+    setAttributes(this.through, { "data-guess": this.through.value === "" });
   }
 
   /** A free client stands in while the chosen one is waiting. @param {CommandBarState} state */
@@ -167,38 +156,8 @@ class CommandBar {
     if (this.client.value !== client) this.client.value = client;
   }
 
-  /** @param {CommandBarState} state */
-  updateRequests({ requests }) {
-    reconcile(
-      this.requests,
-      requests,
-      (request) => (request.status === "waiting" ? request.client : requests.indexOf(request)),
-      ({ client, status }) =>
-        html(
-          "div",
-          {},
-          html("span"),
-          html("span"),
-          status === "waiting" ? this.makeWhy(client) : "",
-        ),
-      (node, { status, text, details }) => {
-        const arrow = text.indexOf(" → ");
-        setAttributes(node, { title: details, class: `rl-${status}` });
-        setAttributes(node.children[0], { text: text.slice(0, arrow) });
-        setAttributes(node.children[1], { text: text.slice(arrow) });
-      },
-    );
-  }
-
-  /** @param {string} client */
-  makeWhy(client) {
-    return button("Why?", {
-      class: "rl-ask",
-      "data-do": "why-operation",
-      "aria-label": `Why does ${client} wait?`,
-      title: COMMANDS.whyWaiting,
-      onclick: () => this.send({ type: "AskAboutClient", client }),
-    });
+  stop() {
+    this.answer.observer.disconnect();
   }
 }
 

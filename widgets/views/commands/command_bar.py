@@ -1,10 +1,12 @@
-"""The command bar: Crash, Partition, Heal and Submit, and the latest requests of clients."""
+"""The command bar: Crash, Partition, Heal and Submit, and the latest request of a client."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Literal
 
+from raftcore.checks.format import join_with_and
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.trace.run import Run
-from raftcore.trace.view import ClusterView, OperationView, ServerView
+from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
 from raftcore.vocabulary.commands import VERBS, Call, ReadMode
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
@@ -14,7 +16,7 @@ from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.commands import UiCommand, free_client
 from widgets.play.frame import Frame
-from widgets.text.commands import command_text, outcome_text
+from widgets.text.commands import answer_text, command_text
 from widgets.text.format import clip
 from widgets.text.tooltips import NO_LEASES, READ_MODES, READS_OF_NODES
 from widgets.views.base import View
@@ -64,6 +66,8 @@ class CommandBar(View):
         healthy = view.config.healthy_link
         custom_verbs = dict.fromkeys(command.name for command in frame.custom_commands)
         summaries = {command.usage: command.summary for command in frame.custom_commands}
+        requests = own_requests(view)
+        waiting = [it.client for it in requests if isinstance(it, OperationView)]
         return {
             "available_commands": self._available_commands,
             "servers": [target_state(server, leader) for server in view.servers.values()],
@@ -76,7 +80,8 @@ class CommandBar(View):
             "verbs": [*custom_verbs, *VERBS],
             "usages": list(summaries),
             "examples": examples(view, summaries),
-            "requests": latest_requests(view),
+            "request": request_state(view, requests[-1]) if requests else None,
+            "waiting_client": waiting[-1] if waiting else None,
             "mistake": self._mistake,
             "mistake_count": self._mistake_count,
         }
@@ -155,49 +160,54 @@ def examples(view: ClusterView, custom: Mapping[str, str]) -> list[ExampleState]
     return [{"text": text, "about": about} for text, about in texts.items()]
 
 
-def latest_requests(view: ClusterView) -> list[RequestState]:
-    """The newest request, and one more: one that is waiting, or else the one answered last.
-
-    The user's requests take precedence over a workload's, so that their answers can be read.
-    """
-    requests: list[OperationView | Completed] = [*view.waiting[::-1], *view.completed[::-1]]
-    if not requests:
-        return []
+def own_requests(view: ClusterView) -> list[OperationView | Completed]:
+    """The user's requests, or else a workload's, in the order in which they began or ended."""
+    requests: list[OperationView | Completed] = [*view.completed, *view.waiting]
     by_user = [request for request in requests if not view.is_in_workload(request.client)]
-    newest = max(by_user or requests, key=invoked_at_ms)
-    requests.remove(newest)
-    return [
-        answered_state(it) if isinstance(it, Completed) else waiting_state(it, view.at_ms)
-        for it in (newest, *requests[:1])
-    ]
+    return sorted(by_user or requests, key=changed_at_ms)
 
 
-def invoked_at_ms(request: OperationView | Completed) -> float:
+def changed_at_ms(request: OperationView | Completed) -> float:
+    return request.at_ms if isinstance(request, Completed) else request.invoked_at_ms
+
+
+def request_state(view: ClusterView, request: OperationView | Completed) -> RequestState:
+    whole = format_command(request.command)
+    status: Literal["waiting", "ok", "not-ok"]
     if isinstance(request, Completed):
-        return request.at_ms - request.latency_ms
-    return request.invoked_at_ms
-
-
-def answered_state(done: Completed) -> RequestState:
-    answer = "" if done.value is None else f" → {done.value}"
+        status = "ok" if request.ok else "not-ok"
+        outcome, *notes = answer_phrases(request, view.routes.get(request.client))
+        if request.value is not None:
+            whole += f" → {request.value}"
+    else:
+        status = "waiting"
+        outcome, *notes = waiting_phrases(request, view.at_ms)
     return {
-        "client": done.client,
-        "status": "ok" if done.ok else "not-ok",
-        "text": outcome_text(done),
-        "details": clip(format_command(done.command) + answer, LONGEST_DETAILS),
+        "client": request.client,
+        "status": status,
+        "command": f"{request.client} {command_text(request.command)}",
+        "outcome": outcome,
+        "notes": notes,
+        "details": f"{clip(whole, LONGEST_DETAILS)}\n{', '.join([outcome, *notes])}",
     }
 
 
-def waiting_state(operation: OperationView, now_ms: float) -> RequestState:
-    client = operation.client
-    command = operation.command
+def answer_phrases(done: Completed, route: RouteView | None) -> Iterator[str]:
+    """The outcome of a command, and then the notes about it."""
+    if done.ok is None:
+        yield "unknown"
+        yield f"gave up after {done.latency_ms:,.0f} ms"
+        return
+    yield answer_text(done, route.answered_by if route else None)
+    if route and route.silent:
+        yield f"after {join_with_and(route.silent)} did not answer"
+    yield f"index {done.index}"
+    yield f"{done.latency_ms:,.0f} ms"
+
+
+def waiting_phrases(operation: OperationView, now_ms: float) -> Iterator[str]:
+    yield f"waiting for {(now_ms - operation.invoked_at_ms) / 1000:.1f} s"
     latest = operation.latest
-    waited_ms = now_ms - operation.invoked_at_ms
-    text = f"{client} {command_text(command)} → waiting for {waited_ms / 1000:.1f} s"
     if latest and isinstance(latest.message, ClientRequest):
-        text += f", asked {latest.target}"
-        is_for_session = latest.message.sequence_num < 0
-        if is_for_session:
-            text += " to open a session first"
-    details = clip(format_command(command), LONGEST_DETAILS)
-    return {"client": client, "status": "waiting", "text": text, "details": details}
+        purpose = " to open a session first" if latest.message.sequence_num < 0 else ""
+        yield f"asked {latest.target}{purpose}"

@@ -30,23 +30,29 @@ class RequestState(TypedDict):
     """A client's request.
 
     Attributes:
-        details: Its command and answer, in which long values are shortened less.
+        command: The client and its command, such as "C1 SET x 1".
+        outcome: Such as "ok from S5".
+        notes: More about the outcome, the most important first. As many are shown as fit.
+        details: All of this, in which long values are shortened less.
     """
 
     client: ClientId
     status: Literal["waiting", "ok", "not-ok"]
-    text: str
+    command: str
+    outcome: str
+    notes: list[str]
     details: str
 
 
 class CommandBarState(TypedDict):
-    """The faults and commands on offer, and the latest requests.
+    """The faults and commands on offer, and the latest request.
 
     Attributes:
         leader: The running leader of the latest term, which gets a command "to leader".
         free_clients: Those of `clients` that are not waiting; there is at least one.
         verbs: All verbs, those of custom commands first.
         usages: Each custom command with its parameters, such as "INCR key".
+        waiting_client: The client that "Why?" asks about. It need not be that of `request`.
         mistake: Why the latest invalid text is not a command.
         mistake_count: How many invalid texts have been submitted.
     """
@@ -62,6 +68,7 @@ class CommandBarState(TypedDict):
     verbs: list[str]
     usages: list[str]
     examples: list[ExampleState]
-    requests: list[RequestState]
+    request: RequestState | None
+    waiting_client: ClientId | None
     mistake: str
     mistake_count: int

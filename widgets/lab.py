@@ -350,10 +350,14 @@ class Lab(Unsendable, VBox, PlayerTraits):
         cell, self._docking_execution = cell_outputs.current_execution()
         self._cells.add(cell)
         if cell_outputs.has_kernel():
+            self._display_preface()
             DockOutput(self, pane)
             self._picture.display(view)
             self._timeline.reserve_figure()
         return self
+
+    def _display_preface(self) -> None:
+        """Display what a subclass has to say in the cell that shows or docks the lab."""
 
     def _leave_cell(self, cell: str) -> None:
         """Its cell runs again: stop the lab, and remove it unless another cell shows it."""
@@ -396,6 +400,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         if execution is not None and execution == self._docking_execution:
             return
         self._cells.add(cell)
+        self._display_preface()
         display(super()._repr_mimebundle_() | {"text/plain": NO_KERNEL_TEXT}, raw=True)
         if self._lifecycle is _Lifecycle.ACTIVE:
             self._set_unless_visible(_Visibility.EXPECTED)

@@ -213,6 +213,26 @@ function countOpen(model, root) {
 }
 
 /**
+ * Marks the widgets and the output around a view, for the style sheets. With `:has()` instead, the
+ * browser would check them all again whenever a view adds a node.
+ * @param {HTMLElement} root
+ */
+function markHolders(root) {
+  const mark = () => {
+    let isPlaced = false;
+    for (let node = root.parentElement; node; node = node.parentElement) {
+      isPlaced ||= node.matches(".rl-placed");
+      if (node.matches(".jupyter-widgets, .jp-OutputArea-child"))
+        setAttributes(node, { "data-rl-holds": isPlaced ? "placed" : "view" });
+    }
+  };
+  // The view is not in the page yet. Sizes must not change while the browser reports them.
+  const observer = new ResizeObserver(() => requestAnimationFrame(mark));
+  observer.observe(root);
+  return () => observer.disconnect();
+}
+
+/**
  * The default export of a view's module, as anywidget needs it. `start` makes the nodes once;
  * `update` gets each state.
  * @template State
@@ -248,8 +268,10 @@ export function defineView(name, start) {
     update();
     const stopWatching = heartbeat && watchKernel(model, heartbeat, root);
     const close = countOpen(model, root);
+    const stopMarking = markHolders(root);
     return () => {
       close();
+      stopMarking();
       stopFollowing();
       stopWatching?.();
       answers.stop();

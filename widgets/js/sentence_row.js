@@ -6,6 +6,9 @@ import { setAttributes } from "./nodes.js";
 /** The most important one first. */
 const KINDS = /** @type {const} */ (["challenge", "difference", "narration", "status"]);
 
+/** Ways to fit a sentence into the row, with the most legible one first (layout.css). */
+const FORMS = ["whole", "small", "short", "short small", "short small tight"];
+
 export class Sentence {
   /**
    * @param {HTMLElement} root The view.
@@ -43,10 +46,11 @@ export class Sentence {
     if (box === shown) requestAnimationFrame(() => this.fit());
   }
 
-  /** A sentence that is too long for the row gets smaller type. */
   fit() {
-    setAttributes(this.node, { "data-long": false });
-    setAttributes(this.node, { "data-long": this.node.scrollHeight > this.node.clientHeight });
+    for (const form of FORMS) {
+      setAttributes(this.node, { "data-form": form });
+      if (this.node.scrollHeight <= this.node.clientHeight) return;
+    }
   }
 
   stop() {

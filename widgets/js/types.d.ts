@@ -378,7 +378,6 @@ interface BranchState {
 interface DifferenceState {
   at_ms: number | null;
   text: string;
-  events: string[];
 }
 
 /** All runs, if there are several. */
@@ -798,12 +797,15 @@ interface RingState {
   available_commands?: string[] | null;
 }
 
-/** The title of a run that is shown beside another one. */
+/** The title of a run that is shown beside another one.
+
+Attributes:
+    end: Where a recording ends, if that end is shown; otherwise "". */
 interface RunTitleState {
   shown: boolean;
   run: number;
   name: string;
-  at: string;
+  end: string;
   selected: boolean;
 }
 

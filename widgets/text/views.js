@@ -123,6 +123,8 @@ export const CHALLENGE = {
   solved: "Solved.",
   actions:
     "Actions in the run that is shown, up to the moment shown. Fewer actions earn more points.",
+  opener: "Goal ▾",
+  openerAbout: "The whole goal, hints, and a new start",
   again: "Start again",
   againAbout: "Begin the challenge again in a new run",
   hint: "Hint",
@@ -139,9 +141,8 @@ export const FORKS = {
 };
 
 export const RUN_TITLE = {
-  about: "Commands, timeline and events belong to this run",
+  about: "Move this run to the left. Commands, timeline and events belong to the left run.",
   select: "Control",
-  selected: "You control",
   alone: "Show one run",
   parts: { logs: "Logs", stores: "kvStore" },
 };

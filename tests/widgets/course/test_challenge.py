@@ -27,13 +27,13 @@ def lab() -> Iterator[Challenge]:
 def panel(lab: Challenge) -> dict[str, object]:
     """What the panel shows now."""
     lab._player.publish()
-    view = lab.children[0].children[0]
+    view = lab._panel
     assert isinstance(view, ChallengePanel)
     return view.state
 
 
 def start_again(lab: Challenge) -> None:
-    lab.children[0].children[0]._on_message(None, {"type": "RestartChallenge"}, [])
+    lab._panel._on_message(None, {"type": "RestartChallenge"}, [])
 
 
 def status(lab: Challenge) -> tuple[object, ...]:

@@ -1,18 +1,23 @@
 """Several runs in one lab: their tree, and the comparison of two."""
 
+import re
+
 import pytest
 from helpers.mentions import Mentions
 from helpers.playheads import forked
 from helpers.waiting import wait_until
 
-from raftcore import Cluster, diff
+from raftcore import Cluster, Config, diff
+from raftcore.trace.diff import Difference
 from raftcore.vocabulary.errors import ConfigError, ControlError
+from raftcore.vocabulary.events import QuorumHeard
+from raftcore.vocabulary.facts import Facts
 from widgets import Lab
 from widgets.play.branch import Branch, Divergence
 from widgets.play.frame import BranchInfo, Frame, LabState
 from widgets.play.player_commands import handle_command
 from widgets.play.playhead import Playhead
-from widgets.views.forks.fork_tree import ForkTree
+from widgets.views.forks.fork_tree import ForkTree, difference_state
 from widgets.views.run_title.run_title import RunTitle
 
 
@@ -69,9 +74,18 @@ def test_the_first_difference_is_an_event_and_not_the_end_of_the_shorter_run(clu
     assert found == diff(fork, cluster)
     assert found.at_ms == 1_100
     assert drawn(head)["first_difference"]["text"] == Mentions("first differ … 1,100 ms")
-    assert drawn(head)["first_difference"]["events"][1] == "Right, 1,100 ms: action: crash S1"
+    assert drawn(head)["first_difference"]["text"] == Mentions("left … crash S1")
     cluster.run_for(5_000)
     assert head.first_difference(head.moments) is found
+
+
+def test_no_difference_is_explained_with_a_rule_that_is_off():
+    cluster = Cluster(size=3, config=Config(check_quorum=True))
+    cluster.run_for(1_000)
+    assert any(isinstance(event, QuorumHeard) for event in cluster.trace)
+    for event in cluster.trace:
+        text = difference_state(Difference(0, event.at_ms, event, event), Facts.ALL)["text"]
+        assert not re.search("stickiness|lease|pre-vote|…", text)
 
 
 def test_only_new_events_are_compared(cluster: Cluster, monkeypatch):
@@ -127,20 +141,20 @@ def test_a_fork_made_in_code_is_shown_beside_its_parent(cluster: Cluster):
 def test_the_second_column_is_created_once_and_on_demand(cluster: Cluster):
     with Lab(cluster, playing=False) as lab:
         halves = next(box for box in lab.children if "rl-lab-runs" in box._dom_classes)
-        assert len(halves.children) == 2
+        alone = len(halves.children)
         handle_command(lab._player, {"type": "ForkRun"})
-        wait_until(lambda: len(halves.children) == 3)
-        second = halves.children[1]
-        title, ring = second.children[0], second.children[1].children[0]
+        wait_until(lambda: len(halves.children) == alone + 1)
+        second = halves.children[-1]
+        ring, _, title, *_ = second.children
         wait_until(lambda: title.state["name"] == "run 1")
         ring._handle_custom_msg({"type": "Crash", "server": "S2"}, [])
         assert not cluster.view.servers["S2"].alive
         assert lab.cluster.view.servers["S2"].alive
         handle_command(lab._player, {"type": "StopComparing"})
-        wait_until(lambda: len(halves.children) == 2)
+        wait_until(lambda: len(halves.children) == alone)
         handle_command(lab._player, {"type": "SelectRun", "run": 1})
-        wait_until(lambda: len(halves.children) == 3)
-        assert halves.children[1] is second
+        wait_until(lambda: len(halves.children) == alone + 1)
+        assert halves.children[-1] is second
         wait_until(lambda: title.state["name"].startswith("fork at"))
 
 
@@ -156,10 +170,10 @@ def test_a_title_has_the_run_and_whether_its_end_is_shown():
     past = RunTitle().view_state(Frame(view=view, lab=lab, run=1, past=True))
     recording = RunTitle().view_state(Frame(view=view, lab=lab, run=1, can_continue=False))
     assert not alone["shown"]
-    assert (end["name"], end["at"], end["selected"]) == (
+    assert (end["name"], end["end"], end["selected"]) == (
         "S1 crashed at 400 ms",
-        "0 ms, its end so far",
+        "",
         True,
     )
-    assert (past["name"], past["at"], past["selected"]) == ("run 1", "0 ms", False)
-    assert recording["at"] == "0 ms, the recording's end"
+    assert (past["name"], past["end"], past["selected"]) == ("run 1", "", False)
+    assert recording["end"] == Mentions("ends … 0 ms")

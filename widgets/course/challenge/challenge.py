@@ -1,6 +1,9 @@
 """The lab of a challenge."""
 
+from html import escape
 from math import inf
+
+from IPython.display import display
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, find_challenge
@@ -11,7 +14,7 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_class
 from widgets.course.challenge.challenge_panel import ChallengePanel
-from widgets.jupyter.boxes import Box, LayoutLike
+from widgets.jupyter.boxes import LayoutLike
 from widgets.lab import Lab
 from widgets.views.svg import column
 
@@ -60,8 +63,16 @@ class Challenge(Lab):
         self._player.hide_fates(inf)  # they would give several challenges away
         super()._create_views(run)
         self._panel = ChallengePanel(self._start, self._seed).follow(self._player)
-        # ipywidgets has no types
-        self.children = (Box([self._panel], "rl-lab-row"), *self.children)  # type: ignore[has-type]
+        narration, *others = self._narration.children
+        self._narration.children = (narration, self._panel, *others)
+
+    def _display_preface(self) -> None:
+        challenge = self._start.challenge
+        task = self._start.text(challenge.goal)
+        if challenge.allowed_text:
+            task += f" You may: {challenge.allowed_text}."
+        html = f"<p><b>{escape(challenge.name)}.</b> {escape(task)}</p>"
+        display({"text/html": html, "text/plain": f"{challenge.name}. {task}"}, raw=True)
 
     def _saved_svg(self, view: ClusterView) -> str:
         return column(self._panel.static_svg(view), super()._saved_svg(view))

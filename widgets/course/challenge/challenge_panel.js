@@ -1,7 +1,9 @@
-// The panel of a challenge.
+// A challenge in the sentence's row: its goal and the progress. A popover has the whole text.
 
 import { button, html, setAttributes, setAvailability, setHidden } from "../../js/nodes.js";
+import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
+import { Sentence } from "../../js/sentence_row.js";
 import { CHALLENGE } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
@@ -34,47 +36,71 @@ function makeHints() {
   return { list, more, update };
 }
 
-/** @param {HTMLElement} root @param {Send} send */
-function startChallengePanel(root, send) {
+/** @param {HTMLButtonElement} opener @param {Send} send */
+function makeDetails(opener, send) {
   const name = html("b");
-  const goal = html("span");
-  const allowed = html("span", { class: "rl-soft" });
-  const status = html("span", { class: "rl-judged", role: "status", "aria-live": "polite" });
-  const points = html("b", { class: "rl-points" });
-  const actions = html("span", { class: "rl-soft", title: CHALLENGE.actions });
+  const goal = html("p");
+  const allowed = html("p", { class: "rl-soft" });
+  const lesson = html("p", { class: "rl-lesson" });
   const hints = makeHints();
   const again = button(CHALLENGE.again, {
     "data-do": "start-again",
     title: CHALLENGE.againAbout,
-    onclick: () => send({ type: "RestartChallenge" }),
+    onclick: () => {
+      node.hidePopover();
+      send({ type: "RestartChallenge" });
+    },
   });
-  const task = html(
-    "div",
-    { class: "rl-task" },
-    html("p", {}, name, " ", goal, " ", allowed),
-    hints.more,
-    again,
-  );
-  const progress = html("div", { class: "rl-row" }, status, points, actions);
-  const lesson = html("p", { class: "rl-lesson" });
-  root.append(task, progress, lesson, hints.list);
+  const buttons = html("div", { class: "rl-row" }, hints.more, again);
+  const node = makePopover(opener, name, goal, allowed, lesson, buttons, hints.list);
+  node.classList.add("rl-task");
+
+  /** @param {ChallengeState} state */
+  function update(state) {
+    const hasNewLesson = state.lesson !== "" && lesson.textContent === "";
+    setAttributes(name, { text: state.name });
+    setAttributes(goal, { text: state.goal });
+    setAttributes(allowed, { text: state.allowed });
+    setAttributes(lesson, { text: state.lesson });
+    hints.update(state.hints, state.verdict !== "solved");
+    if (hasNewLesson && opener.checkVisibility()) node.showPopover();
+  }
+
+  return { node, update };
+}
+
+/** @param {HTMLElement} root @param {Send} send */
+function startChallengePanel(root, send) {
+  const name = html("b", { class: "rl-short-form" });
+  const goal = html("span", { class: "rl-long-form" });
+  const status = html("span", { class: "rl-judged", role: "status", "aria-live": "polite" });
+  const points = html("b", { class: "rl-points" });
+  const actions = html("span", { class: "rl-soft rl-used", title: CHALLENGE.actions });
+  const text = html("p", {}, name, goal, " ", status, " ", points, " ", actions);
+  const sentence = new Sentence(root, text, "challenge");
+  const opener = button(CHALLENGE.opener, {
+    class: "rl-row-button",
+    "data-do": "goal",
+    title: CHALLENGE.openerAbout,
+  });
+  const details = makeDetails(opener, send);
+  root.append(text, opener, details.node);
 
   /** @param {ChallengeState} state */
   function update(state) {
     setAttributes(root, { "data-verdict": state.verdict });
     setAttributes(name, { text: state.name });
     setAttributes(goal, { text: state.goal });
-    setAttributes(allowed, { text: state.allowed });
     setAttributes(status, {
       text: state.verdict === "solved" ? `${CHALLENGE.solved} ${state.status}.` : state.status,
     });
     setAttributes(points, { text: state.points });
     setAttributes(actions, { text: state.actions });
-    setAttributes(lesson, { text: state.lesson });
-    hints.update(state.hints, state.verdict !== "solved");
+    sentence.offer(text.textContent ?? "");
+    details.update(state);
   }
 
-  return { update };
+  return { update, stop: () => sentence.stop() };
 }
 
 export default defineView("challenge", startChallengePanel);

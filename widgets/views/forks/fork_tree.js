@@ -29,14 +29,20 @@ class ForkTree {
     this.text = html("p", { class: "rl-fork-said", role: "status" });
     this.sentence = new Sentence(root, this.text, "difference");
     const goThere = () => send({ type: "GoToTime", at_ms: this.difference?.at_ms ?? 0 });
-    this.there = button("Go there", { "data-do": "go-parted", onclick: goThere });
-    this.opener = button("", { "data-do": "runs", title: FORKS.about });
-    root.append(this.text, this.there, this.opener, makePopover(this.opener, this.rows));
+    this.there = button("Go there", {
+      class: "rl-row-button",
+      "data-do": "go-parted",
+      onclick: goThere,
+    });
+    this.opener = button("", { class: "rl-row-button", "data-do": "runs", title: FORKS.about });
+    this.menu = makePopover(this.opener, this.rows);
+    root.append(this.text, this.there, this.opener, this.menu);
     this.refreshTabStop = shareTabStop(this.rows, "[data-run], [data-do]");
   }
 
   /** @param {ForkTreeState} state */
   update(state) {
+    if (state.branches.length === 0 && this.menu.matches(":popover-open")) this.menu.hidePopover();
     setHidden(this.root, state.branches.length === 0);
     setAttributes(this.opener, { text: `${state.branches.length} runs ▾` });
     reconcile(
@@ -62,7 +68,10 @@ class ForkTree {
   makeRow({ number }) {
     const select = button("", {
       "data-run": number,
-      onclick: () => this.send({ type: "SelectRun", run: number }),
+      onclick: () => {
+        this.menu.hidePopover();
+        this.send({ type: "SelectRun", run: number });
+      },
     });
     const mark = html("span", { class: "rl-fork-mark", title: FORKS.difference });
     const lines = ["stem", "line", "now"].map((part) => html("i", { class: `rl-fork-${part}` }));

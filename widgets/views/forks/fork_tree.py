@@ -4,20 +4,20 @@ from collections.abc import Iterator
 from typing import cast
 
 from raftcore.trace.diff import Difference
-from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.events import Acted, AnyEvent, QuorumHeard
 from raftcore.vocabulary.facts import Facts
 from widgets.assets import read_assets
 from widgets.play.frame import BranchInfo, Frame
+from widgets.text.commands import action_text
 from widgets.text.events import event_text
-from widgets.text.format import clip
 from widgets.views.base import View
 from widgets.views.forks.state import BranchState, DifferenceState, ForkTreeState
 
-MAX_EVENT_LENGTH = 90
+MAX_CAUSE_LENGTH = 90
 
 
 class ForkTree(View):
-    """Sends SelectRun, StopComparing and GoToTime (play/commands.py)."""
+    """Sends SelectRun, DeleteRun and GoToTime (play/commands.py)."""
 
     _esm = read_assets("js/dist/fork_tree.js")
     _css = read_assets("views/forks/fork_tree.css")
@@ -34,8 +34,7 @@ class ForkTree(View):
             }
         difference = None
         if lab.compared_run:
-            is_selected_left = lab.selected_run < lab.compared_run
-            difference = difference_state(lab.first_difference, is_selected_left, frame.view.known)
+            difference = difference_state(lab.first_difference, frame.view.known)
         return {
             "now_ms": frame.view.at_ms,
             "selected": lab.selected_run,
@@ -63,23 +62,24 @@ def branch_state(branch: BranchInfo) -> BranchState:
     }
 
 
-def difference_state(
-    difference: Difference | None, is_selected_left: bool, known: Facts
-) -> DifferenceState:
+def difference_state(difference: Difference | None, known: Facts) -> DifferenceState:
     if difference is None:
-        return {
-            "at_ms": None,
-            "text": "The two runs do not differ up to the end of the shorter one.",
-            "events": [],
-        }
-    events = [cast("AnyEvent", difference.event_a), cast("AnyEvent", difference.event_b)]
-    sides = zip(("Left", "Right"), events if is_selected_left else reversed(events), strict=True)
-    texts = [
-        f"{side}, {event.at_ms:,.0f} ms: {clip(event_text(event, known), MAX_EVENT_LENGTH)}"
-        for side, event in sides
-    ]
-    return {
-        "at_ms": difference.at_ms,
-        "text": f"The two runs first differ at {difference.at_ms:,.0f} ms.",
-        "events": texts,
-    }
+        return {"at_ms": None, "text": "The two runs do not differ so far."}
+    text = f"The runs first differ at {difference.at_ms:,.0f} ms"
+    cause = _cause_text(difference, known)
+    if 0 < len(cause) <= MAX_CAUSE_LENGTH:
+        text += f": {cause}"
+    return {"at_ms": difference.at_ms, "text": f"{text}."}
+
+
+def _cause_text(difference: Difference, known: Facts) -> str:
+    """What one of the runs does at that moment, preferably an action; "" if nothing is notable."""
+    sides = {"left": difference.event_a, "right": difference.event_b}
+    first = {side: one for side, one in sides.items() if one and one.at_ms == difference.at_ms}
+    for side, event in first.items():
+        if isinstance(event, Acted):
+            return f"the {side} one has the action “{action_text(event.action)}”"
+    for side, event in first.items():
+        if not isinstance(event, QuorumHeard):  # it is about a lease, which most runs don't use
+            return f"on the {side}, {event_text(cast('AnyEvent', event), known).rstrip('.')}"
+    return ""

@@ -18,7 +18,6 @@ class DifferenceState(TypedDict):
 
     at_ms: float | None
     text: str
-    events: list[str]
 
 
 class ForkTreeState(TypedDict):

@@ -10,6 +10,7 @@ import { PLAYBACK } from "../../text/views.js";
 import { confirmFrames } from "./confirm_frames.js";
 import { makeHelp } from "./help.js";
 import { faultsSelect, loadSelect } from "./load_and_faults.js";
+import { MaximiseButton } from "./maximise.js";
 import { Recipes } from "./recipes.js";
 import { Scrubber } from "./scrubber.js";
 import { ShareMenu } from "./share_menu.js";
@@ -79,7 +80,18 @@ class PlaybackBar {
     more.classList.add("rl-more-controls");
     for (const node of [fork, this.recipes.panel])
       node.addEventListener("click", () => more.hidePopover());
-    const bar = html("div", { class: "rl-bar" }, time, this.scrubber.node, this.undo, opener, more);
+    this.opener = opener;
+    this.maximise = new MaximiseButton();
+    const bar = html(
+      "div",
+      { class: "rl-bar" },
+      time,
+      this.scrubber.node,
+      this.undo,
+      opener,
+      more,
+      this.maximise.node,
+    );
     root.append(bar, this.recipes.note);
     shareTabStop(bar, ":is(.rl-bar, .rl-run-buttons, .rl-more-controls) > button")();
     const isLive = model.get("ended") !== undefined; // and no exported page
@@ -104,6 +116,7 @@ class PlaybackBar {
     this.speed.update(state.speed);
     this.load.update(state.workload_rate, state.can_continue);
     this.faults.update(state.nemesis_every_ms, state.can_continue);
+    this.opener.classList.toggle("rl-on", Boolean(state.workload_rate || state.nemesis_every_ms));
     this.scrubber.update(state);
     this.shareMenu.update(state.clipboard);
     this.recipes.update(state.recipe);
@@ -121,7 +134,7 @@ class PlaybackBar {
     return true;
   }
 
-  /** Its button may be in the menu. */
+  /** Its button is in the menu. */
   toggleHelp() {
     if (!this.help.opener.checkVisibility()) this.more.showPopover();
     this.help.opener.click();
@@ -129,6 +142,7 @@ class PlaybackBar {
 
   stop() {
     this.leavePane?.();
+    this.maximise.restore();
     this.scrubber.stop();
   }
 }

@@ -1,47 +1,82 @@
-// The name of a run above its column, when two runs are shown. Commands, timeline and events belong
-// to the run that is controlled.
+// The name of a run below its ring, when two runs are shown. The left one is controlled: commands,
+// timeline and events belong to it. Its title has the switch between logs and stores.
 
-import { button, html, setAttributes, setHidden } from "../../js/nodes.js";
+import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
+import { shareTabStop } from "../../js/tab_stop.js";
 import { RUN_TITLE } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
+/** Buttons that choose what both runs show below their rings. @param {HTMLElement} root */
+function makeSwitch(root) {
+  const buttons = Object.entries(RUN_TITLE.parts).map(([part, label]) =>
+    button(label, {
+      value: part,
+      "data-do": `compare-${part}`,
+      "aria-pressed": String(part === "logs"),
+      onclick: () => choose(part),
+    }),
+  );
+
+  /** @param {string} part */
+  function choose(part) {
+    root.closest(".rl-lab-runs")?.setAttribute("data-compare", part);
+    for (const one of buttons) setAttributes(one, { "aria-pressed": String(one.value === part) });
+  }
+
+  return buttons;
+}
+
 /** @param {HTMLElement} root @param {Send} send */
 function startRunTitle(root, send) {
   const name = html("b");
-  const time = html("span", { class: "rl-mono rl-soft" });
   let run = 0;
+  let names = [""];
   const select = button(RUN_TITLE.select, {
     "data-do": "choose",
     title: RUN_TITLE.about,
     onclick: () => send({ type: "SelectRun", run }),
   });
-  const selected = html("span", { class: "rl-soft", title: RUN_TITLE.about }, RUN_TITLE.selected);
-  root.append(
-    html(
-      "div",
-      { class: "rl-row" },
-      name,
-      time,
-      html("span", { class: "rl-grow" }),
-      select,
-      selected,
-    ),
+  const alone = button(
+    "",
+    {
+      "data-do": "alone",
+      "aria-label": RUN_TITLE.alone,
+      title: RUN_TITLE.alone,
+      onclick: () => send({ type: "StopComparing" }),
+    },
+    icon("close"),
   );
+  const parts = makeSwitch(root);
+  root.append(name);
+  const refreshTabStop = shareTabStop(root, "[data-do]");
+  const resizes = new ResizeObserver(showName);
+  resizes.observe(root);
+
+  /** The longest of the names that fits. */
+  function showName() {
+    for (const text of names) {
+      setAttributes(name, { text });
+      if (name.scrollWidth <= name.clientWidth) return;
+    }
+  }
 
   /** @param {RunTitleState} state */
   function update(state) {
     run = state.run;
     setHidden(root, !state.shown);
     if (!state.shown) return;
-    setAttributes(name, { text: state.name });
-    setAttributes(time, { text: state.at });
-    setHidden(select, state.selected);
-    setAttributes(selected, { hidden: !state.selected });
+    const buttons = state.selected ? parts : [select, alone];
+    if (!root.contains(buttons[0])) name.after(...buttons);
+    refreshTabStop();
+    const end = state.end ? `, ${state.end}` : "";
+    names = [state.name + end, `run ${run}${end}`, `run ${run}`];
+    setAttributes(name, { title: names[0] });
+    showName();
   }
 
-  return { update };
+  return { update, stop: () => resizes.disconnect() };
 }
 
 export default defineView("run-title", startRunTitle);

@@ -4,10 +4,14 @@ from typing import TypedDict
 
 
 class RunTitleState(TypedDict):
-    """The title of a run that is shown beside another one."""
+    """The title of a run that is shown beside another one.
+
+    Attributes:
+        end: Where a recording ends, if that end is shown; otherwise "".
+    """
 
     shown: bool
     run: int
     name: str
-    at: str
+    end: str
     selected: bool

@@ -16,6 +16,7 @@ from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.persistent_state import Snapshot, SnapshotData
 
 _SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
+MAX_CHANGED_KEYS = 16
 
 
 def _started(server: ServerView, event: ev.Started) -> ServerView:
@@ -120,19 +121,31 @@ def _applied(server: ServerView, event: ev.Applied) -> ServerView:
         server,
         last_applied=event.index,
         encoded_store=encoded_store,
+        changed_keys=_moved_to_front(event.changed_key, server.changed_keys),
         sessions=_sessions_after(server, event),
     )
 
 
 def _called(server: ServerView, event: ev.Called) -> ServerView:
     encoded_store = server.encoded_store
+    changed_keys = server.changed_keys
     for key, value in event.changes:
+        changed_keys = _moved_to_front(key, changed_keys)
         if value is not None:
             encoded_store = encoded_store.set(key, value)
         elif key in encoded_store:
             encoded_store = encoded_store.delete(key)
     # Without last_applied, the store would look diverged until the Applied event that follows.
-    return replace(server, last_applied=event.index, encoded_store=encoded_store)
+    return replace(
+        server, last_applied=event.index, encoded_store=encoded_store, changed_keys=changed_keys
+    )
+
+
+def _moved_to_front(key: str | None, keys: tuple[str, ...]) -> tuple[str, ...]:
+    if key is None:
+        return keys
+    dropped = keys.index(key) if key in keys else MAX_CHANGED_KEYS - 1
+    return (key, *keys[:dropped], *keys[dropped + 1 :])
 
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
@@ -200,6 +213,7 @@ def _snapshot_installed(server: ServerView, event: ev.SnapshotInstalled) -> Serv
         log=log,
         snapshots=(*server.snapshots, snapshot),
         encoded_store=snapshot.encoded_store,
+        changed_keys=(),
         sessions=snapshot.sessions,
         commit_index=index,
         last_applied=index,

@@ -109,6 +109,8 @@ class ServerView(Struct, frozen=True, kw_only=True):
         halted: Why the server stopped by itself, or "".
         role: Its role, or None while it is down.
         encoded_store: Its store, with each value as the text of `encode_value`.
+        changed_keys: The keys that it wrote or removed last, the latest first. They go back at most
+            to its start, or to the last snapshot that it received.
         lost_commit_index: The commit index at the time of its crash, or 0 while it runs.
         configuration: The membership that it uses, from `configuration_index` in its log.
         timer_ms: The simulated start and end of the current timer, or None while crashed.
@@ -152,6 +154,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     lost_commit_index: Index = 0
     last_applied: Index = 0
     encoded_store: Map[str, str] = Map()
+    changed_keys: tuple[str, ...] = ()
     sessions: Map[Index, SessionView] = Map()
     snapshots: tuple[SnapshotView, ...] = ()
     configuration: Configuration = Configuration()

@@ -39,7 +39,8 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     expect(caption).to_contain_text("Your turn", timeout=4 * LIMIT_MS)
     expect_in_sight(notebook, [*RUN, ".rl-caption"])
     expect_no_scrolling(notebook)
-    expect(notebook.locator(".rl-kv [data-key=mykey]")).to_have_text(["myvalue"] * 5)
+    expect(notebook.locator(".rl-kv [data-key=mykey] [data-value]")).to_have_text("myvalue")
+    expect(notebook.locator(".rl-kv [data-key=mykey] [data-has]")).to_have_count(5)
     expect(notebook.get_by_role("img", name="commit index")).to_contain_text("at 3")
 
     server(notebook, "S2").click()

@@ -34,19 +34,20 @@ def lab(notebook: Page) -> Page:
 
 
 def held(page: Page, key: str) -> Locator:
-    """The cells of a key in the table of stores, one for each server."""
+    """The line of a key in the table of stores."""
     return page.locator(f".rl-kv [data-key='{key}']")
 
 
 def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     first = leader(lab)
     submit(lab, "colour", "green")
-    expect(held(lab, "colour")).to_have_text(["green"] * 5, timeout=LIMIT_MS)
+    expect(held(lab, "colour").locator("[data-has]")).to_have_count(5, timeout=LIMIT_MS)
+    expect(held(lab, "colour")).to_contain_text("green")
     expect(lab.locator(".rl-requests")).to_contain_text("C1 SET colour green → ok")
     expect(lab.locator(".rl-log")).to_contain_text("colour")
 
     submit(lab, "<b>x</b>", "<img src=x onerror=alert(1)>")  # markup is shown as text
-    expect(held(lab, "<b>x</b>").first).to_have_text(re.compile("^<img src=x"), timeout=LIMIT_MS)
+    expect(held(lab, "<b>x</b>")).to_contain_text("<img", timeout=LIMIT_MS)
     assert lab.locator(".rl-lab img").count() == 0
 
     requests, wide = lab.locator(".rl-requests"), "W" * 60

@@ -174,15 +174,14 @@ def test_a_click_on_the_timeline_shows_the_leader_before_and_after_a_crash(open_
     crash = next(event for event in failover.trace if type(event).__name__ == "Crashed")
     point_at(page, (crash.at_ms - 20) / failover.now_ms)
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("leader"))
-    expect(page.locator(".rl-kv [data-key=colour]").first).to_have_text("<b>green</b>")
+    expect(page.locator(".rl-kv [data-key=colour]").first).to_contain_text("<b>green</b>")
 
     point_at(page, 0.999)
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("crashed"))
     expect(leaders(page)).to_have_attribute("data-server", failover.leader)
     expect(page.locator(".rl-status")).to_contain_text(f"{failover.leader} leads term")
-    expect(page.locator(f".rl-kv [data-store={failover.leader}] [data-key=colour]")).to_have_text(
-        "blue"
-    )
+    blue = page.locator(".rl-kv [data-key=colour]", has_text="blue")
+    expect(blue.locator(f"[data-server={failover.leader}][data-has]")).to_be_visible()
 
     point_at(page, (crash.at_ms - 20) / failover.now_ms)  # and back
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("leader"))
@@ -371,16 +370,19 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     logs, stores = (page.get_by_role("region", name=name) for name in ("logs", "kvStore"))
     newest = logs.get_by_title("SET total second").last
     expect(newest.locator("span, b")).to_have_text(["total", "second"])
-    expect(stores.locator("[data-key=total]")).to_have_text(["first"] * 2 + ["second"] * 3)
-    expect(stores.locator(".rl-stale th")).to_contain_text(["behind"] * 2)
+    lines = stores.locator("[data-key=total]")
+    expect(lines.locator("[data-value]")).to_have_text(["second", "first"])
+    expect(lines.first.locator("[data-has]")).to_have_count(3)
+    expect(lines.last.locator("[data-has]")).to_have_count(2)
+    expect(stores.locator("footer")).to_contain_text("S1 and S2")
     for cell in (newest, stores.get_by_text("second").last):
         expect(cell).to_be_in_viewport(ratio=0.99)
         assert cell.evaluate("cell => cell.scrollWidth <= cell.clientWidth")
     newest.click()
     expect(page.locator(".rl-log .rl-detail")).to_contain_text("SET total second")
     page.keyboard.press("Escape")
-    stores.get_by_role("button", name="more, all equal").click()
-    expect(stores.get_by_role("button", name="more, 1 different")).to_be_visible()
+    stores.get_by_title("all equal").click()
+    expect(stores.get_by_title("1 different")).to_be_visible()
 
 
 def test_a_page_whose_scripts_are_blocked_says_what_to_do(browser: Browser, tmp_path: Path):

@@ -31,7 +31,7 @@ INVALIDATIONS = "disabled-by-default-devtools.timeline.invalidationTracking"
 
 def write_and_wait(page: Page, number: int) -> None:
     assert page.evaluate(EXECUTE, [f"write({number})", LIMIT_MS]) == "ok"
-    values = page.locator(".rl-kv [data-store=S1] [data-key]")
+    values = page.locator(".rl-kv [data-key]")
     expect(values).to_contain_text([str(number)], timeout=LIMIT_MS)
 
 

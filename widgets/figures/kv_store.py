@@ -1,7 +1,6 @@
 """The key-value stores of all servers at one moment."""
 
-from collections.abc import Iterator
-from itertools import accumulate, pairwise
+from itertools import accumulate
 from typing import ClassVar
 
 import pandas as pd
@@ -11,47 +10,39 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.public import public_function
-from widgets.figures.canvas import GREY, ORANGE, RED, Figure, Props, Span, plain
+from widgets.figures.canvas import CLEAR, GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
     CELL_FONT,
     HEADINGS,
     SHADE,
+    STILL,
     Panel,
     PanelDrawing,
     Rectangle,
     Room,
     boxes,
     cell_table,
-    pale,
-    row_length,
-    server_rows,
     static_figure,
 )
-from widgets.models.stores import Condition, StoreKeys
+from widgets.models.store_layout import StoreLayout, StoreText
+from widgets.models.store_rows import remarks
+from widgets.models.stores import StoreKeys
 from widgets.play.frame import Frame
-from widgets.text.format import fit, shorten
 
-VALUES: Props = {"constraintext": "none", "textfont": CELL_FONT}
-STANDINGS: Props = {**VALUES, "insidetextanchor": "start"}
-STANDING_CHARACTERS = 10
-"""The room that is always kept for "99 behind", so that the columns don't move with the lag."""
-
-FILLS: dict[Condition, str] = {
-    "current": SHADE,
-    "behind": pale(GREY, 0.06),
-    "stale": pale(ORANGE, 0.3),
-    "diverged": pale(RED, 0.4),
-}
+CENTRED: Props = {"constraintext": "none", "textfont": CELL_FONT}
+FROM_LEFT: Props = {**CENTRED, "insidetextanchor": "start"}
+MAX_LINES = 16
+MAX_COMPACT_LINES = 9
 
 
 @public_function
 def kv_store(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's key-value store at one moment.
 
-    The figure shows as many keys as fit: first those that differ between servers, then the most
-    recently written. Each row says how many committed entries its store has not applied. A value
-    that differs is pale during the usual lag of replication, orange if its server is cut off or has
-    been behind for long, and red if its store has diverged, which is a violation.
+    The figure has a row for each key, and a column for each server. If the values don't fit into
+    the columns, each is written once, and a full dot marks the servers that have it. A store that
+    is stale or has diverged then adds a line with its own value. Of many keys, the figure shows
+    those that were changed last.
 
     Args:
         run: A cluster or a recording.
@@ -76,13 +67,14 @@ class StoreCell(Struct, frozen=True):
 
 
 class Stores(Panel):
-    """A row of values for each server.
+    """A row for each key, and a column for each server.
 
-    If `compact`, the rows are less tall, and are left out while all stores are empty.
+    If `compact`, the rows are fewer and less tall.
     """
 
     name = "kv_store"
     xaxis: ClassVar[Props] = HEADINGS
+    yaxis: ClassVar[Props] = {**STILL, "showgrid": True, "showticklabels": False}
 
     def __init__(self, *, compact: bool = False) -> None:
         self._is_compact = compact
@@ -90,43 +82,45 @@ class Stores(Panel):
         self._shown: list[str] = []
 
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
-        view = frame.view
-        self._keys.follow(view)
-        standings = self._keys.standings.values()
-        standing_width = max(STANDING_CHARACTERS, *(len(it.text) + 1 for it in standings))
-        widths = self._keys.fit(room.characters - standing_width)
-        wanted = sorted(widths, key=lambda key: (not self._keys.differs(key), key))
-        keys = _keep_columns(self._shown, wanted)
-        self._shown = keys
-        if self._is_compact and not keys:
+        keys = self._keys
+        keys.follow(frame.view)
+        height = MAX_COMPACT_LINES if self._is_compact else MAX_LINES
+        layout = StoreLayout(keys, room.characters, height)
+        self._shown = list(layout.blocks)
+        if not self._shown:
             hidden = {"visible": False}
             return PanelDrawing(
                 title="<b>kvStore</b>   empty",
                 height_px=0,
                 # plotly drops an axis without a trace, and would put the title on another panel
-                traces=[boxes("values", [], 0.9, **VALUES)],
+                traces=[boxes("values", [], 0.9, **FROM_LEFT)],
                 xaxis=hidden,
                 yaxis=hidden,
             )
-        edges = list(accumulate((widths[key] for key in keys), initial=0))
-        spans = dict(zip(keys, pairwise(edges), strict=True))
-        remarks = [self._keys.trouble_text(), self._keys.rest_text(keys)]
-        headings = [self._keys.short_heading(key, widths[key] - 1, keys) for key in keys]
+        lines = [line for block in layout.blocks.values() for line in block]
+        texts = [(y, text) for y, line in enumerate(lines) for text in line]
+        values = [_box(y, text) for y, text in texts if not text.server]
+        cells = [_box(y, text) for y, text in texts if text.server]
+        starts = accumulate(map(len, layout.blocks.values()), initial=0)
         return PanelDrawing(
             title="<b>kvStore</b>",
-            notes=["; ".join(filter(None, remarks))],
-            height_px=room.scaled(16 if self._is_compact else 22) * len(view.servers),
+            notes=[" ".join([keys.rest_text(self._shown), *remarks(keys)[:1]]).strip()],
+            height_px=room.scaled(16 if self._is_compact else 20) * len(lines),
             traces=[
-                boxes("values", list(_values(view, self._keys, spans)), 0.9, **VALUES),
-                boxes("standings", list(_standings(self._keys, edges[-1])), 0.9, **STANDINGS),
+                boxes("values", values, 0.9, **FROM_LEFT),
+                boxes("servers", cells, 0.9, **CENTRED),
             ],
             xaxis={
                 "visible": True,
-                "range": [0, row_length(edges[-1] + standing_width, room)],
-                "tickvals": [sum(span) / 2 for span in spans.values()] or [0],
-                "ticktext": [plain(heading) for heading in headings] or [" "],
+                "range": [0, room.characters],
+                "tickvals": [(it.left + it.right) / 2 for it in layout.headings],
+                "ticktext": [it.text for it in layout.headings],
             },
-            yaxis={"visible": True, **server_rows(list(view.servers))},
+            yaxis={
+                "visible": True,
+                "range": [len(lines) - 0.5, -0.5],
+                "tickvals": [start - 0.5 for start in starts],  # a rule between two keys
+            },
         )
 
     def table(self, view: ClusterView) -> pd.DataFrame:
@@ -134,54 +128,11 @@ class Stores(Panel):
         return cell_table(view, store_cells(view, self._shown), types)
 
 
-def _keep_columns(before: list[str], wanted: list[str]) -> list[str]:
-    """The wanted keys. Those that were shown before keep their columns.
-
-    >>> _keep_columns(["b", "c"], ["a", "c", "d"])
-    ['a', 'c', 'd']
-    """
-    kept = before[: len(wanted)]
-    added = [key for key in wanted if key not in kept]
-    for column, key in enumerate(kept):
-        if key not in wanted:
-            kept[column] = added.pop(0)
-    return kept + added
-
-
-def _values(
-    view: ClusterView, keys: StoreKeys, spans: dict[str, tuple[int, int]]
-) -> Iterator[Rectangle]:
-    for key, (left, right) in spans.items():
-        labels = keys.labels(key)
-        for row, server in enumerate(view.servers.values()):
-            if not server.alive:
-                continue
-            value = server.encoded_store.get(key)
-            text = fit(labels[value], right - left - 1, labels.values())
-            whole = (
-                "is absent" if value is None else f"= {shorten(labels[value], 50, labels.values())}"
-            )
-            hover = f"{server.id}: {shorten(key, 50, spans)} {whole}"
-            fill = FILLS[keys.condition_of(server, key)]
-            yield Rectangle(row, left + 0.2, right - 0.2, plain(text), plain(hover), fill)
-
-
-def _standings(keys: StoreKeys, values_end: int) -> Iterator[Rectangle]:
-    """The note at the end of each row, such as "4 behind"."""
-    for row, (name, standing) in enumerate(keys.standings.items()):
-        text = standing.text
-        left = values_end
-        if standing.condition == "crashed":
-            text = "no store while crashed"
-            left = 0
-        elif not keys.all:
-            text = ", ".join(filter(None, ("empty", text)))
-        right = left + len(text) + 1
-        if standing.condition in ("stale", "diverged"):
-            text = f"<b>{text}</b>"
-        if text:
-            ink = RED if standing.condition == "diverged" else GREY
-            yield Rectangle(row, left, right, text, f"{name}: {standing.condition}", ink=ink)
+def _box(y: int, one: StoreText) -> Rectangle:
+    text = f"<b>{plain(one.text)}</b>" if one.mark == "strong" else plain(one.text)
+    fill = SHADE if one.mark == "stale" and one.server else CLEAR
+    ink = RED if one.mark == "diverged" else GREY
+    return Rectangle(y, one.left, one.right, text, plain(one.hover), fill, ink)
 
 
 def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:

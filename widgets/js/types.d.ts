@@ -906,45 +906,34 @@ interface StatusState {
   unclear: boolean;
 }
 
-/** The heading of a server's row.
+/** The heading of a server's column.
 
 Attributes:
-    standing: How up to date its store is, such as "4 behind", or "". */
+    labels: The texts to choose from, the longest first. */
 interface StoreHeading {
   id: string;
   applied: number;
   condition: "current" | "behind" | "stale" | "diverged" | "crashed";
-  standing: string;
-}
-
-/** A key's column.
-
-Attributes:
-    cells: For each server, a position in `values`.
-    values: Each as a label and in full (None: absent). The first is that of the reference
-        server. */
-interface KeyState {
-  key: string;
-  cells: number[];
-  values: ([string, string | null])[];
+  labels: string[];
 }
 
 /** The most important keys, after the first `skip`.
 
 Attributes:
+    keys: In the order in which they are shown.
     ranked: Positions in `keys`, the most important first.
     total, differing: How many keys contain the filter, and how many of those differ.
-    trouble: A remark on diverged or stale stores, or "".
+    remarks: Ways to say which stores are in trouble, the longest first.
     filter: The text that the user searches the keys for. An exported page has none.
     discontinuity: Counts the jumps in time and from run to run. */
 interface StoresState {
   servers: StoreHeading[];
-  keys: KeyState[];
+  keys: KeyRow[];
   ranked: number[];
   skip: number;
   total: number;
   differing: number;
-  trouble: string;
+  remarks: string[];
   filter?: string;
   discontinuity?: number;
 }

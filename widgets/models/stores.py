@@ -1,8 +1,7 @@
 """Which stores are behind or have diverged, and which keys are shown, in the lab and in pictures.
 
-Keys in which a diverged or stale store differs come first, then others that differ, then those
-written last. Only the keys that changed since the previous view are read, except after a crash, a
-restart or a new filter.
+Only the keys that changed since the previous view are read, except after a crash, a restart or a
+new filter. The result does not depend on which views came before.
 """
 
 from bisect import bisect_left
@@ -14,22 +13,14 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
-from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Call, Get, KeyCommand
 from raftcore.vocabulary.facts import Facts
 from widgets.models.logs import first_conflict, holds
-from widgets.text.commands import value_text
-from widgets.text.format import fit, text_width
 
-MAX_KEYS = 12
 RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
-
-# The limits of a column's width, in characters.
-NARROWEST = 8
-WIDEST = 25
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
 """behind: by the usual lag of replication. stale: cut off from the leader, or behind for longer
@@ -112,24 +103,23 @@ class StoreKeys:
         self.standings: dict[ServerId, Standing] = {}
         self.reference = ServerView(id="")
         self._recent: list[str] = []
-        """The keys that were written last, the latest first."""
-        self._evidence: list[str] = []
-        """The keys that show that a store has diverged or is stale."""
+        """The keys that were changed last, the latest first."""
+        self._urgent: list[str] = []
+        """A key for each diverged store, the key changed last, and a key for each stale store."""
         self._stores: dict[ServerId, Map[str, str]] = {}
         self._differences = _Differences(())
 
     def follow(self, view: ClusterView) -> None:
         """Update everything for this view, which may be of any moment."""
         self._follow_keys(view)
-        ahead = most_advanced(view)
-        latest = _written(ahead, ahead.last_applied - RECENT_ENTRIES)
-        # the previous keys stay, so that the columns don't change when a snapshot removes entries
-        written = _unique(chain(latest, self._recent))
-        self._recent = list(islice((key for key in written if _in_sorted(self.all, key)), MAX_KEYS))
+        # One that has just restarted or received a snapshot knows fewer changes than the others.
+        servers = sorted(view.servers.values(), key=lambda server: -server.last_applied)
+        changed = dict.fromkeys(chain.from_iterable(it.changed_keys for it in servers))
+        self._recent = [key for key in changed if _in_sorted(self.all, key)]
         diverged = self._choose_reference(view)
         self.standings = _standings(view, diverged)
-        evidence = chain(diverged.values(), self._keys_of_unhealthy_stores())
-        self._evidence = list(filter(self.differs, evidence))
+        urgent = chain(diverged.values(), self._recent[:1], self._keys_of_stale_stores())
+        self._urgent = [key for key in urgent if _in_sorted(self.all, key)]
 
     def _follow_keys(self, view: ClusterView) -> None:
         """Update `all`, `differing` and the groups of differences."""
@@ -171,37 +161,25 @@ class StoreKeys:
                 found[server.id] = key
         return found
 
-    def _keys_of_unhealthy_stores(self) -> Iterator[str]:
-        """Some keys in which a diverged or stale store differs from all healthy ones."""
-        healthy = self._servers_in("current", "behind") or [self.reference.id]
-        for name in (*self._servers_in("diverged"), *self._servers_in("stale")):
-            own = self._stores[name]
-            for key in self._recent:
-                if all(own.get(key) != self._stores[other].get(key) for other in healthy):
-                    yield key
-            yield from islice(self._differences.between(name, healthy), MAX_KEYS)
+    def _keys_of_stale_stores(self) -> Iterator[str]:
+        """For each stale store, a key in which it differs from all healthy ones."""
+        healthy = self.servers_in("current", "behind") or [self.reference.id]
+        for name in self.servers_in("stale"):
+            yield from islice(self._keys_that_differ(name, healthy), 1)
 
-    def _servers_in(self, *conditions: Condition) -> list[ServerId]:
+    def _keys_that_differ(self, name: ServerId, others: list[ServerId]) -> Iterator[str]:
+        own = self._stores[name]
+        for key in self._recent:
+            if all(own.get(key) != self._stores[other].get(key) for other in others):
+                yield key
+        yield from self._differences.between(name, others)
+
+    def servers_in(self, *conditions: Condition) -> list[ServerId]:
         return [name for name, it in self.standings.items() if it.condition in conditions]
 
-    def condition_of(self, server: ServerView, key: str) -> Condition:
-        """How a value is marked: as its store is, unless the reference has the same value."""
-        is_equal = server.alive and server.encoded_store.get(
-            key
-        ) == self.reference.encoded_store.get(key)
-        return "current" if is_equal else self.standings[server.id].condition
-
-    def trouble_text(self) -> str:
-        """A remark on diverged stores, or else on stale ones; "" if there are neither."""
-        if diverged := self._servers_in("diverged"):
-            return f"{join_with_and(diverged)} diverged from {self.reference.id}"
-        stale = self._servers_in("stale")
-        return f"{counted(len(stale), 'store is', 'stores are')} stale" if stale else ""
-
-    def labels(self, key: str) -> dict[str | None, str]:
-        """The text of each value that this key has in a running server's store."""
-        values = dict.fromkeys(store.get(key) for store in self._stores.values())
-        return {value: value_text(value, values) for value in values}
+    def values_of(self, key: str) -> dict[ServerId, str | None]:
+        """The key's value in each running server's store, or None where it is absent."""
+        return {name: store.get(key) for name, store in self._stores.items()}
 
     def _matching(self, *groups: Iterable[str]) -> list[str]:
         text = self.text.casefold()
@@ -213,35 +191,16 @@ class StoreKeys:
     def ranked(self) -> Iterator[str]:
         """All keys, the most important one first."""
         exact = [self.text] if _in_sorted(self.all, self.text) else []
-        newly_differing = filter(self.differs, self._recent)
-        differing = chain(self._evidence, newly_differing, self.differing)
-        return _unique(chain(exact, differing, self._recent, self.all))
-
-    def fit(self, room: int) -> dict[str, int]:
-        """The most important keys that fit into `room` characters, with their widths."""
-        widths: dict[str, int] = {}
-        for key in self.ranked():
-            texts = [f"≠ {key}", *self.labels(key).values()]
-            width = min(max(NARROWEST, max(map(text_width, texts)) + 1), WIDEST)
-            if sum(widths.values()) + width > room:
-                break
-            widths[key] = width
-        return widths
-
-    def heading(self, key: str) -> str:
-        return f"≠ {key}" if self.differs(key) else key
-
-    def short_heading(self, key: str, width: int, shown: Iterable[str]) -> str:
-        """The heading in `width` characters, which tells the key from the others that are shown."""
-        sign = self.heading(key).removesuffix(key)
-        return sign + fit(key, width - len(sign), shown)
+        return _unique(chain(exact, self._urgent, self._recent, self.differing, self.all))
 
     def rest_text(self, shown: list[str]) -> str:
         """How many keys are not shown, and whether they differ."""
+        if not self.all:
+            return "No running server has a key."
         more = len(self.all) - len(shown)
         differing = len(self.differing) - sum(map(self.differs, shown))
         verdict = f"{differing:,} different" if differing else "all equal"
-        return f"{more:,} more, {verdict}" if more else ""
+        return f"{more:,} more, {verdict}." if more else ""
 
 
 def _standings(view: ClusterView, diverged: dict[ServerId, str]) -> dict[ServerId, Standing]:
@@ -303,21 +262,9 @@ def _key_not_explained_by_lag(
     entries = ahead.log.window(applied + 1, ahead.last_applied)
     if any(isinstance(entry.command, Call) for entry in entries):  # it may change any key
         return None
-    missed = set(_written(ahead, applied + 1))
+    commands = (entry.command for entry in entries)
+    missed = {it.key for it in commands if isinstance(it, KeyCommand) and not isinstance(it, Get)}
     return next((key for key in chain([first], keys) if key not in missed), None)
-
-
-def _written(server: ServerView, first: Index) -> Iterator[str]:
-    """The keys of the writes that it has applied from this index on, the latest first.
-
-    The log does not say which keys a custom command changes, so its arguments are the best guess.
-    """
-    applied = server.log.window(first, server.last_applied)
-    for entry in reversed(applied):
-        if isinstance(entry.command, KeyCommand) and not isinstance(entry.command, Get):
-            yield entry.command.key
-        elif isinstance(entry.command, Call):
-            yield from entry.command.arguments[:MAX_KEYS]
 
 
 def _unique(keys: Iterator[str]) -> Iterator[str]:

@@ -141,17 +141,15 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
             assert_never(command)
 
 
-def value_text(value: str | None, others: Iterable[str | None] = ()) -> str:
-    """A value in a cell, which looks different from the `others`. An absent one is a dash.
+def value_text(value: str, others: Iterable[str | None] = ()) -> str:
+    """A value in a cell, which looks different from the `others`.
 
-    >>> value_text(None), value_text("–"), value_text(""), value_text("a ", ["a"])
-    ('–', '"–"', '""', '"a "')
+    >>> value_text(""), value_text("a ", ["a"])
+    ('""', '"a "')
     """
-    if value is None:
-        return "–"
     rivals = [other for other in others if other is not None and other != value]
     short = shorten(value, others=rivals)
-    needs_quotes = short.strip() in ("", "–") or (bool(rivals) and short != short.strip())
+    needs_quotes = not short.strip() or (bool(rivals) and short != short.strip())
     return f'"{short}"' if needs_quotes else short
 
 

@@ -67,15 +67,31 @@ export const ENTRY = {
 
 export const STORES = {
   title: "kvStore",
-  about: "Each server's key–value store. A dash: the key is absent. Blue: just changed.",
-  find: "Find a key",
-  next: "Show the next keys",
+  about: "Each server's key–value store. Click a key to read its values in full.",
+  legend: ["● has this value   ○ not yet", "● has this value"],
+  find: "Find",
+  aboutFind: "Find a key",
   back: "Back",
-  /** @param {number} count @param {number} differing */
-  more: (count, differing) =>
-    `${count.toLocaleString("en")} more, ${differing ? `${differing.toLocaleString("en")} different` : "all equal"}`,
-  /** @param {string} key @param {string | null} value */
-  value: (key, value) => (value === null ? `${key} is absent` : `${key} = ${value}`),
+  /** @param {number} count */
+  more: (count) => `${count.toLocaleString("en")} more`,
+  /** @param {number} differing */
+  aboutMore: (differing) =>
+    `Show the next keys (${differing ? `${differing.toLocaleString("en")} different` : "all equal"})`,
+  /** @param {number} count */
+  items: (count) => (count === 1 ? "1 item" : `${count.toLocaleString("en")} items`),
+  /** @param {number} count At least 2. */
+  moreItems: (count) => `and ${count.toLocaleString("en")} more items`,
+  /** @param {string} server @param {StoreValue | null} value */
+  cell: (server, value) => (value ? `${server}: ${value.label}` : `${server} is down`),
+  /** @param {KeyRow} row @param {StoreHeading[]} servers */
+  detail({ key, values, cells }, servers) {
+    const parts = values.map(({ label, detail }, number) => {
+      const names = servers.filter((_, place) => cells[place] === number).map(({ id }) => id);
+      const value = detail === null ? `is ${label}` : `= ${detail || label}`;
+      return `On ${names.join(", ")}:\n${key} ${value}`;
+    });
+    return parts.join("\n\n");
+  },
   /** @param {number} count */
   notInPage: (count) => `This page has only ${count} keys of each moment. The lab shows them all.`,
   conditions: {
@@ -95,7 +111,7 @@ export const STORES = {
       ? STORES.conditions.crashed
       : `${id} has applied its log up to entry ${applied}. ${STORES.conditions[condition]}`.trim(),
   noMatch: "No such key.",
-  empty: "No running server has a key.",
+  empty: ["No running server has a key.", "No keys."],
 };
 
 export const SESSIONS = {

@@ -4,24 +4,22 @@ from raftcore.trace.view import ClusterView
 from widgets.views.log.log_svg import log_svg, rows_height
 from widgets.views.ring.ring_svg import RING_HEIGHT, ring_svg
 from widgets.views.stores.stores_svg import stores_svg
-from widgets.views.svg import picture
+from widgets.views.svg import column, picture, side_by_side, size_of
 
+LEFT_PX = 560
 SMALL_RING = 0.75
 SMALL_LOG_PX = 390
 
 
 def lab_svg(view: ClusterView, plot: str = "") -> str:
-    """The ring and `plot`, the commit plot's SVG if any, above each server's log and store."""
-    placed = [
-        (0, 0, ring_svg(view)),
-        (410, 6, plot),
-        (0, RING_HEIGHT, log_svg(view)),
-        (710, RING_HEIGHT, stores_svg(view)),
-    ]
-    return picture(
-        1120,
-        RING_HEIGHT + rows_height(view),
-        *(f'<g transform="translate({x},{y})">{one}</g>' for x, y, one in placed),
+    """The ring and `plot`, the commit plot's SVG if any, above the logs and the stores."""
+    ring = ring_svg(view)
+    logs = log_svg(view, LEFT_PX)
+    ring_width, ring_height = size_of(ring)
+    centred = f'<g transform="translate({(LEFT_PX - ring_width) / 2:g},0)">{ring}</g>'
+    return column(
+        side_by_side(picture(LEFT_PX, ring_height, centred), plot),
+        side_by_side(picture(LEFT_PX, size_of(logs)[1], logs), stores_svg(view)),
     )
 
 

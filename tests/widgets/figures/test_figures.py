@@ -286,11 +286,10 @@ def test_stale_and_diverged_stores_look_different_and_say_so():
     drawn = PanelFigure(Stores())
     drawn.update(Frame(view=view, trace=cluster.trace, end_ms=view.at_ms), None)
     values = trace(drawn.figure, "values")
-    fills = dict(zip(values.text, values.marker.color, strict=True))
-    assert len({fills["green"], fills["red"], fills["?"]}) == 3
-    standings = trace(drawn.figure, "standings")
-    said = dict(zip(standings.y, standings.text, strict=True))
-    assert said == {0: Mentions("6 behind"), 1: Mentions("6 behind"), 4: Mentions("diverged")}
+    inks = dict(zip(values.text, values.textfont.color, strict=True))
+    assert inks["<b>green</b>"] == inks["red (stale)"] != inks["? (diverged)"]
+    note = drawn.figure.layout.annotations[1].text.replace("<br>", " ")
+    assert note == Mentions("S5 diverged", "S1 and S2", "6 entries")
 
 
 def test_long_keys_and_values_that_differ_in_the_middle_look_different():
@@ -304,8 +303,9 @@ def test_long_keys_and_values_that_differ_in_the_middle_look_different():
     for key in keys:
         cluster.client("C1").set(key, job % "running")
     figure = kv_store(cluster)
-    assert len(set(figure.layout.xaxis.ticktext)) == 2
-    assert len(set(trace(figure, "values").text)) == 2
+    assert " ".join(trace(figure, "values").text) == Mentions(
+        "endpoints", "specs", "waiting", "running"
+    )
 
 
 # ---- arguments

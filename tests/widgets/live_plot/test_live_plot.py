@@ -95,16 +95,16 @@ def test_empty_stores_take_no_room():
         assert not plot.figure.layout.yaxis2.visible
         write(cluster, "x", "1")
         assert plot.figure.layout.yaxis2.visible
-        assert empty + 5 * 15 <= plot.figure.layout.height <= 470
+        assert empty + 15 <= plot.figure.layout.height <= 470
 
 
-def test_a_wider_plot_shows_more_entries_and_keys_in_larger_type():
+def test_a_wider_plot_shows_more_entries_in_larger_type():
     with closing(LivePlot(two_leaders())) as plot:
         narrow = resized(plot, 400).data.nunique()
         small_px = plot.figure.layout.font.size
         wide = resized(plot, 1_200).data.nunique()
         assert wide["index"] >= 3 * narrow["index"]
-        assert wide["key"] > narrow["key"]
+        assert wide["key"] >= narrow["key"] >= 6
         assert plot.figure.layout.font.size > small_px
         plot.figure.update_layout(font_size=20)
         assert resized(plot, 900).figure.layout.font.size == 20
@@ -122,7 +122,8 @@ def test_a_cell_is_wider_than_its_text_but_not_stretched_over_the_plot(run):
                 assert character_px <= area_px / axis.range[1] <= 1.5 * character_px
                 assert axis.side == "top"
             (values,) = figure.select_traces({"name": "values"})
-            assert all(len(text) < x for text, x in zip(values.text, values.x, strict=True))
+            texts = [text.removeprefix("<b>").removesuffix("</b>") for text in values.text]
+            assert all(len(text) < x for text, x in zip(texts, values.x, strict=True))
 
 
 def test_the_names_of_a_function_label_its_plot(cluster: Cluster):

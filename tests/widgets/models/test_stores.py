@@ -1,22 +1,27 @@
 """Which stores are in trouble, and which keys are shown."""
 
+import re
+from itertools import pairwise
 from random import Random
 
+import pytest
 from helpers.screen_runs import long_run, two_leaders
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
-from raftcore import Cluster
+from raftcore import Cluster, Config
 from raftcore._support.persistent_map import Map
-from widgets.models.stores import Standing, StoreKeys
+from widgets.models.store_layout import HAS, NO_STORE, StoreLayout
+from widgets.models.store_rows import ABSENT, key_row, remarks
+from widgets.models.stores import Standing, StoreKeys, most_advanced
 
 
-def test_keys_that_differ_come_first_and_then_those_written_last():
+def test_the_keys_written_last_come_first():
     keys = StoreKeys()
     keys.follow(two_leaders().view)
     assert keys.differing == ["balance", "color", "mykey"]
     assert list(keys.ranked())[:6] == ["mykey", "color", "balance", "city", "name", "user:14"]
-    assert keys.rest_text(["mykey", "city"]) == "18 more, 2 different"
+    assert keys.rest_text(["mykey", "city"]) == "18 more, 2 different."
 
 
 def test_the_keys_are_right_after_any_jump_in_time():
@@ -89,8 +94,8 @@ def test_a_cut_off_store_stands_out_from_the_usual_lag():
     assert keys.standings[isolated.id] == Standing("stale", 30)
     assert keys.standings[healthy.id].condition == "behind"
     assert keys.standings[view.leader].text == ""
-    first = next(keys.ranked())
-    assert keys.condition_of(isolated, first) == "stale"
+    first = list(keys.ranked())[1]  # after the key that was changed last
+    assert [it["condition"] for it in key_row(first, keys)["values"]] == ["current", "stale"]
     assert isolated.encoded_store.get(first) != healthy.encoded_store.get(first)
     # as with a paused server, or one whose messages are lost
     assert followed(replace(view, cut_ms=Map())).standings == keys.standings
@@ -141,4 +146,72 @@ def test_the_store_of_a_removed_server_is_not_called_stale():
     cluster.run_for(1_000)
     keys = StoreKeys()
     keys.follow(cluster.view)
-    assert keys.trouble_text() == ""
+    assert not remarks(keys)
+
+
+def enqueue(store, job):
+    store.setdefault("queue", []).append({"job": job})
+
+
+def random_views(seed):
+    """The views of a run with faults, snapshots and a custom command, after each command."""
+    random = Random(seed)
+    config = Config(snapshot_every=10)
+    cluster = Cluster(size=(3, 5, 9)[seed], seed=seed, config=config, commands=[enqueue])
+    cluster.start_nemesis(every_ms=400)
+    for number in range(80):
+        key = f"key{random.randrange(14)}"
+        texts = f"SET {key} {number}", f"ENQUEUE {key}", f"DELETE {key}", f"CAS {key} no yes"
+        cluster.submit(random.choices(texts, (4, 1, 1, 1))[0], client=f"C{number % 4 + 1}")
+        cluster.run_for(40)
+    return [cluster.trace.view_after(position) for position in range(len(cluster.trace))]
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_key_that_changed_last_ranks_first(seed):
+    applied, store, latest = 0, {}, None
+    for view in random_views(seed):
+        ahead = most_advanced(view)
+        if ahead.last_applied <= applied:
+            continue
+        now = dict(ahead.encoded_store)
+        latest = next((key for key in now | store if now.get(key) != store.get(key)), latest)
+        applied, store = ahead.last_applied, now
+        if latest in store:
+            assert next(followed(view).ranked()) == latest
+    assert "queue" in store
+
+
+def read_back(lines, name):
+    """The texts that the lines of a key show as this server's value."""
+    found = []
+    for line in lines:
+        cells = [it.text for it in line if it.server == name]
+        written_once = [it.text for it in line if it.left and not it.server]
+        if not written_once or cells == [NO_STORE]:
+            found += cells
+        elif cells == [HAS]:
+            found.append(written_once[0].removesuffix(" (stale)"))
+    return found
+
+
+@pytest.mark.parametrize("width", [44, 400])
+@pytest.mark.parametrize("seed", range(3))
+def test_the_table_shows_what_each_store_holds(seed, width):
+    keys = StoreKeys()
+    for view in Random(seed).sample(random_views(seed), 60):
+        keys.follow(view)
+        blocks = StoreLayout(keys, width, 9).blocks
+        assert blocks == StoreLayout(followed(view), width, 9).blocks
+        assert list(blocks) == sorted(list(keys.ranked())[: len(blocks)])
+        assert sum(map(len, blocks.values())) <= 9
+        for key, lines in blocks.items():
+            for line in lines:
+                spans = sorted((it.left, it.left + len(it.text)) for it in line)
+                assert all(one[1] < other[0] for one, other in pairwise([*spans, (width + 1,)]))
+            for name, one in view.servers.items():
+                value = one.encoded_store.get(key, ABSENT) if one.alive else NO_STORE
+                texts = read_back(lines, name)
+                assert all(re.fullmatch(re.escape(it).replace("…", ".+"), value) for it in texts)
+                if not texts:
+                    assert value == ABSENT or keys.standings[name].condition == "behind"

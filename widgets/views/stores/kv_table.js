@@ -1,22 +1,26 @@
-// The key–value stores: one row for each server, and a column for as many keys as fit. The kernel
-// ranks them (models/stores.py). A value that just changed is highlighted for a moment.
+// The key–value stores: a row for as many keys as fit, and a column for each server. The kernel
+// ranks the keys (models/stores.py). A value that just changed is highlighted for a moment.
 
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
+import { makeDetail, showDetail } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
-import { buttonRole, NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
+import { shareTabStop } from "../../js/tab_stop.js";
+import { TextFitter } from "../../js/text_fitter.js";
 import { STORES } from "../../text/views.js";
-import { keepColumns } from "./key_columns.js";
+import { drawKey } from "./key_lines.js";
+import { chooseBlocks, chooseColumns, countLines, GAP_PX } from "./store_layout.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @typedef {KeyState & { width: number }} Column */
+/** @import { Table } from "./key_lines.js" */
+/** @import { Block, Columns } from "./store_layout.js" */
 
 const HIGHLIGHT_MS = 1400;
-const NARROWEST_PX = 64;
-const READABLE_PX = 130;
-const WIDEST_PX = 184;
-const PADDING_PX = 10;
-const USUAL_STANDING = "1 behind".length; // this fits, so the usual lag moves no column
-const STANDING_SCALE = 0.8; // its small, narrow type against the measured one
+const LOWEST_LINE_PX = 15;
+const HIGHEST_LINE_PX = 22;
+// These agree with kv_table.css.
+const HEAD_AND_FOOT_PX = 42;
+const LINK_PX = 38;
+const SEARCH_PX = 110;
 
 /** @type {WeakMap<Element, number>} */
 const highlightTimers = new WeakMap();
@@ -24,34 +28,53 @@ const highlightTimers = new WeakMap();
 class KvTable {
   /** @type {StoresState} */
   state;
-  /** @type {string[]} */
+  /** @type {Block[]} */
   shown = [];
   skip = 0; // the keys that the person has paged past
-  /** Whether it has ever shown a key. Going back in time must not change the layout. */
-  isUsed = false;
+  width = 0;
+  height = 0; // of the keys' lines
+  text = new TextFitter("sans-serif");
+  small = this.text;
+  /** What each key's lines were drawn from. @type {WeakMap<Element, string>} */
+  drawn = new WeakMap();
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
-    this.root = root;
     this.send = send;
-    /** @type {ServerRows} */
-    this.rows = new ServerRows(
-      root,
-      STORES.title,
-      () => this.draw(),
-      (box) => this.rows.showDetail(box),
-    );
+    this.more = button("", { hidden: true, "data-do": "more", onclick: () => this.showNext() });
+    this.back = button(STORES.back, { hidden: true, onclick: () => this.turnTo(0) });
     this.filter = html("input", {
       type: "text",
       placeholder: STORES.find,
-      "aria-label": STORES.find,
+      "aria-label": STORES.aboutFind,
       "data-do": "filter",
       oninput: () => this.turnTo(0),
+      onfocus: () => this.drawFoot(),
+      onblur: () => this.drawFoot(),
     });
-    this.legend = html("small");
-    this.back = button(STORES.back, { hidden: true, onclick: () => this.turnTo(0) });
-    this.more = button("", { hidden: true, title: STORES.next, onclick: () => this.showNext() });
-    this.rows.foot.append(this.legend, this.back, this.more, this.filter);
+    this.remark = html("small");
+    this.head = html("tr");
+    this.table = html("table");
+    this.refreshTabStop = shareTabStop(this.table, "[role=button]");
+    this.detail = makeDetail();
+    const foot = html("footer", {}, this.remark, this.back, this.more, this.filter);
+    const attributes = { role: "region", "aria-label": STORES.title };
+    const region = html("div", attributes, html("div", {}, this.table), foot);
+    root.append(region, this.detail);
+    this.observer = new ResizeObserver(([{ contentRect }]) => this.resize(root, contentRect));
+    this.observer.observe(region);
+  }
+
+  /** @param {HTMLElement} root @param {DOMRectReadOnly} box */
+  resize(root, { width, height }) {
+    if (!width) return;
+    const { fontSize, fontFamily } = getComputedStyle(root);
+    const scale = Number.parseFloat(fontSize) / 13;
+    this.width = Math.floor(width / scale);
+    this.height = height / scale - HEAD_AND_FOOT_PX;
+    this.text = new TextFitter(fontFamily);
+    this.small = new TextFitter(fontFamily, 11);
+    this.draw();
   }
 
   showNext() {
@@ -59,7 +82,7 @@ class KvTable {
     const skip = this.skip + this.shown.length;
     if (skip >= total) this.turnTo(0);
     else if (filter !== undefined || skip < keys.length) this.turnTo(skip);
-    else this.rows.showDetail(this.more, STORES.notInPage(keys.length));
+    else showDetail(this.detail, this.more, STORES.notInPage(keys.length));
   }
 
   /** @param {number} skip */
@@ -75,164 +98,155 @@ class KvTable {
     const before = this.state;
     const isSameList = before?.filter === state.filter && before?.skip === state.skip;
     this.state = state;
-    if (!isSameList) [this.shown, this.skip] = [[], state.skip];
+    if (!isSameList) this.skip = state.skip;
     if (this.filter !== document.activeElement) this.filter.value = state.filter ?? "";
-    this.isUsed ||= state.total > 0;
-    setAttributes(this.root, { "data-unused": !this.isUsed });
-    this.rows.setCount(state.servers.length);
-    this.draw(isSameList && before.discontinuity === state.discontinuity);
+    const isContinuous = isSameList && before.discontinuity === state.discontinuity;
+    this.draw(isContinuous ? changedKeys(before, state) : []);
   }
 
-  /** How much wider than usual the names' column is, for stores that are far behind. */
-  get extraWidth() {
-    const { state, rows } = this;
-    const long = state.servers.filter(({ standing }) => standing.length > USUAL_STANDING);
-    const widths = long.map(
-      ({ id, standing }) =>
-        rows.text.measure(`${id} `, 600) + STANDING_SCALE * rows.text.measure(standing),
-    );
-    return Math.max(0, Math.ceil(Math.max(...widths)) + 2 - NAME_PX);
-  }
-
-  /** The most important keys that fit. @returns {Column[]} */
-  arrange() {
-    const { state, rows } = this;
-    const fitting = new Map();
-    let room = rows.room - this.extraWidth;
-    // two keys if both can be read, and otherwise one
-    const half = Math.max(room / 2, Math.min(room, READABLE_PX));
-    const widest = Math.floor(Math.min(WIDEST_PX, half));
-    for (const place of state.ranked.slice(this.skip - state.skip)) {
-      const { key, values } = state.keys[place];
-      const needed = Math.max(
-        rows.text.measure("≠ ", 600) + rows.text.measure(key, 600),
-        ...values.map(([text]) => rows.text.measure(text)),
-      );
-      const width = Math.min(Math.max(NARROWEST_PX, needed + PADDING_PX), widest);
-      room -= width;
-      if (room < 0) break;
-      fitting.set(key, { ...state.keys[place], width });
-    }
-    this.shown = keepColumns(this.shown, [...fitting.keys()]);
-    return this.shown.map((key) => fitting.get(key));
-  }
-
-  draw(mayHighlight = false) {
-    const { state, rows } = this;
-    if (!state || !rows.room) return;
-    const keys = this.arrange();
-    const names = state.keys.map(({ key }) => key);
-    const columns = ["name", ...keys, "rest"];
-    reconcile(rows.head, columns, columnKey, makeHead, (head, column) => {
-      if (column === "name") setAttributes(head, { style: widthStyle(NAME_PX + this.extraWidth) });
-      if (typeof column === "string") return;
-      const { key, width } = column;
-      const sign = differs(column) ? "≠ " : "";
-      const room = width - PADDING_PX - rows.text.measure(sign, 600);
-      const text = sign + rows.text.fit(key, room, names, 600);
-      setAttributes(head, { text, style: widthStyle(width) });
+  /** @param {string[]} changed The keys to highlight. */
+  draw(changed = []) {
+    const { state, text, width } = this;
+    if (!state || !width) return;
+    const capacity = Math.max(1, Math.floor(this.height / LOWEST_LINE_PX));
+    const first = this.skip - state.skip;
+    const ranked = state.ranked.slice(first, first + capacity).map((place) => state.keys[place]);
+    const measure = text.measure.bind(text);
+    const columns = chooseColumns(ranked, state.servers.length, width, measure);
+    this.shown = chooseBlocks(ranked, capacity, columns, measure);
+    this.shown.sort((one, other) => state.keys.indexOf(one.row) - state.keys.indexOf(other.row));
+    const isFull = this.shown.length < state.total;
+    const lines = isFull ? capacity : Math.min(capacity, countLines(this.shown));
+    setAttributes(this.table, {
+      class: columns.isWide ? "rl-values" : "rl-dots",
+      style: `--line: ${Math.min(HIGHEST_LINE_PX, Math.floor(this.height / lines))}`,
     });
+    const servers = state.servers.map(({ id }) => id);
+    const names = this.shown.map(({ row }) => row.key);
+    this.drawKeys({ columns, width, servers, names, text }, changed);
+    this.drawHead(columns);
+    this.drawFoot();
+    this.refreshTabStop();
+  }
+
+  /** @param {Table} table @param {string[]} changed */
+  drawKeys(table, changed) {
+    const shared = JSON.stringify([table.columns, table.width, table.servers, table.names]);
     reconcile(
-      rows.body,
-      state.servers,
-      (server) => server.id,
-      (server) => html("tr", { "data-store": server.id }),
-      (row, server) => {
-        setAttributes(row, { class: `rl-${server.condition}`, title: STORES.condition(server) });
-        reconcile(
-          row,
-          columns,
-          columnKey,
-          (column) => makeCell(column, server),
-          (cell, column) => {
-            if (typeof column !== "string") this.updateValue(cell, column, server, mayHighlight);
-            else if (column === "name") setAttributes(cell.children[1], { text: server.standing });
-          },
-        );
+      this.table,
+      [null, ...this.shown],
+      (block) => (block ? `key ${block.row.key}` : "head"),
+      (block) => (block ? this.makeBody(block.row.key) : html("thead", {}, this.head)),
+      (body, block) => {
+        if (!block) return;
+        const source = shared + JSON.stringify(block);
+        if (this.drawn.get(body) !== source) drawKey(body, block, table);
+        this.drawn.set(body, source);
+        if (changed.includes(block.row.key)) highlight(body);
       },
     );
-    this.drawFoot(keys);
-    rows.refreshTabStop();
   }
 
-  /** @param {Column[]} keys */
-  drawFoot(keys) {
-    const { total, differing, filter, trouble, servers } = this.state;
-    const more = total - keys.length;
-    const none = filter ? STORES.noMatch : STORES.empty;
-    const isDiverged = servers.some(({ condition }) => condition === "diverged");
-    const worst = isDiverged ? "diverged" : "stale";
-    setAttributes(this.legend, {
-      text: total ? trouble : none,
-      title: trouble ? STORES.conditions[worst] : null,
-      class: total && trouble ? `rl-key rl-${worst}` : null,
+  /** @param {string} key */
+  makeBody(key) {
+    const onclick = (/** @type {any} */ event) => {
+      event.preventDefault();
+      const { keys, servers } = this.state;
+      const row = /** @type {KeyRow} */ (keys.find((it) => it.key === key));
+      showDetail(this.detail, event.target.closest("tr") ?? body, STORES.detail(row, servers));
+    };
+    const onkeydown = (/** @type {KeyboardEvent} */ event) =>
+      ["Enter", " "].includes(event.key) && onclick(event);
+    const body = html("tbody", { onclick, onkeydown });
+    return body;
+  }
+
+  /** @param {Columns} columns */
+  drawHead({ key, value, cell }) {
+    const cells = [
+      { id: "title", text: STORES.title, title: STORES.about, style: widthStyle(key) },
+      { id: "value", style: widthStyle(value) },
+      ...this.state.servers.map((server) => ({
+        id: server.id,
+        text: this.longestFitting(server.labels, cell - 2) ?? server.labels.at(-1),
+        title: STORES.condition(server),
+        class: `rl-${server.condition}`,
+        style: widthStyle(cell),
+        "data-store": server.id,
+      })),
+      { id: "rest" },
+    ];
+    reconcile(
+      this.head,
+      cells,
+      ({ id }) => id,
+      (it) => ("text" in it ? html("th", { scope: "col" }) : html("td")),
+      (node, { id, ...attributes }) => setAttributes(node, attributes),
+    );
+  }
+
+  drawFoot() {
+    const { total, differing, filter, servers } = this.state;
+    const shownDiffering = this.shown.filter(({ row }) => row.values.length > 1).length;
+    const more = total - this.shown.length;
+    const isSearching = this.filter.value !== "" || this.filter === document.activeElement;
+    setAttributes(this.more, {
+      text: STORES.more(more),
+      title: STORES.aboutMore(differing - shownDiffering),
     });
-    this.rows.foot.classList.toggle("rl-paged", more > 0);
-    setAttributes(this.more, { text: STORES.more(more, differing - keys.filter(differs).length) });
     setHidden(this.more, more === 0);
     setHidden(this.back, this.skip === 0);
     setHidden(this.filter, filter === undefined || (!total && !filter));
-  }
-
-  /**
-   * @param {HTMLElement} cell @param {Column} column @param {StoreHeading} server
-   * @param {boolean} mayHighlight
-   */
-  updateValue(cell, { key, cells, values, width }, server, mayHighlight) {
-    const [box] = cell.children;
-    const number = cells[this.state.servers.indexOf(server)];
-    const [text, whole] = values[number];
-    const isAlive = server.condition !== "crashed";
-    const labels = values.map(([label]) => label);
-    const title = isAlive ? STORES.value(key, whole === "" ? text : whole) : null;
-    const before = box.getAttribute("title");
-    // a key that only comes into view has not changed
-    const isNew = before ? before !== title : values.length > 1 && number === 0;
-    if (mayHighlight && title && isNew) highlight(cell);
-    setAttributes(cell, { class: number ? "rl-differs" : null });
-    setAttributes(box, {
-      ...buttonRole(box, isAlive && `${server.id}: ${title}`),
-      title,
-      text: isAlive ? this.rows.text.fit(text, width - PADDING_PX, labels) : "",
+    let room = this.width;
+    if (!this.more.hidden) room -= this.small.measure(STORES.more(more)) + 2 * GAP_PX;
+    if (!this.back.hidden) room -= LINK_PX;
+    if (!this.filter.hidden) room -= isSearching ? SEARCH_PX : LINK_PX;
+    setAttributes(this.remark, {
+      text: this.longestFitting(this.remarks(), room) ?? "",
+      class: servers.some(({ condition }) => condition === "diverged") && "rl-diverged",
     });
   }
 
+  remarks() {
+    const { total, filter, remarks } = this.state;
+    if (!total) return filter ? [STORES.noMatch] : STORES.empty;
+    return remarks.length || this.table.className !== "rl-dots" ? remarks : STORES.legend;
+  }
+
+  /** @param {string[]} labels The longest first. @param {number} room */
+  longestFitting(labels, room) {
+    return labels.find((label) => this.small.measure(label) <= room);
+  }
+
   stop() {
-    this.rows.observer.disconnect();
+    this.observer.disconnect();
   }
 }
 
-/** @param {Column} column */
-function differs(column) {
-  return column.values.length > 1;
+/** @param {StoresState} before @param {StoresState} state */
+function changedKeys(before, state) {
+  const changed = state.keys.filter(({ key, values }) => {
+    const old = before.keys.find((row) => row.key === key);
+    if (old) return old.values[0].detail !== values[0].detail;
+    // a key that only comes into view has not changed
+    const isReplicating = values.some(({ condition }) => condition === "behind");
+    return isReplicating || before.keys.length === before.total;
+  });
+  return changed.map(({ key }) => key);
 }
 
-/** @param {Column | string} column */
-function columnKey(column) {
-  return typeof column === "string" ? column : `key ${column.key}`;
+/** @param {number} width */
+function widthStyle(width) {
+  return `width: calc(${width} * var(--rl-px))`;
 }
 
-/** @param {Column | string} column */
-function makeHead(column) {
-  if (typeof column !== "string") return html("th", { scope: "col", title: column.key });
-  const name = { scope: "col", class: "rl-name", title: STORES.about };
-  return column === "name" ? html("th", name, STORES.title) : html("td");
-}
-
-/** @param {Column | string} column @param {StoreHeading} server */
-function makeCell(column, server) {
-  if (typeof column !== "string") return html("td", { "data-key": column.key }, html("div"));
-  if (column === "rest") return html("td");
-  return html("th", { scope: "row" }, html("b", {}, server.id), " ", html("small"));
-}
-
-/** @param {HTMLElement} cell */
-function highlight(cell) {
-  clearTimeout(highlightTimers.get(cell));
-  cell.dataset.fresh = "true";
+/** @param {HTMLElement} body */
+function highlight(body) {
+  clearTimeout(highlightTimers.get(body));
+  setAttributes(body, { "data-fresh": true });
   highlightTimers.set(
-    cell,
-    setTimeout(() => delete cell.dataset.fresh, HIGHLIGHT_MS),
+    body,
+    setTimeout(() => delete body.dataset.fresh, HIGHLIGHT_MS),
   );
 }
 

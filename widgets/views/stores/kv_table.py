@@ -1,6 +1,5 @@
-"""The key-value stores: a row for each server, and a column for each of the most important keys."""
+"""The key-value stores: a row for each of the most important keys, and a column for each server."""
 
-from collections.abc import Iterable
 from itertools import islice
 
 from raftcore.trace.run import Run
@@ -9,18 +8,20 @@ from raftcore.vocabulary.commands import MAX_KEY_BYTES
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.stores import MAX_KEYS, StoreKeys
+from widgets.models.store_rows import key_row, remarks, server_labels
+from widgets.models.stores import StoreKeys
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
-from widgets.text.format import LONGEST_DETAIL, shorten
 from widgets.views.base import View
-from widgets.views.stores.state import KeyState, StoreHeading, StoresState
+from widgets.views.stores.state import StoreHeading, StoresState
 from widgets.views.stores.stores_svg import stores_svg
+
+MAX_KEYS = 12
 
 
 @public_class
 class KvTable(View):
-    """Each server's key-value store and how far it is behind, with the keys that differ first.
+    """The key-value stores: each key's value, and which servers have it.
 
     Args:
         run: The cluster or recording to follow. Only a lab omits it, for its own views.
@@ -28,7 +29,7 @@ class KvTable(View):
     """
 
     _esm = read_assets("js/dist/kv_table.js")
-    _css = read_assets("js/server_rows.css", "views/stores/kv_table.css")
+    _css = read_assets("views/stores/kv_table.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._keys = StoreKeys()
@@ -60,16 +61,15 @@ def stores_state(
     """Bring `keys` up to date, and describe `count` of them after the first `skip`."""
     keys.follow(view)
     ranked = list(islice(keys.ranked(), skip, skip + count))
-    shown = sorted(ranked)  # this order rarely changes, which keeps an exported page small
-    servers = list(view.servers.values())
+    shown = sorted(ranked)
     return {
-        "servers": [store_heading(it, keys) for it in servers],
-        "keys": [key_column(key, keys, servers) for key in shown],
+        "servers": [store_heading(it, keys) for it in view.servers.values()],
+        "keys": [key_row(key, keys) for key in shown],
         "ranked": [shown.index(key) for key in ranked],
         "skip": skip,
         "total": len(keys.all),
         "differing": len(keys.differing),
-        "trouble": keys.trouble_text(),
+        "remarks": remarks(keys),
     }
 
 
@@ -79,29 +79,5 @@ def store_heading(server: ServerView, keys: StoreKeys) -> StoreHeading:
         "id": server.id,
         "applied": server.last_applied,
         "condition": standing.condition,
-        "standing": standing.text,
+        "labels": server_labels(server.id, keys),
     }
-
-
-def key_column(key: str, keys: StoreKeys, servers: list[ServerView]) -> KeyState:
-    """One key. Most servers have the same value, so each distinct value is sent once."""
-    numbers = {keys.reference.encoded_store.get(key): 0}
-    cells = [0] * len(servers)
-    if keys.differs(key):
-        for row, server in enumerate(servers):
-            if server.alive:
-                cells[row] = numbers.setdefault(server.encoded_store.get(key), len(numbers))
-    labels = keys.labels(key)
-    is_searched = key == keys.text
-    values = [
-        (labels[value], value if is_searched else detail(value, numbers)) for value in numbers
-    ]
-    return {"key": key, "cells": cells, "values": values}
-
-
-def detail(value: str | None, others: Iterable[str | None]) -> str | None:
-    """What a click on a value shows."""
-    if value is None or len(value) <= LONGEST_DETAIL:
-        return value
-    note = f"To see all {len(value):,} characters, search for this key in the lab."
-    return f"{shorten(value, LONGEST_DETAIL, filter(None, others))}\n{note}"

@@ -3,53 +3,41 @@
 from typing import NotRequired, TypedDict
 
 from raftcore.vocabulary.basic_types import Index, ServerId
+from widgets.models.store_rows import KeyRow
 from widgets.models.stores import Condition
 
 
 class StoreHeading(TypedDict):
-    """The heading of a server's row.
+    """The heading of a server's column.
 
     Attributes:
-        standing: How up to date its store is, such as "4 behind", or "".
+        labels: The texts to choose from, the longest first.
     """
 
     id: ServerId
     applied: Index
     condition: Condition
-    standing: str
-
-
-class KeyState(TypedDict):
-    """A key's column.
-
-    Attributes:
-        cells: For each server, a position in `values`.
-        values: Each as a label and in full (None: absent). The first is that of the reference
-            server.
-    """
-
-    key: str
-    cells: list[int]
-    values: list[tuple[str, str | None]]
+    labels: list[str]
 
 
 class StoresState(TypedDict):
     """The most important keys, after the first `skip`.
 
     Attributes:
+        keys: In the order in which they are shown.
         ranked: Positions in `keys`, the most important first.
         total, differing: How many keys contain the filter, and how many of those differ.
-        trouble: A remark on diverged or stale stores, or "".
+        remarks: Ways to say which stores are in trouble, the longest first.
         filter: The text that the user searches the keys for. An exported page has none.
         discontinuity: Counts the jumps in time and from run to run.
     """
 
     servers: list[StoreHeading]
-    keys: list[KeyState]
+    keys: list[KeyRow]
     ranked: list[int]
     skip: int
     total: int
     differing: int
-    trouble: str
+    remarks: list[str]
     filter: NotRequired[str]
     discontinuity: NotRequired[int]

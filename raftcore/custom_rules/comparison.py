@@ -108,7 +108,7 @@ class RuleComparison:
 def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue, ...]:
     """A row for each difference, except for those that two correct rules may have."""
     if "raised" in expected or "raised" in actual:
-        return (ComparedValue("fails", str("raised" in actual), str("raised" in expected)),)
+        return (ComparedValue("has an error", str("raised" in actual), str("raised" in expected)),)
     # Some effects exist only in one role, and a wrong role has its own row.
     differing = [effect for effect in differences(expected, actual) if effect in actual]
     right = expected.get("returned")

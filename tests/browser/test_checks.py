@@ -5,6 +5,7 @@ import re
 from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, printed
+from browser.notebook_page import EXECUTE
 
 PLANTED = """
 from raftcore import Cluster, Config, Rules
@@ -48,6 +49,20 @@ lab = Lab(cluster, playing=False)
 lab
 """
 
+
+WRONG_ANSWER = """
+from raftcore import FIGURE_2, AppendEntriesReply, Cluster, Rules
+from widgets import Lab
+
+def refuse(me, request):
+    return AppendEntriesReply(me.current_term, me.id, False)
+
+cluster = Cluster(3, config=FIGURE_2).fork(reference=Rules())
+cluster.swap_rules(Rules(answer_append_entries=refuse))
+cluster.run_until(lambda: cluster.rule_difference is not None)
+lab = Lab(cluster)
+lab
+"""
 
 NOBODY_LEADS = """
 from raftcore import Cluster, Rules
@@ -183,3 +198,13 @@ def test_an_uncommitted_entry_a_waiting_client_and_a_missing_leader_are_explaine
     expect(answer(notebook)).to_contain_text(
         "A leader needs votes from 3 of 5, but S1, S2 and S3 have crashed. §5.2", timeout=LIMIT_MS
     )
+
+
+def test_a_mistake_in_an_exercise_opens_as_a_table_until_the_next_try(notebook: Page):
+    opened(notebook, WRONG_ANSWER)
+    row = strip(notebook).get_by_role("row").filter(has_text="success")
+    expect(row.get_by_role("cell")).to_have_text(["False", "True"], timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-notice")).to_be_hidden()
+
+    notebook.evaluate(EXECUTE, ["lab.show(cluster.fork(0))", LIMIT_MS])
+    expect(strip(notebook)).to_be_hidden(timeout=LIMIT_MS)

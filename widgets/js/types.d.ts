@@ -338,9 +338,13 @@ interface TabState {
   alarming: boolean;
 }
 
-/** The tabs, in order. */
+/** The tabs, in order.
+
+Attributes:
+    feedback_run: The run's number if a user's rule differs from Raft's in it. */
 interface DrawerState {
   tabs: TabState[];
+  feedback_run: number | null;
 }
 
 /** An event in the feed.

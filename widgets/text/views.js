@@ -233,7 +233,7 @@ export const EVENTS = {
 };
 
 export const CHECKS = {
-  hint: "✓ holds so far. A dash: nothing has happened yet that could violate it. Click one to read it.",
+  hint: "A tick: holds so far. A dash: not exercised yet. Click one to read it.",
   comparedColumns: ["What differs", "Yours", "Raft's"],
   givenColumns: ["It was given", "Value"],
 };

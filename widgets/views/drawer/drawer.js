@@ -4,6 +4,8 @@
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 
+const RETRY_MS = 100;
+
 class Drawer {
   /** @param {HTMLElement} root */
   constructor(root) {
@@ -11,6 +13,9 @@ class Drawer {
     /** @type {TabState[]} */
     this.tabs = [];
     this.open = -1; // the place of the open tab; -1: none
+    /** @type {number | null} */
+    this.feedbackRun = null;
+    this.retry = 0;
     this.list = html("div", {
       class: "rl-tabs",
       role: "tablist",
@@ -24,7 +29,7 @@ class Drawer {
   }
 
   /** @param {DrawerState} state */
-  update({ tabs }) {
+  update({ tabs, feedback_run }) {
     this.tabs = tabs;
     reconcile(
       this.list,
@@ -37,6 +42,25 @@ class Drawer {
       },
     );
     this.markOpenTab();
+    if (feedback_run === this.feedbackRun) return;
+    this.feedbackRun = feedback_run;
+    this.showFeedback();
+  }
+
+  /** Opens Checks for an exercise's feedback, and closes it for the next try. */
+  showFeedback() {
+    clearTimeout(this.retry);
+    const checks = this.tabs.findIndex((tab) => tab.title === "Checks");
+    const panels = this.root.closest(".rl-lab")?.querySelectorAll(".rl-panel");
+    // In a new lab, the tabs may be drawn before their panels.
+    if (panels?.length !== this.tabs.length)
+      this.retry = setTimeout(() => this.showFeedback(), RETRY_MS);
+    else if (this.feedbackRun !== null) this.choose(checks);
+    else if (this.open === checks) this.choose(-1);
+  }
+
+  stop() {
+    clearTimeout(this.retry);
   }
 
   /** @param {string} title */

@@ -81,7 +81,10 @@ class Drawer(View):
             super().show(frame)
 
     def view_state(self, frame: Frame) -> ViewState:
-        return DrawerState(tabs=[self._tab(title, frame) for title in self._titles])
+        return DrawerState(
+            tabs=[self._tab(title, frame) for title in self._titles],
+            feedback_run=frame.run if frame.check_report.rule_difference else None,
+        )
 
     def _tab(self, title: str, frame: Frame) -> TabState:
         note = TAB_NOTES[title](frame) if title in TAB_NOTES else TabNote()

@@ -16,6 +16,11 @@ class TabState(TypedDict):
 
 
 class DrawerState(TypedDict):
-    """The tabs, in order."""
+    """The tabs, in order.
+
+    Attributes:
+        feedback_run: The run's number if a user's rule differs from Raft's in it.
+    """
 
     tabs: list[TabState]
+    feedback_run: int | None

@@ -31,6 +31,8 @@ from widgets.views.event_feed.line_kinds import KINDS, LineKinds
 from widgets.views.event_feed.state import EventFeedState, EventLine
 
 MAX_LINES_PER_KIND = 30
+LONGEST_LINE = 300
+"""Only a user's data, such as printed text, makes a line longer than this."""
 FRAMES_PER_UPDATE = 4
 """The feed's state is large, and nobody can read ten updates a second."""
 HIDDEN_EVENTS = (TimerSet, ProgressChanged, Synced, MessageDelivered, QuorumHeard)
@@ -112,7 +114,7 @@ def hidden_events(view: ClusterView) -> tuple[type, ...]:
 
 
 def event_line(number: int, event: AnyEvent, kind: str, known: Facts) -> EventLine:
-    text = clip(event_text(event, known), 120)
+    text = clip(event_text(event, known), LONGEST_LINE)
     refused = isinstance(event, REFUSALS)
     return {
         "position": number,

@@ -86,9 +86,10 @@ class LinksPanel {
     const before = this.open;
     this.open = this.open === name ? null : name;
     this.update(this.state);
+    /** @type {HTMLElement | null} */
+    const cell = this.matrix.node.querySelector(`[data-matrix="${before}"]`);
     if (this.open) this.numbers.node.scrollIntoView({ block: "nearest" });
-    /** @type {HTMLElement | null} */ else
-      this.matrix.node.querySelector(`[data-matrix="${before}"]`)?.focus();
+    else cell?.focus();
   }
 
   /** @param {LinksState} state */

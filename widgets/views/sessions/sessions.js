@@ -22,13 +22,13 @@ class Sessions {
     const body = html(
       "div",
       { class: "rl-list-body", tabindex: "0" },
-      html("p", { class: "rl-list-note" }, SESSIONS.about),
       this.sessions,
       this.more,
+      html("p", { class: "rl-list-note" }, SESSIONS.about),
       html("h4", {}, "Reads"),
-      html("p", { class: "rl-list-note" }, SESSIONS.readsAbout),
       lease,
       this.reads,
+      html("p", { class: "rl-list-note" }, SESSIONS.readsAbout),
     );
     root.classList.add("rl-list-panel");
     root.append(body);

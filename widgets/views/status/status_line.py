@@ -4,6 +4,7 @@ from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
 from widgets.text.cluster_status import cluster_status
+from widgets.text.error_text import violation_text
 from widgets.views.base import View
 from widgets.views.status.state import StatusState
 
@@ -30,7 +31,7 @@ def status_state(frame: Frame) -> StatusState:
     # With two runs side by side, the line must say which one it describes.
     whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
     return {
-        "notice": frame.lab.notice,
+        "notice": shown_notice(frame),
         "confirmation": frame.lab.confirmation,
         "memory_warning": frame.lab.memory_warning,
         "question": frame.lab.fork_prompt,
@@ -40,6 +41,13 @@ def status_state(frame: Frame) -> StatusState:
         "tone": "alarm" if finding else status.tone,
         "unclear": status.unclear,
     }
+
+
+def shown_notice(frame: Frame) -> str:
+    """The notice, unless it would repeat and cover an exercise's feedback in the checks panel."""
+    notice = frame.lab.notice
+    difference = frame.check_report.rule_difference
+    return "" if difference and notice in (violation_text(difference), difference.error) else notice
 
 
 def finding_text(checked: CheckReport, notice: str) -> str:

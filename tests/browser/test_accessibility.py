@@ -81,10 +81,10 @@ def test_no_panel_of_the_lab_has_a_serious_fault_in_either_theme(notebook: Page)
         for title in titles:
             open_tab(notebook, title)
             # the rest of the lab stays the same
-            assert serious_faults(notebook, ".rl-drawer", theme) == [], (theme, title)
-            assert [
-                notebook.evaluate(flaws, ".rl-drawer") for flaws in (SMALL, UNCLEAR, STOPS)
-            ] == [[], [], []], (theme, title)
+            panel = ".rl-panel[data-open]"
+            assert serious_faults(notebook, panel, theme) == [], (theme, title)
+            found = [notebook.evaluate(flaws, panel) for flaws in (SMALL, UNCLEAR, STOPS)]
+            assert found == [[], [], []], (theme, title)
 
 
 PLACES = """() => {

@@ -16,6 +16,10 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     status = panel.get_by_role("status")
     expect(status).to_have_text("No more than one leader so far", timeout=LIMIT_MS)
 
+    expect(
+        lab.locator(".jp-RenderedHTML", has_text="Get two servers to lead").first
+    ).to_be_visible()
+    button(lab, "goal").click()
     button(lab, "hint").click()
     button(lab, "hint").click()
     expect(panel.get_by_role("listitem")).to_have_count(2, timeout=LIMIT_MS)
@@ -31,6 +35,7 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     button(lab, "partition-menu").click()
     lab.locator(".rl-command").get_by_text("Leader in the majority").click()
     expect(panel).to_contain_text("1 of 4 actions", timeout=LIMIT_MS)
+    button(lab, "goal").click()
     button(lab, "start-again").click()
     expect(panel).to_contain_text("0 of 4 actions", timeout=LIMIT_MS)
     expect(status).to_have_text("No more than one leader so far", timeout=LIMIT_MS)
@@ -41,6 +46,7 @@ def test_a_challenge_is_solved_and_started_again(notebook: Page):
     button(lab, "play").click()
     expect(status).to_contain_text("Solved. S4 leads term 1, and", timeout=LIMIT_MS)
     expect(panel).to_contain_text("10 of 10 points")
+    expect(panel.locator(".rl-lesson")).to_be_visible()
     expect(panel.get_by_role("listitem")).to_have_count(0)
 
 

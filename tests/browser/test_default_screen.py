@@ -1,5 +1,6 @@
 """What a new user sees on a laptop: the tour's first cell, and no scrolling."""
 
+import pytest
 from helpers.notebooks import code_cells
 from playwright.sync_api import Page, expect
 
@@ -12,7 +13,7 @@ RUN = [
 CONTROLS = [
     ".rl-playback",
     ".rl-narration",
-    ".rl-status",
+    ".rl-row-text:visible",
     ".rl-command [data-do=submit]",
     ".rl-drawer [role=tab]",
 ]
@@ -73,3 +74,21 @@ def test_a_toast_covers_neither_a_sentence_nor_a_button(notebook: Page):
     toast, plot = (notebook.locator(part).bounding_box() for part in (".rl-notice", ".rl-commit"))
     assert plot["x"] <= toast["x"] <= toast["x"] + toast["width"] <= plot["x"] + plot["width"]
     assert plot["y"] <= toast["y"] <= toast["y"] + toast["height"] <= plot["y"] + plot["height"]
+
+
+@pytest.mark.parametrize("cell", ["lab.dock()", "lab.layout.width = '600px'; lab"])
+def test_maximise_fills_the_window_until_escape(notebook: Page, cell: str):
+    imports = "from raftcore import Cluster\nfrom widgets import Lab"
+    opened(notebook, f"{imports}\nlab = Lab(Cluster(), playing=False)\n{cell}")
+    lab = notebook.locator(".rl-lab")
+    window = {"x": 0, "y": 0, **notebook.viewport_size}
+    small = button(notebook, "undo").bounding_box()["height"]
+    button(notebook, "maximise").click()
+    assert button(notebook, "undo").bounding_box()["height"] > 1.2 * small
+    expect_in_sight(notebook, [*RUN, *CONTROLS])
+
+    button(notebook, "more-controls").click()
+    notebook.keyboard.press("Escape")  # closes only the menu
+    assert lab.bounding_box() == window
+    notebook.keyboard.press("Escape")
+    assert lab.bounding_box()["width"] < window["width"]

@@ -60,7 +60,7 @@ def test_the_lab_works_on_a_phone(phone: Page) -> None:
     titles = phone.locator(".rl-run-title:visible")
     expect(titles).to_have_count(2, timeout=LIMIT_MS)
     upper = min(titles.all(), key=lambda title: title.bounding_box()["y"])  # type: ignore[index]
-    expect(upper).to_contain_text("You control this run")
+    expect(upper).to_contain_text("fork at")
 
 
 @pytest.mark.parametrize("gesture", ["click", "tap"])

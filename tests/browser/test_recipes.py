@@ -22,11 +22,13 @@ def choice(page: Page, name: str) -> Locator:
 def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebook: Page):
     lab = opened(notebook, SLOW)
     first = leader(lab)
+    top = lab.locator(".rl-lab-runs").evaluate("(grid) => grid.offsetTop")
     button(lab, "more-controls").click()
     button(lab, "recipes").click()
     choice(lab, "Split vote").click()
     note = lab.get_by_role("note", name="what to watch")
     expect(note).to_contain_text("nobody wins term 2", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-lab-runs")).to_have_js_property("offsetTop", top)
     expect(server(lab, "S1")).to_have_attribute(
         "aria-label", re.compile("crashed"), timeout=LIMIT_MS
     )
@@ -50,6 +52,7 @@ def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebo
         "True Crash("
     )
 
+    button(lab, "runs").click()
     lab.locator("[data-run='1']").click()
     expect(note).to_be_hidden(timeout=LIMIT_MS)
     expect(server(lab, first)).to_have_attribute(

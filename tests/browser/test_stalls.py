@@ -105,6 +105,7 @@ def expect_all_to_work(page: Page) -> None:
     plot.locator(".main-svg").first.wait_for(timeout=LIMIT_MS)
     button(story, "story-next").click()
     expect(story.locator("p[data-current]")).to_contain_text("second step", timeout=LIMIT_MS)
+    button(challenge, "goal").click()
     button(challenge, "hint").click()
     expect(challenge.locator(".rl-challenge li")).to_have_count(1, timeout=LIMIT_MS)
     expect(page.locator(".rl-stopped")).to_have_count(0)

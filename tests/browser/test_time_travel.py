@@ -101,7 +101,8 @@ def test_an_action_in_the_past_is_executed_in_a_fork(notebook: Page):
         "aria-label", re.compile("leader"), timeout=LIMIT_MS
     )
 
-    button(lab, "fork-and-do").click()
+    expect(button(lab, "fork-and-do")).to_be_focused()
+    lab.keyboard.press("Enter")
     expect(rings(lab)).to_have_count(2, timeout=LIMIT_MS)
     expect(asked).to_be_hidden(timeout=LIMIT_MS)
     selected, parent = rings(lab).first, rings(lab).last
@@ -111,13 +112,12 @@ def test_an_action_in_the_past_is_executed_in_a_fork(notebook: Page):
     expect(parent.locator(f"[data-server={first}]")).to_have_attribute(
         "aria-label", re.compile("leader"), timeout=LIMIT_MS
     )
-    places = [ring.bounding_box() for ring in (parent, selected)]
+    places = [ring.bounding_box() for ring in (selected, parent)]
     assert places[0]
     assert places[1]
-    assert places[0]["x"] < places[1]["x"]  # the parent stays on the left
+    assert places[0]["x"] < places[1]["x"]  # the controlled run stays on the left
     tree = lab.locator(".rl-forks")
-    expect(tree).to_contain_text(f"The two runs first differ at {at_ms:,} ms.", timeout=LIMIT_MS)
-    expect(tree.locator(".rl-fork-mark:visible")).to_have_count(2, timeout=LIMIT_MS)
+    expect(tree).to_contain_text(f"first differ at {at_ms:,} ms", timeout=LIMIT_MS)
 
     lab.keyboard.press("Space")  # the question is gone, and shortcuts still work
     expect(
@@ -126,6 +126,11 @@ def test_an_action_in_the_past_is_executed_in_a_fork(notebook: Page):
     expect(rings(lab).last.locator(f"[data-server={first}]")).to_have_attribute(
         "aria-label", re.compile("leader, term 1"), timeout=LIMIT_MS
     )
+    button(lab, "compare-stores").click()
+    expect(lab.locator(".rl-kv:visible")).to_have_count(2)
+    expect(lab.locator(".rl-log:visible")).to_have_count(0)
+    button(lab, "runs").click()
+    expect(tree.locator(".rl-fork-mark:visible")).to_have_count(2, timeout=LIMIT_MS)
     lab.locator("[data-run='1']").click()
     expect(rings(lab).first.locator(f"[data-server={first}]")).to_have_attribute(
         "aria-label", re.compile("leader, term 1"), timeout=LIMIT_MS

@@ -49,6 +49,7 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
     button(page, "undo").click()
     shows(page, ".rl-lab", "Taken back")
     assert abs(clock_ms(page) - clicked_ms) <= 1
+    button(page, "more-controls").click()
     button(page, "recipes").click()
     page.get_by_role("button", name="Split vote").first.click()
     button(page, "why-leader").click()

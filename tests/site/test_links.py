@@ -21,8 +21,7 @@ def click(page: Page, name: str) -> None:
 
 
 def copy_link(page: Page, caption: str = "") -> str:
-    if page.locator("[data-do=more-controls]").is_visible():
-        click(page, "more-controls")
+    click(page, "more-controls")
     click(page, "share")
     expect(page.locator("[data-do=save]")).to_be_hidden()
     page.get_by_label("A caption for the link").press_sequentially(caption)

@@ -4,7 +4,7 @@
 import { setAttributes } from "./nodes.js";
 
 /** The most important one first. */
-const KINDS = /** @type {const} */ (["challenge", "difference", "narration", "status"]);
+const KINDS = /** @type {const} */ (["challenge", "difference", "recipe", "narration", "status"]);
 
 /** Ways to fit a sentence into the row, with the most legible one first (layout.css). */
 const FORMS = ["whole", "small", "short", "short small", "short small tight"];

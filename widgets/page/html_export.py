@@ -314,7 +314,8 @@ PAGE = """<!DOCTYPE html>
 <div class="rl-lab-row"><div data-part="playback"></div></div>
 <div class="rl-lab-row rl-lab-narration">
 <div data-part="narration"></div><div data-part="status"></div></div>
-<div class="rl-lab-row rl-lab-runs"><div class="rl-lab-run">
+<div class="rl-lab-row rl-lab-runs" data-beside-ring="{beside_ring}" data-logs="{logs}">
+<div class="rl-lab-run">
 <div class="rl-place rl-lab-ring" data-part="ring"></div>
 <div class="rl-place rl-lab-plot" data-part="{beside_ring}"></div>
 <div class="rl-place rl-lab-logs" data-part="log" {logs}></div>

@@ -92,7 +92,7 @@ class PlaybackBar {
       more,
       this.maximise.node,
     );
-    root.append(bar, this.recipes.note);
+    root.append(bar, this.recipes.noteBox);
     shareTabStop(bar, ":is(.rl-bar, .rl-run-buttons, .rl-more-controls) > button")();
     const isLive = model.get("ended") !== undefined; // and no exported page
     if (isLive) this.leavePane = keepOnePane(model, root);
@@ -143,6 +143,7 @@ class PlaybackBar {
   stop() {
     this.leavePane?.();
     this.maximise.restore();
+    this.recipes.stop();
     this.scrubber.stop();
   }
 }

@@ -3,6 +3,7 @@
 
 import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
+import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { RECIPES } from "../../text/views.js";
 
@@ -27,26 +28,38 @@ export class Recipes {
       if (event.newState === "open") menu.querySelector("button")?.focus();
     });
     shareTabStop(menu, "button")();
-    this.title = html("b");
+    this.title = html("b", { class: "rl-long-form" });
     this.watch = html("span");
     const close = {
-      class: "rl-plain",
+      class: "rl-row-button",
       "data-do": "recipe-close",
       "aria-label": RECIPES.close,
       title: RECIPES.close,
     };
     const closeNote = button(
       "",
-      { ...close, onclick: () => setHidden(this.note, true) },
+      { ...close, onclick: () => this.showNote(undefined) },
       icon("close"),
     );
-    const attributes = { class: "rl-hint", role: "note", "aria-label": RECIPES.note, hidden: true };
-    this.note = html(
-      "div",
-      attributes,
-      html("span", { class: "rl-grow" }, this.title, " ", this.watch),
-      closeNote,
-    );
+    const attributes = {
+      class: "rl-view rl-recipe-note",
+      role: "note",
+      "aria-label": RECIPES.note,
+      hidden: true,
+    };
+    const text = html("p", {}, this.title, " ", this.watch);
+    this.note = html("div", attributes, text, closeNote);
+    this.noteBox = html("div", {}, this.note);
+    this.sentence = new Sentence(this.note, text, "recipe");
+    // The first state may come before the bar is in its lab.
+    this.resizes = new ResizeObserver(() => requestAnimationFrame(() => this.placeNote()));
+    this.resizes.observe(this.note);
+  }
+
+  /** In a lab, the note is in the sentence's row. */
+  placeNote() {
+    const row = this.noteBox.closest(".rl-lab")?.querySelector(".rl-lab-narration");
+    if (row && !row.contains(this.noteBox)) row.firstElementChild?.after(this.noteBox);
   }
 
   /** @param {string} group */
@@ -79,9 +92,21 @@ export class Recipes {
   update(name) {
     if (name === this.name) return;
     this.name = name;
-    const recipe = this.recipes.find((one) => one.name === name); // none of a challenge
+    this.showNote(this.recipes.find((one) => one.name === name)); // none of a challenge
+  }
+
+  /** @param {RecipeState | undefined} recipe */
+  showNote(recipe) {
+    this.placeNote();
     setAttributes(this.title, { text: recipe?.name ?? "" });
     setAttributes(this.watch, { text: recipe?.watch ?? "" });
     setHidden(this.note, recipe === undefined);
+    this.sentence.offer(recipe?.watch ?? "");
+  }
+
+  stop() {
+    this.resizes.disconnect();
+    this.sentence.stop();
+    this.noteBox.remove();
   }
 }

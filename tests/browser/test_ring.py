@@ -2,6 +2,8 @@
 by hand.
 """
 
+import re
+
 from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
@@ -44,16 +46,16 @@ def test_menus_and_the_legend_are_not_clipped_and_a_link_between_sides_is_restor
 
     server(lab, "S2").click()
     button(lab, "isolate").click()
-    expect(lab.locator(".rl-ring .side")).to_have_count(2, timeout=LIMIT_MS)
+    expect(lab.locator(".rl-ring .divider")).to_have_count(1, timeout=LIMIT_MS)
     lab.locator(".rl-ring [data-link=S2-S3]").click(force=True)
     button(lab, "restore").click()
-    expect(lab.locator(".rl-ring .side")).to_have_count(0, timeout=LIMIT_MS)
+    expect(lab.locator(".rl-ring .divider")).to_have_count(0, timeout=LIMIT_MS)
 
 
 def test_each_message_has_its_actions_and_outdated_ones_are_folded(notebook: Page):
     lab = opened(notebook, BY_HAND)
     expect(lab.locator(".rl-ring [data-notes=S1]")).to_contain_text("1 of 5")
-    expect(lab.locator(".rl-ring .still .flight:visible .head")).to_have_count(4)
+    expect(lab.locator(".rl-ring .still .flight:visible .count")).to_have_text(["2"] * 4)
     open_tab(lab, "Messages")
     rows = lab.locator(".rl-messages li")
     expect(rows).to_have_count(4, timeout=LIMIT_MS)
@@ -80,6 +82,8 @@ def test_the_ring_shows_who_can_win_and_the_logs_why(notebook: Page):
         "from raftcore import by_hand\nfrom widgets import Lab\n"
         "Lab(by_hand({'S1': '1 2', 'S2': '1', 'S3': '1 3'}), playing=False)",
     )
-    marks = notebook.locator(".rl-ring .chance")
-    expect(marks).to_have_text(["can win", "can't win", "can win"], timeout=LIMIT_MS)
+    marks = notebook.locator(".rl-ring [data-notes]")
+    expect(marks).to_have_text(
+        [re.compile(f"^{verb} ?win$") for verb in ("can", "can't", "can")], timeout=LIMIT_MS
+    )
     expect(notebook.locator(".rl-log .rl-fate-open:not([role])")).to_be_visible(timeout=LIMIT_MS)

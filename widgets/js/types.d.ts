@@ -738,13 +738,16 @@ interface DropState {
 /** A client beside the ring.
 
 Attributes:
-    server: The server that has received its pending request, if any. */
+    labels: Complete labels, the longest first.
+    server: The server that has received its pending request, or that gave its latest answer.
+    reaches: The servers to which its link is up in at least one direction. */
 interface ClientState {
   id: string;
   status: "idle" | "waiting" | "done";
-  label: string;
+  labels: string[];
   about: string;
   server: string | null;
+  reaches: string[];
 }
 
 /** Servers, clients and links, without messages.

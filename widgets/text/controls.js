@@ -229,6 +229,7 @@ export const REFUSALS = {
 export const MENU = {
   close: "Close the menu",
   more: "More …",
+  back: "Back",
   aboutMore: "Snapshots, clocks, disks and membership",
   several: "Actions apply to each selected server.",
   others: "other messages in the same place",

@@ -3,6 +3,8 @@
 import { CONTROL_TEXTS } from "./controls.js";
 
 export const DELAY_MS = 50;
+/** The delay with which "Deliver by hand" holds messages. */
+export const BY_HAND_MS = 100_000;
 
 /** By the type of the action, in the order of a row, with the texts of the ring's message menu. */
 export const MESSAGE_ACTIONS = {

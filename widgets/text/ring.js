@@ -15,7 +15,7 @@ export const LEGEND = {
 
 /** What each shape of the legend means. */
 export const SHAPES = {
-  follower: "follower; colour: its term",
+  follower: "follower; colour: its term (t2 is term 2)",
   nonLeader: "does not lead; colour: its term",
   asking: "asks for pre-votes",
   candidate: "candidate",
@@ -43,7 +43,7 @@ export const SHAPES = {
   opaqueReply: "reply",
   client: "of a client",
   reply: "reply: + yes, − no",
-  onHold: "held",
+  onHold: "held on this link",
   bundle: "several in one place",
   lost: "lost",
   lossy: "loses, copies or reorders",
@@ -51,6 +51,8 @@ export const SHAPES = {
   cut: "cut",
   oneWay: "open in one direction",
   partition: "partition",
+  bothSides: "client that reaches both sides",
+  asked: "a client's request is there, or its answer came from there",
   transfer: "transfer of leadership",
 };
 
@@ -75,26 +77,24 @@ function serverNotes(server) {
 
 /**
  * The lines beside a server, in increasingly short wordings; none if nothing is special.
- * @param {ServerState} server @returns {string[][]}
+ * @param {ServerState} server @param {boolean} [canWin] @returns {string[][]}
  */
-export function noteWordings(server) {
+export function noteWordings(server, canWin) {
   const kind = voteKind(server);
   const tally = server.tally && `${server.tally} ${kind}`;
-  const lines = [tally, server.groups.join(", "), ...serverNotes(server)].filter(Boolean);
+  const lines = [
+    tally,
+    server.lacks_majority ? "can't commit" : "",
+    chanceText(canWin),
+    server.groups.join(", "),
+    ...serverNotes(server),
+  ].filter(Boolean);
   if (lines.length === 0) return [];
-  const [first] = lines;
-  const starts = server.tally
-    ? [server.tally, server.tally.replaceAll(" of ", "/")]
-    : [`${first.split(" ")[0]} …`, "…"];
-  const narrow = lines.flatMap((line) =>
-    line === tally ? [server.tally, kind] : inTwoLines(line),
-  );
-  return [
-    server.tally ? narrow : lines, // a narrow note fits beside a server, off its links
-    narrow,
-    [lines.length > 1 ? `${first} …` : first],
-    ...starts.map((start) => [start]),
-  ];
+  const narrow = lines.map((line) => (line === tally ? [server.tally, kind] : inTwoLines(line)));
+  if (tally)
+    return [narrow.flat(), narrow[0], [server.tally], [server.tally.replaceAll(" of ", "/")]];
+  const shortest = server.disk.faults.length > 0 ? [["disk"]] : [];
+  return [lines, narrow.flat(), [lines[0]], narrow[0], ...shortest];
 }
 
 /** @param {string} line */
@@ -103,8 +103,9 @@ function inTwoLines(line) {
   return space < 0 ? [line] : [line.slice(0, space), line.slice(space + 1)];
 }
 
-/** Whether a server can win the next election (§5.4.1). @param {boolean} canWin */
+/** Whether a server can win the next election (§5.4.1). @param {boolean} [canWin] */
 export function chanceText(canWin) {
+  if (canWin === undefined) return "";
   return canWin ? "can win" : "can't win";
 }
 

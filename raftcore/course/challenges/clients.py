@@ -148,7 +148,7 @@ CLIENTS = (
         hints=(
             (
                 "A lease is safe as long as clocks run at the same speed. Slow down the clock of "
-                "{leader}: click it, More … and ½×."
+                "{leader}: click it, More …, Clock and ½×."
             ),
             (
                 "Isolate {leader}. When the others have a new leader, pause, and let C2 set x to "

@@ -160,7 +160,8 @@ ELECTIONS = (
             "The leader has crashed. A candidate needs three votes, and four servers are left.",
             "Each server has one vote per term, and a candidate votes for itself.",
             (
-                "Click a running server, More … and Align: all four timers now run out together. "
+                "Click a running server, More …, Clock and Align: "
+                "all four timers now run out together. "
                 "Pause after each split vote, and repeat it."
             ),
         ),

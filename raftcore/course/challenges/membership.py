@@ -135,7 +135,7 @@ MEMBERSHIP = (
                 "During a change, a decision needs a majority of the old voters and a majority of "
                 "the new ones."
             ),
-            "Select S4, S5 and S6 with Shift + click. Then click More … and Voter.",
+            "Select S4, S5 and S6 with Shift + click. Then click More …, Members and Voter.",
             (
                 "When the joint configuration is in the leader's log, cut S4, "
                 "S5 and S6 off from the others."
@@ -159,7 +159,7 @@ MEMBERSHIP = (
         hints=(
             "S4, S5 and S6 must have the data before the others go.",
             (
-                "Select S4, S5 and S6 with Shift + click, then click More … and Voter. "
+                "Select S4, S5 and S6 with Shift + click, then click More …, Members and Voter. "
                 "When that is done, remove the others in the same way."
             ),
             (
@@ -187,7 +187,7 @@ MEMBERSHIP = (
                 "A server that learns of its removal keeps quiet. One that does not keeps trying "
                 "to get elected."
             ),
-            "Isolate {other}. Then click More … and Remove.",
+            "Isolate {other}. Then click More …, Members and Remove.",
             ("Click Heal. {other} gets no heartbeats, and starts elections in ever higher terms."),
         ),
         solution=solve_removed_server,

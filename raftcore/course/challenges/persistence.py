@@ -115,7 +115,7 @@ PERSISTENCE = (
         judge=judge_slow_disk,
         hints=(
             "A server sends nothing until its changes are on disk.",
-            "Click {leader}, More … and Slow: each sync of its disk then takes 80 ms.",
+            "Click {leader}, More …, Disk and Slow: each sync of its disk then takes 80 ms.",
             "Let C1 send a command. While {leader} writes it, its heartbeats have to wait.",
         ),
         solution=solve_slow_disk,
@@ -158,7 +158,7 @@ PERSISTENCE = (
         judge=judge_full_disk,
         hints=(
             "A leader that can't store an entry must not go on.",
-            "Click {leader}, More … and Full: its disk has no space left.",
+            "Click {leader}, More …, Disk and Full: its disk has no space left.",
             "Let C1 send a command. {leader} halts, and C1 asks the next leader.",
         ),
         solution=solve_full_disk,
@@ -177,7 +177,7 @@ PERSISTENCE = (
         judge=judge_damaged_disk,
         hints=(
             "A server reads its log only when it starts.",
-            "Click {other}, More … and Flip a bit.",
+            "Click {other}, More …, Disk and Flip a bit.",
             "Crash {other}, and restart it: a checksum shows the damage.",
         ),
         solution=solve_damaged_disk,

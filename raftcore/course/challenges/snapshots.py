@@ -122,7 +122,7 @@ SNAPSHOTS = (
                 "Isolate {other}, and let C1 send two commands: the latest entry stays in the log, "
                 "for followers that are slightly behind."
             ),
-            "Click {leader}, More … and Snapshot. Then click Heal.",
+            "Click {leader}, More …, Server and Snapshot. Then click Heal.",
         ),
         solution=solve_needed_snapshot,
         section="§7",

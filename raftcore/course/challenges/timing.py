@@ -242,7 +242,7 @@ TIMING = (
         judge=judge_slow_clock,
         hints=(
             "{leader} measures the election timeout with its own clock.",
-            "Let the clock of {leader} run at half speed: click it, More … and ½×.",
+            "Let the clock of {leader} run at half speed: click it, More …, Clock and ½×.",
             "Isolate {leader}. The others elect a new leader before it gives up.",
         ),
         solution=solve_slow_clock,

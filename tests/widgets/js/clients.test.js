@@ -9,7 +9,13 @@ test("a client's line does not run behind another server", () => {
       ["S2", { x, y: 180 }],
     ]);
     /** @type {any} */
-    const ring = { width: 300, height: 300, edge: 20, positions, clients: [{ x: 20, y: 280 }] };
+    const ring = {
+      width: 300,
+      height: 300,
+      edge: 20,
+      positions,
+      clients: new Map([["C1", { x: 20, y: 280 }]]),
+    };
     const [from, , bend, , to] = curveTo(ring, "C1", "S1")
       .match(/[\d.]+/g)
       .map(Number);

@@ -7,7 +7,7 @@ const IDS = ["S1", "S2", "S3", "S4"];
 const place = ({ x, y }) => [round(x) + 0, round(y) + 0];
 
 test("a message flies from edge to edge, and keeps to the right", () => {
-  const ring = ringLayout(IDS, [IDS], 520, 380);
+  const ring = ringLayout([IDS], [], { width: 520, height: 380 });
   const path = pathBetween(ring, "S1", "S3");
   const [top, bottom] = [ring.positions.get("S1").y, ring.positions.get("S3").y];
   assert.deepEqual(place(pointOn(path, 0)), [260, round(top + ring.edge)]);

@@ -1,29 +1,93 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { noteWordings } from "../../../widgets/text/ring.js";
-import { apart, distanceTo, overlap } from "../../../widgets/views/ring/geometry.js";
-import { cornerBoxes, ringLayout } from "../../../widgets/views/ring/layout.js";
+import {
+  apart,
+  boxAround,
+  distanceTo,
+  overlap,
+  shrunk,
+} from "../../../widgets/views/ring/geometry.js";
+import { reservedBoxes, ringLayout, sideOf } from "../../../widgets/views/ring/layout.js";
 import { placeNotes } from "../../../widgets/views/ring/notes.js";
+import { heldSize, Routes } from "../../../widgets/views/ring/routes.js";
 import { termLabel } from "../../../widgets/views/ring/servers.js";
 
 const ROOMS = [
-  [274, 224],
-  [274, 194],
-  [224, 169],
-  [224, 137], // above the groups of a joint configuration
-  [384, 204],
-  [474, 374],
+  [250, 150],
+  [269, 235],
+  [346, 170],
+  [372, 235],
+  [620, 380],
 ];
 const names = (count) => Array.from({ length: count }, (_, place) => `S${place + 1}`);
-const whole = (count, width, height) => ringLayout(names(count), [names(count)], width, height);
+const whole = (count, width, height) =>
+  ringLayout([names(count)], [{ id: "C1", reaches: names(count) }], { width, height });
 
-/** No partition, each split in two, and every server alone. */
-function partitions(ids) {
-  return [
-    [ids],
-    ...ids.slice(1).map((_, place) => [ids.slice(0, place + 1), ids.slice(place + 1)]),
-    ids.map((id) => [id]),
-  ];
+/** Each way to split servers into sides of different sizes. */
+function partitions(ids, least = 1) {
+  const all = [[ids]];
+  for (let size = least; 2 * size <= ids.length; size++)
+    for (const rest of partitions(ids.slice(size), size)) all.push([ids.slice(0, size), ...rest]);
+  return all;
+}
+
+/** Each partition of 1 to 9 servers, with clients that reach all, some or none of them. */
+function* layouts(width, height) {
+  for (const ids of [1, 2, 3, 4, 5, 6, 7, 8, 9].map(names))
+    for (const sides of partitions(ids)) {
+      const [first, last] = [sides[0], sides.at(-1)];
+      for (const reached of [[ids], [ids, ids, ids], [first], [first, last, ids], [[], ids]]) {
+        const clients = reached.map((reaches, place) => ({ id: `C${place + 1}`, reaches }));
+        const name = `${sides.join(" | ")}; clients reach ${reached.map((one) => one.length)}`;
+        yield { ring: ringLayout(sides, clients, { width, height }), clients, name };
+      }
+    }
+}
+
+/** @returns {any} */
+const message = (source, target, more = {}) => ({
+  source,
+  target,
+  sent_ms: 0,
+  deliver_ms: 10,
+  ...more,
+});
+const pairs = (all) =>
+  all.flatMap((one, place) => all.slice(place + 1).map((other) => [one, other]));
+const isIn = (point, box) => distanceTo(point, box) < 0.01;
+
+function nothingTouches({ ring }) {
+  const { positions, disc } = ring;
+  const boxes = reservedBoxes(ring);
+  return (
+    pairs([...positions.values()]).every(([one, other]) => apart(one, other) > 2 * disc + 6) &&
+    pairs(boxes).every(([one, other]) => overlap(one, other) === 0) &&
+    [...positions].every(
+      ([id, point]) =>
+        isIn(point, shrunk(sideOf(ring, id).box, ring.edge, ring.edge)) &&
+        boxes.every((box) => distanceTo(point, box) > disc),
+    )
+  );
+}
+
+function clientsStandWithWhatTheyReach({ ring, clients }) {
+  return clients.every(({ id, reaches }) => {
+    const around = ring.sides.filter(({ box }) => isIn(ring.clients.get(id), box));
+    if (new Set(reaches.map((server) => sideOf(ring, server))).size > 1) return around.length > 1;
+    return around.length === 1 && around[0].servers.join() === reaches.join();
+  });
+}
+
+function messagesStayOnTheirSide({ ring }) {
+  const routes = new Routes(ring, []);
+  return ring.sides.every(({ servers, clients, box }) =>
+    [...servers, ...clients].every((source) =>
+      [...ring.positions.keys()]
+        .filter((target) => target !== source)
+        .every((target) => isIn(routes.placeAt(message(source, target), 1), box)),
+    ),
+  );
 }
 
 test("servers stand clockwise, the first one at the top", () => {
@@ -36,45 +100,52 @@ test("a single server stands in the middle", () => {
 });
 
 for (const [width, height] of ROOMS) {
-  test(`in ${width} x ${height} px, no partition puts a server on another or a corner`, () => {
-    for (const ids of [1, 2, 3, 4, 5, 6, 7, 8, 9].map(names)) {
-      for (const sides of partitions(ids)) {
-        const { positions, edge, clients } = ringLayout(ids, sides, width, height);
-        const all = [...positions.values()];
-        for (const [place, one] of all.entries()) {
-          assert.ok(
-            one.x >= edge && one.x <= width - edge && one.y >= edge && one.y <= height - edge,
-            sides.join(" "),
-          );
-          for (const other of all.slice(place + 1))
-            assert.ok(apart(one, other) >= 2 * edge, sides.join(" "));
-          for (const box of cornerBoxes({ width, height }))
-            assert.ok(distanceTo(one, box) >= edge, sides.join(" "));
-        }
-        for (const { x, y } of clients.values())
-          assert.ok(x > 0 && x < width && y > 0 && y < height);
-      }
-    }
-  });
+  const all = [...layouts(width, height)];
+  for (const holds of [nothingTouches, clientsStandWithWhatTheyReach, messagesStayOnTheirSide])
+    test(`${holds.name} in ${width} x ${height} px`, () => {
+      assert.deepEqual(
+        all.filter((one) => !holds(one)).map(({ name }) => name),
+        [],
+      );
+    });
 }
 
-test("a partition moves its sides apart, also if their servers were not neighbours", () => {
-  const sides = [
-    ["S1", "S3"],
-    ["S2", "S4", "S5"],
-  ];
-  const { positions, edge, gaps } = ringLayout(names(5), sides, 274, 224);
-  const [one, other] = sides
-    .map((side) => side.map((id) => positions.get(id).x))
-    .sort((a, b) => a[0] - b[0]);
-  for (const { x } of gaps) assert.ok(Math.max(...one) + edge < x && x < Math.min(...other) - edge);
+test("in a docked lab, each server shows its term on both sides of a partition", () => {
+  for (const { ring, name } of layouts(372, 235))
+    if (ring.sides.length <= 2)
+      assert.match(termLabel({ alive: true, halted: "", term: 15 }, ring.disc), /15/, name);
 });
 
-test("'term 15' fits its disc among nine servers, in letters of 11 px", () => {
-  const { disc } = whole(9, 274, 194);
-  const label = termLabel({ alive: true, halted: "", term: 15 }, disc);
-  assert.deepEqual([label.text, label["font-size"]], ["term 15", 11]);
-  assert.ok(Math.hypot(label.textLength / 2, label.y) < disc);
+test("held messages have one mark on each link, and no count covers another", () => {
+  const flights = pairs(names(5)).flatMap(([one, other]) => [
+    message(one, other, { held_ms: 1 }),
+    message(other, one, { deliver_ms: 100_000 }),
+    message(one, other),
+  ]);
+  const places = [...new Routes(whole(5, 372, 235), []).heldPlaces(flights, []).values()];
+  assert.deepEqual(
+    places.map(({ held, isCramped }) => [held, isCramped]),
+    Array(10).fill([2, false]),
+  );
+  for (const [one, other] of pairs(places.map((place) => boxAround(place, heldSize(2)))))
+    assert.equal(overlap(one, other), 0);
+});
+
+test("in a docked lab, each of up to seven servers has room to say whether it can win", () => {
+  for (const count of [3, 5, 7])
+    for (const [width, height] of [
+      [346, 170],
+      [372, 235],
+    ]) {
+      const notes = names(count).map((id) => ({
+        id,
+        wordings: noteWordings({ ...candidate(id), tally: "" }, false),
+      }));
+      assert.ok(
+        placeNotes(whole(count, width, height), notes).every(({ box }) => box),
+        `${count} in ${width}`,
+      );
+    }
 });
 
 /** @returns {any} */
@@ -100,7 +171,7 @@ test("where there is room, no client covers the name of a node", () => {
   const boxes = placeNotes(ring, notes).flatMap(({ box }) => box ?? []);
   assert.equal(boxes.length, 3);
   for (const box of boxes)
-    for (const client of cornerBoxes(ring)) assert.equal(overlap(box, client), 0);
+    for (const client of reservedBoxes(ring)) assert.equal(overlap(box, client), 0);
 });
 
 test("notes cover neither servers nor each other", () => {

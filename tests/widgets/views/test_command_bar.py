@@ -121,7 +121,7 @@ def test_a_waiting_request_stays_in_view_and_says_that_it_needs_a_session():
     assert line_of(cluster) == Mentions("C2 … second")
     assert state_of(cluster)["waiting_client"] == "C1"
     drawn = [(one["status"], one["server"]) for one in client_states(cluster.view)]
-    assert drawn == [("waiting", "S1"), ("done", None)]
+    assert drawn == [("waiting", "S1"), ("done", cluster.view.routes["C2"].answered_by)]
 
 
 def test_the_examples_have_every_verb_and_read_mode():

@@ -1,10 +1,21 @@
 """The ring: a candidate's votes, and the sides of a partition, also in the static picture."""
 
+import re
+from itertools import permutations
+
+import pytest
 from helpers.drawn_views import draw_ring
 
 from raftcore import Cluster
 from raftcore.staging import by_hand
-from widgets.views.ring.ring_svg import ring_svg
+from widgets.views.ring.ring_svg import (
+    RADIUS,
+    angles_of,
+    on_circle,
+    partition_lines,
+    ring_svg,
+    share_before,
+)
 
 
 def election() -> Cluster:
@@ -31,8 +42,26 @@ def test_a_candidate_counts_its_votes_and_a_refusal_differs_from_no_answer():
     }
 
 
-def test_the_static_ring_has_an_arrow_for_each_message():
-    assert ring_svg(election().view).count("rotate(") == 2
+def test_the_static_ring_counts_held_messages_and_has_an_arrow_for_each_other_one():
+    cluster = election()
+    cluster.time_out("S1")
+    cluster.time_out("S2")
+    cluster.run_until(lambda it: len(it.view.messages) == 10)
+    drawn = ring_svg(cluster.view)
+    assert sorted(re.findall(r">(\d+)</text>", drawn)) == ["1", "1", "2", "2"]
+    assert drawn.count("rotate(") == 4
+
+
+@pytest.mark.parametrize("size", range(2, 10))
+def test_the_static_line_crosses_exactly_the_links_between_sides(size):
+    names = [f"S{number}" for number in range(size)]
+    splits = [[names[:count], names[count:]] for count in range(1, size)]
+    for groups in [*splits, [[name] for name in names]]:
+        angles = angles_of(groups)
+        for pair in permutations(names, 2):
+            start, end = (on_circle(angles[name], RADIUS) for name in pair)
+            stop = min(share_before(start, end, line) for line in partition_lines(groups, angles))
+            assert (stop == 1) == any({*pair} <= {*side} for side in groups), (groups, pair)
 
 
 def test_servers_are_on_one_side_while_any_direction_connects_them():

@@ -4,13 +4,12 @@
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { DELAY_MS, MESSAGE_ACTIONS, MESSAGES } from "../../text/message_actions.js";
+import { BY_HAND_MS, DELAY_MS, MESSAGE_ACTIONS, MESSAGES } from "../../text/message_actions.js";
 import { directions } from "../links/network_shapes.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @typedef {keyof typeof MESSAGE_ACTIONS} ActionName */
 
-const BY_HAND_MS = 100_000;
 const ONLY_IN_FLIGHT = new Set(["HoldMessage", "DelayMessage"]);
 const RARE = new Set(["DuplicateMessage", "DelayMessage"]);
 

@@ -1,28 +1,39 @@
-// The clients in the corners. A dotted line joins a waiting one to the server that has its request.
+// The clients. A dotted line joins each to the server that has its request, or that answered it.
 
 import { reconcile, setAttributes, svg } from "../../js/nodes.js";
-import { clientPosition, pathBetween, pointOn, translateTo } from "./geometry.js";
-import { CLIENT } from "./layout.js";
+import { CLIENT, pathBetween, pointOn, positionOf, textWidth, translateTo } from "./geometry.js";
 import { isAvailable } from "./server_controls.js";
 
 /** @import { Layout } from "./layout.js" */
 
-const LETTERS_THAT_FIT = 8;
+/** Those that have sent a command or are cut off, and C1 if a person can use it. @param {RingState} state */
+export function shownClients(state) {
+  return state.clients.filter(
+    ({ id, status, reaches }) =>
+      status !== "idle" ||
+      reaches.length < state.servers.length ||
+      (id === "C1" && isAvailable(state, "Submit")),
+  );
+}
 
 /** @param {Element} layer @param {RingState} state @param {Layout} ring */
 export function updateClients(layer, state, ring) {
   reconcile(
     layer,
-    state.clients.filter(({ status }) => status !== "idle" || isAvailable(state, "Submit")),
+    shownClients(state),
     ({ id }) => id,
     makeClient,
-    (node, { id, status, label, about, server }) => {
+    (node, { id, status, labels, about, server, reaches }) => {
       const [line, box] = node.children;
       setAttributes(node, { class: status });
-      setAttributes(line, { d: server && curveTo(ring, id, server) });
-      setAttributes(box, { transform: translateTo(clientPosition(ring, id)), "aria-label": about });
-      const textLength = label.length > LETTERS_THAT_FIT && CLIENT.width - 4;
-      setAttributes(box.children[1], { text: label, textLength });
+      // Without a partition, it is enough that an answer names its server.
+      const hasLine = status === "waiting" || ring.sides.length > 1;
+      setAttributes(line, {
+        d: hasLine && server && reaches.includes(server) && curveTo(ring, id, server),
+      });
+      setAttributes(box, { transform: translateTo(positionOf(ring, id)), "aria-label": about });
+      const text = labels.find((label) => textWidth(label) <= CLIENT.width - 2) ?? "client";
+      setAttributes(box.children[1], { text });
     },
   );
 }
@@ -32,8 +43,8 @@ function makeClient({ id }) {
   const box = svg(
     "g",
     { role: "img", "data-client": id },
-    svg("rect", { ...CLIENT, x: -CLIENT.width / 2, y: -CLIENT.height / 2, rx: 4 }),
-    svg("text", { y: 4, lengthAdjust: "spacingAndGlyphs" }),
+    svg("rect", { ...CLIENT, x: -CLIENT.width / 2, y: -CLIENT.height / 2, rx: 6 }),
+    svg("text", { y: 4 }),
   );
   return svg("g", {}, svg("path"), box);
 }
@@ -49,7 +60,7 @@ export function curveTo(ring, client, server) {
   const isBlocked = [...ring.positions].some(([id, at]) => {
     const along = (at.x - from.x) * unit.x + (at.y - from.y) * unit.y;
     const across = (at.y - from.y) * unit.x - (at.x - from.x) * unit.y;
-    return id !== server && along < end && Math.abs(across) < ring.edge;
+    return id !== server && along > 0 && along < end && Math.abs(across) < ring.edge;
   });
   const bend = pointOn(path, 0.3, isBlocked ? side * Math.min(0.9 * end, 3 * ring.edge) : 0);
   const to = pointOn({ ...path, end: end + ring.edge }, 1);

@@ -1,7 +1,7 @@
 """The states of the clients beside the ring."""
 
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.events import MessageDelivered
 from widgets.text.commands import command_text, outcome_text
 from widgets.views.ring.state import ClientState
@@ -10,46 +10,57 @@ OUTCOME_MARKS = {True: "✓", False: "✗", None: "?"}
 
 
 def client_states(view: ClusterView) -> list[ClientState]:
-    """C1, C2, and one state for all other active clients, which share a corner (geometry.js)."""
+    """C1, C2, and one state for all other active clients, which share a box (geometry.js)."""
     own = ("C1", "C2")
     others = sorted({*view.pending, *(done.client for done in view.completed)}.difference(own))
     states = [client_state(view, client) for client in (*own, *others[:1])]
     if len(others) > 1:
         waiting = sum(client in view.pending for client in others)
+        reached = {server for client in others for server in reached_by(view, client)}
         states[-1] = {
             "id": others[0],
             "status": "waiting" if waiting else "done",
-            "label": "others",
+            "labels": ["others"],
             "about": f"other clients: {waiting} waiting",
             "server": None,
+            "reaches": [server for server in view.servers if server in reached],
         }
     return states
 
 
+def reached_by(view: ClusterView, client: ClientId) -> list[ServerId]:
+    def is_up(source: str, target: str) -> bool:
+        link = view.links.get((source, target))
+        return link is None or link.up
+
+    return [server for server in view.servers if is_up(client, server) or is_up(server, client)]
+
+
 def client_state(view: ClusterView, client: ClientId) -> ClientState:
-    if operation := view.pending.get(client):
-        latest = operation.latest
-        receiver = latest.target if isinstance(latest, MessageDelivered) else None
-        return {
-            "id": client,
-            "status": "waiting",
-            "label": f"{client} waits",
-            "about": f"{client} {command_text(operation.command)} → waiting",
-            "server": receiver if receiver in view.servers else None,
-        }
-    done = next((done for done in reversed(view.completed) if done.client == client), None)
-    if done is None:
-        return {
-            "id": client,
-            "status": "idle",
-            "label": client,
-            "about": f"client {client}",
-            "server": None,
-        }
-    return {
+    state: ClientState = {
         "id": client,
-        "status": "done",
-        "label": f"{client} {OUTCOME_MARKS[done.ok]}",
-        "about": outcome_text(done),
+        "status": "idle",
+        "labels": [client],
+        "about": f"client {client}",
         "server": None,
+        "reaches": reached_by(view, client),
     }
+    if operation := view.pending.get(client):
+        state["status"] = "waiting"
+        state["labels"].insert(0, f"{client} waits")
+        state["about"] = f"{client} {command_text(operation.command)} → waiting"
+        latest = operation.latest
+        if isinstance(latest, MessageDelivered) and latest.target in view.servers:
+            state["server"] = latest.target
+    elif done := next((done for done in reversed(view.completed) if done.client == client), None):
+        outcome = f"{client} {OUTCOME_MARKS[done.ok]}"
+        state["status"] = "done"
+        state["labels"].insert(0, outcome)
+        state["about"] = outcome_text(done)
+        if route := view.routes.get(client):
+            state["server"] = route.answered_by
+            state["labels"].insert(0, f"{outcome} {route.answered_by}")
+            state["about"] += f", answered by {route.answered_by}"
+    if cut_off := [server for server in view.servers if server not in state["reaches"]]:
+        state["about"] += f"; cut off from {', '.join(cut_off)}"
+    return state

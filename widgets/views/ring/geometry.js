@@ -9,32 +9,37 @@
  *   distances at which the way begins and ends.
  */
 
-const CLIENT_EDGE = 18;
+export const CLIENT = { width: 60, height: 20 };
 export const ASIDE = 5;
-export const CROSS_MARK = "M-3.5 -3.5 3.5 3.5M3.5 -3.5-3.5 3.5";
 
 /**
  * The way from edge to edge.
  * @param {Layout} ring @param {string} source @param {string} target @returns {Path}
  */
 export function pathBetween(ring, source, target) {
-  const from = ring.positions.get(source) ?? clientPosition(ring, source);
-  const to = ring.positions.get(target) ?? clientPosition(ring, target);
+  const from = positionOf(ring, source);
+  const to = positionOf(ring, target);
   const length = apart(from, to);
   const unit = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
-  const start = ring.positions.has(source) ? ring.edge : CLIENT_EDGE;
-  const end = length - (ring.positions.has(target) ? ring.edge : CLIENT_EDGE);
+  const clientEdge =
+    Math.min(CLIENT.width / Math.abs(unit.x), CLIENT.height / Math.abs(unit.y)) / 2;
+  const start = ring.positions.has(source) ? ring.edge : clientEdge;
+  const end = length - (ring.positions.has(target) ? ring.edge : clientEdge);
   return { from, unit, start, end };
 }
 
-/** C1 and C2 have a corner each; all others share one. @param {Layout} ring @param {string} id */
-export function clientPosition({ clients: [first, second, others] }, id) {
-  return id === "C1" ? first : id === "C2" ? second : others;
+/**
+ * Who is drawn for a server or a client. Clients after C1 and C2 share a box (clients.py).
+ * @param {Layout} ring @param {string} id
+ */
+export function standInFor({ positions, clients }, id) {
+  if (positions.has(id) || clients.has(id)) return id;
+  return [...clients.keys()].find((one) => one !== "C1" && one !== "C2") ?? id;
 }
 
-/** @param {Layout} ring @param {string} id */
+/** A client that is not drawn is in the top left corner. @param {Layout} ring @param {string} id */
 export function positionOf(ring, id) {
-  return /** @type {Point} */ (ring.positions.get(id));
+  return ring.positions.get(id) ?? ring.clients.get(standInFor(ring, id)) ?? { x: 0, y: 0 };
 }
 
 /**
@@ -57,7 +62,7 @@ export function degrees(path) {
 
 /** @param {Point} one @param {Point} other */
 export function apart(one, other) {
-  return Math.hypot(one.x - other.x, one.y - other.y);
+  return Math.sqrt((one.x - other.x) ** 2 + (one.y - other.y) ** 2);
 }
 
 /** @param {number} number */
@@ -75,12 +80,48 @@ export function lineEnds(from, to) {
   return { x1: round(from.x), y1: round(from.y), x2: round(to.x), y2: round(to.y) };
 }
 
+/** @param {Box} box @param {Point} point @returns {Point} */
+export function nearestIn({ left, top, width, height }, { x, y }) {
+  return {
+    x: Math.max(left, Math.min(x, left + width)),
+    y: Math.max(top, Math.min(y, top + height)),
+  };
+}
+
 /** From a point to the nearest point of a box. @param {Point} point @param {Box} box */
-export function distanceTo({ x, y }, { left, top, width, height }) {
-  return Math.hypot(
-    Math.max(0, left - x, x - left - width),
-    Math.max(0, top - y, y - top - height),
-  );
+export function distanceTo(point, box) {
+  return apart(point, nearestIn(box, point));
+}
+
+/** @param {Point} middle @param {Size} size @returns {Box} */
+export function boxAround({ x, y }, { width, height }) {
+  return { left: x - width / 2, top: y - height / 2, width, height };
+}
+
+/** A box without these margins. @param {Box} box @param {number} across @param {number} down */
+export function shrunk({ left, top, width, height }, across, down) {
+  const size = { width: Math.max(0, width - 2 * across), height: Math.max(0, height - 2 * down) };
+  return boxAround({ x: left + width / 2, y: top + height / 2 }, size);
+}
+
+/** @type {[RegExp, number][]} */
+const LETTER_WIDTHS = [
+  [/[ ',./ijl]/, 3.5],
+  [/[frt]/, 4.5],
+  [/[cs]/, 6],
+  [/[a-ln-vx-z\dS?]/, 7],
+  [/[A-LN-VX-Zw]/, 9],
+];
+
+/**
+ * The width of a text of 11 px in DejaVu Sans, a wide font. It is not measured, so that the layout
+ * is the same in every browser and in the tests.
+ * @param {string} text
+ */
+export function textWidth(text) {
+  let width = 0;
+  for (const letter of text) width += LETTER_WIDTHS.find(([kind]) => kind.test(letter))?.[1] ?? 11;
+  return width;
 }
 
 /** The area that two boxes share. @param {Box} one @param {Box} other */

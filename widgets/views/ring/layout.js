@@ -1,127 +1,190 @@
-// Where the servers stand, in pixels: clockwise on a curve that fills the room, with a gap between
-// the sides of a partition.
-// No server covers another one or a corner, and no note covers a server.
+// Where servers and clients stand, in pixels. The servers of each side stand clockwise on a curve
+// that fills its room. No server touches another one, a client or a line, and no note covers them.
 
-import { apart, distanceTo, movedInto, overlap } from "./geometry.js";
+import {
+  apart,
+  boxAround,
+  CLIENT,
+  distanceTo,
+  movedInto,
+  nearestIn,
+  overlap,
+  shrunk,
+  standInFor,
+} from "./geometry.js";
+import { divideRoom } from "./sides.js";
 
 /** @import { Box, Point, Size } from "./geometry.js" */
+/** @import { Client, Side } from "./sides.js" */
+/** @typedef {Size & { sides: Side[], clients: Map<string, Point> }} Room */
 /**
- * disc, edge: the radii of a server without and with its timer. gaps: a point between each two
- * sides.
- * clients: the middles of their three corners.
- * @typedef {Size & { positions: Map<string, Point>, disc: number, edge: number, gaps: Point[],
- *   clients: Point[] }} Layout
+ * disc, edge: the radii of a server without and with its timer.
+ * @typedef {Room & { positions: Map<string, Point>, disc: number, edge: number }} Layout
  */
 
-const LARGEST_DISC = 30;
-const LEGIBLE_DISC = 22; // holds "term 15" in letters of 11 px
-const SMALLEST_DISC = 12;
+/** The radii of discs, each with the shortest link that it must leave for messages. */
+const DISCS = [
+  { disc: 30, link: 90 },
+  { disc: 26, link: 50 },
+  { disc: 23, link: 12 },
+  { disc: 20, link: 10 },
+  { disc: 16, link: 4 },
+  { disc: 13, link: 2 },
+  { disc: 10, link: 0 },
+];
 const TIMER_PX = 5;
-const MARGIN_PX = 4; // for the marks around a server
-const SHORTEST_LINK_PX = 2;
-const LINK_PX_PER_DISC_PX = 18; // a disc grows beyond the legible size only if the links stay long
-// of the way around, for all gaps of a partition together; less among many servers
-const GAP_SHARE = 0.2;
-const FEW_SERVERS = 5;
-const MAX_FLATNESS = 3;
-const CURVE_POINTS = 240;
-export const CLIENT = { width: 54, height: 18 };
-
-/** The room of Legend, and then of the clients. @param {Size} size @returns {Box[]} */
-export function cornerBoxes({ width, height }) {
-  const [right, bottom] = [width - CLIENT.width, height - CLIENT.height];
-  return [
-    { left: right, top: 0, width: CLIENT.width, height: 24 },
-    { left: 0, top: bottom, ...CLIENT },
-    { left: right, top: bottom, ...CLIENT },
-    { left: 0, top: 0, ...CLIENT },
-  ];
-}
+const MARGIN_PX = 3;
+const PADDING_SHARE = 0.09; // of a side's width, at its left and at its right
+const MAX_FLATNESS = 2.2;
+const CURVE_POINTS = 120;
+const SEPARATION_ROUNDS = 30;
+const AT_REST_PX = 0.3;
+const LEGEND = { width: 50, height: 20 };
 
 /**
  * The layout with the largest discs that fit.
- * @param {string[]} ids
- * @param {string[][]} sides The servers that links connect.
- * @param {number} width
- * @param {number} height
- * @returns {Layout}
+ * @param {string[][]} groups The servers that links connect.
+ * @param {Client[]} clients At most three. @param {Size} size @returns {Layout}
  */
-export function ringLayout(ids, sides, width, height) {
-  const seats = seatsOf(ids, sides);
-  let ring = arrange(seats, LARGEST_DISC, width, height);
-  while (!hasRoom(ring) && ring.disc > SMALLEST_DISC)
-    ring = arrange(seats, ring.disc - 1, width, height);
-  return ring;
-}
-
-/**
- * @typedef {{ servers: [string, number][], gaps: number[] }} Seats Shares of the way around,
- *   clockwise from the top.
- */
-
-/**
- * The smallest side stands at the left, beside C1, which usually writes to it first.
- * @param {string[]} ids @param {string[][]} sides @returns {Seats}
- */
-function seatsOf(ids, sides) {
-  const usual = (/** @type {string} */ id) => ids.indexOf(id) / ids.length;
-  if (sides.length === 1) return { servers: ids.map((id) => [id, usual(id)]), gaps: [] };
-  const sideOf = (/** @type {string} */ id) => sides.findIndex((side) => side.includes(id));
-  const border = ids.findIndex((id) => sideOf(id) !== sideOf(ids[ids.length - 1]));
-  // neighbours stay neighbours, including the last and the first server
-  const around = [...ids.slice(border), ...ids.slice(0, border)];
-  const ordered = [...new Set(around.map(sideOf))].map((side) =>
-    around.filter((id) => sideOf(id) === side),
-  );
-  return seatsApart(ordered.sort((one, other) => one.length - other.length));
-}
-
-/** The first side stands at the left. @param {string[][]} sides @returns {Seats} */
-function seatsApart(sides) {
-  const count = sides.flat().length;
-  const gap = (GAP_SHARE * Math.min(1, FEW_SERVERS / count) ** 2) / sides.length;
-  const step = (1 - gap * sides.length) / count;
-  /** @type {Seats} */
-  const seats = { servers: [], gaps: [] };
-  let share = 0.75 - (step * (sides[0].length - 1)) / 2;
-  for (const side of sides) {
-    for (const [place, id] of side.entries()) seats.servers.push([id, share + step * place]);
-    share += step * side.length + gap;
-    seats.gaps.push(share - (step + gap) / 2);
+export function ringLayout(groups, clients, size) {
+  const sides = divideRoom(groups, clients, size);
+  const room = { ...size, sides, clients: placeClients(clients, sides, size) };
+  for (const choice of DISCS.slice(0, -1)) {
+    const ring = arrange(room, choice);
+    if (hasRoom(ring, choice.link)) return ring;
   }
-  return seats;
+  return arrange(room, DISCS[DISCS.length - 1]);
+}
+
+/** Undefined for a client that stands on the line. @param {Layout} ring @param {string} id */
+export function sideOf(ring, id) {
+  const shown = standInFor(ring, id);
+  return ring.sides.find(
+    ({ servers, clients }) => servers.includes(shown) || clients.includes(shown),
+  );
+}
+
+/** The boxes of Legend and of the clients. @param {Pick<Room, "width" | "clients">} room @returns {Box[]} */
+export function reservedBoxes({ width, clients }) {
+  const legend = { left: width - LEGEND.width, top: 0, ...LEGEND };
+  return [legend, ...[...clients.values()].map((point) => boxAround(point, CLIENT))];
 }
 
 /**
- * @param {Seats} seats
- * @param {number} disc
- * @param {number} width
- * @param {number} height
- * @returns {Layout}
+ * A client stands in a corner of its side, or at an end of the line if it reaches several sides.
+ * @param {Client[]} all @param {Side[]} sides @param {Size} size
  */
-function arrange(seats, disc, width, height) {
-  const edge = disc + TIMER_PX;
-  const [wide, high] = [width, height].map((length) =>
-    Math.max(1, length - 2 * (edge + MARGIN_PX)),
+function placeClients(all, sides, { width, height }) {
+  const line = { left: sides[sides.length - 1].box.left, top: 0, width: 0, height };
+  const boxOf = (/** @type {string} */ id) =>
+    sides.find((side) => side.clients.includes(id))?.box ?? line;
+  const ids = all.map(({ id }) => id).sort((one, other) => boxOf(one).height - boxOf(other).height);
+  /** @type {Map<string, Point>} */
+  const clients = new Map();
+  for (const id of ids) {
+    const taken = reservedBoxes({ width, clients });
+    const seats = clientSeats(boxOf(id));
+    const free = seats.find((seat) =>
+      taken.every((box) => overlap(box, boxAround(seat, CLIENT)) === 0),
+    );
+    clients.set(id, free ?? seats[0]);
+  }
+  return clients;
+}
+
+/** The corners of a box, and then the places above the lower ones. @param {Box} box */
+function clientSeats(box) {
+  const { left, top, width, height } = shrunk(
+    box,
+    CLIENT.width / 2 + MARGIN_PX,
+    CLIENT.height / 2 + 1,
   );
+  const xs = box.left > 0 ? [left + width, left] : [left, left + width];
+  const [bottom, step] = [top + height, CLIENT.height + MARGIN_PX];
+  return [bottom, top, bottom - step, bottom - 2 * step].flatMap((y) => xs.map((x) => ({ x, y })));
+}
+
+/** @param {Room} room @param {{ disc: number, link: number }} choice @returns {Layout} */
+function arrange(room, { disc, link }) {
+  const edge = disc + TIMER_PX;
+  const reserved = reservedBoxes(room);
+  const positions = new Map();
+  for (const { servers, box } of room.sides) {
+    const inner = shrunk(box, edge + MARGIN_PX, edge + MARGIN_PX);
+    const points = seatsIn(inner, servers.length, room.sides.length > 1);
+    separate(points, inner, reserved, { edge, link });
+    for (const [place, id] of servers.entries()) positions.set(id, points[place]);
+  }
+  return { ...room, positions, disc, edge };
+}
+
+/**
+ * Points on a curve in the box. Those of a side are turned so that two of them face the left.
+ * @param {Box} box @param {number} count @param {boolean} isSide
+ */
+function seatsIn(box, count, isSide) {
+  if (count < 2) return count ? [middleOf(box)] : [];
+  const isPair = count === 2; // it leaves room for notes above and below
+  const padded = shrunk(box, PADDING_SHARE * box.width, isPair ? 0.15 * box.height : MARGIN_PX);
   const size = {
-    width: Math.min(wide, high * MAX_FLATNESS),
-    height: Math.min(high, wide * MAX_FLATNESS),
+    width: Math.min(padded.width, padded.height * MAX_FLATNESS),
+    height: padded.height,
   };
   const at = curveOf(size);
-  const stretch = stretchTo(
-    seats.servers.map(([, share]) => at(share)),
-    size,
-  );
-  const place = (/** @type {number} */ share) => {
-    const { x, y } = stretch(at(share));
-    return { x: width / 2 + x, y: height / 2 + y };
-  };
-  const positions = new Map(
-    seats.servers.map(([id, share]) => [id, clearOfCorners(place(share), edge, { width, height })]),
-  );
-  const clients = cornerBoxes({ width, height }).slice(1).map(middleOf);
-  return { positions, disc, edge, width, height, gaps: seats.gaps.map(place), clients };
+  const first = isSide ? 0.75 + 0.5 / count : 0;
+  const points = Array.from({ length: count }, (_, place) => at(first + place / count));
+  const middle = middleOf(box);
+  return points
+    .map(stretchTo(points, size))
+    .map(({ x, y }) => ({ x: middle.x + x, y: middle.y + y }));
+}
+
+/**
+ * Moves servers away from each other and from the reserved boxes, until they come to rest.
+ * @param {Point[]} points @param {Box} room @param {Box[]} reserved
+ * @param {{ edge: number, link: number }} distances
+ */
+function separate(points, room, reserved, { edge, link }) {
+  let moved = Infinity;
+  for (let round = 0; round < SEPARATION_ROUNDS && moved > AT_REST_PX; round++) {
+    moved = 0;
+    for (const point of points) {
+      const before = { ...point };
+      for (const other of points) if (other !== point) pushAway(point, other, 2 * edge + link + 1);
+      for (const box of reserved) pushOutOf(point, box, edge + MARGIN_PX, room);
+      Object.assign(point, nearestIn(room, point));
+      moved += apart(before, point);
+    }
+  }
+}
+
+/** Moves a point halfway to this distance. @param {Point} point @param {Point} other @param {number} distance */
+function pushAway(point, other, distance) {
+  const missing = distance - apart(point, other);
+  if (missing <= 0) return;
+  const angle = Math.atan2(point.y - other.y, point.x - other.x);
+  point.x += (missing / 2) * Math.cos(angle);
+  point.y += (missing / 2) * Math.sin(angle);
+}
+
+/**
+ * Moves a point the shortest way to this distance from a box, within the room.
+ * @param {Point} point @param {Box} box @param {number} distance @param {Box} room
+ */
+function pushOutOf(point, box, distance, room) {
+  const { x, y } = nearestIn(room, point);
+  if (distanceTo({ x, y }, box) >= distance) return;
+  const nearest = nearestIn(box, { x, y });
+  const across = Math.sqrt(distance ** 2 - (y - nearest.y) ** 2);
+  const down = Math.sqrt(distance ** 2 - (x - nearest.x) ** 2);
+  const exits = [
+    { x: box.left - across, y },
+    { x: box.left + box.width + across, y },
+    { x, y: box.top - down },
+    { x, y: box.top + box.height + down },
+  ].filter((exit) => distanceTo(exit, room) < MARGIN_PX + TIMER_PX);
+  exits.sort((one, other) => apart(one, point) - apart(other, point));
+  Object.assign(point, exits[0]);
 }
 
 /**
@@ -139,8 +202,8 @@ function curveOf({ width, height }) {
     return length;
   });
   return (/** @type {number} */ share) => {
-    const misses = lengths.map((one) => Math.abs(one - (share % 1) * length));
-    return points[misses.indexOf(Math.min(...misses))];
+    const goal = (share % 1) * length - 1e-6;
+    return points[lengths.findIndex((one) => one >= goal)];
   };
 }
 
@@ -160,21 +223,19 @@ function stretchTo(points, { width, height }) {
   return (/** @type {Point} */ { x, y }) => ({ x: across(x), y: down(y) });
 }
 
-/** @param {Point} point @param {number} edge @param {Size} size @returns {Point} */
-function clearOfCorners({ x, y }, edge, size) {
-  const step = y < size.height / 2 ? 1 : -1;
-  const moved = { x, y };
-  while (cornerBoxes(size).some((box) => distanceTo(moved, box) < edge)) moved.y += step;
-  return moved;
-}
-
-/** @param {Layout} ring */
-function hasRoom({ positions, disc, edge }) {
-  const link = SHORTEST_LINK_PX + LINK_PX_PER_DISC_PX * Math.max(0, disc - LEGIBLE_DISC);
-  const all = [...positions.values()];
-  return all.every((one, place) =>
-    all.slice(place + 1).every((other) => apart(one, other) >= 2 * edge + link),
-  );
+/** @param {Layout} ring @param {number} link */
+function hasRoom(ring, link) {
+  const { positions, edge, sides } = ring;
+  const reserved = reservedBoxes(ring);
+  return sides.every(({ servers, box }) => {
+    const points = servers.flatMap((id) => positions.get(id) ?? []);
+    return points.every(
+      (one, place) =>
+        Math.min(box.width, box.height) >= 2 * (edge + MARGIN_PX) &&
+        reserved.every((taken) => distanceTo(one, taken) >= edge) &&
+        points.slice(place + 1).every((other) => apart(one, other) >= 2 * edge + link),
+    );
+  });
 }
 
 // ---- beside a server
@@ -202,10 +263,12 @@ export function middleOf({ left, top, width, height }) {
  */
 export function freeBoxBeside(ring, id, size, distance, taken) {
   const server = /** @type {Point} */ (ring.positions.get(id));
-  const room = { left: 1, top: 1, width: ring.width - 2, height: ring.height - 2 };
-  const obstacles = [...cornerBoxes(ring), ...taken];
+  const room = shrunk(/** @type {Side} */ (sideOf(ring, id)).box, 1, 1);
+  const obstacles = [...reservedBoxes(ring), ...taken];
   const others = [...ring.positions.values()].filter((other) => other !== server);
   const isFree = (/** @type {Box} */ box) =>
+    box.width <= room.width &&
+    box.height <= room.height &&
     distanceTo(server, box) >= ring.edge + distance - 2 &&
     apart(server, middleOf(box)) <= ring.edge + distance + REACH_PX &&
     others.every(

@@ -3,11 +3,10 @@
 
 import { button, html, reconcile, svg, termClass, viewOf } from "../../js/nodes.js";
 import { LEGEND, SHAPES } from "../../text/ring.js";
-import { CROSS_MARK, showBeside } from "./geometry.js";
-import { makeMark } from "./marks.js";
+import { showBeside } from "./geometry.js";
+import { makeHeldMark, makeLostMark, makeMark } from "./marks.js";
 import { isAvailable } from "./server_controls.js";
-import { makeVote, PAUSE_MARK } from "./servers.js";
-import { HOLD_MARK } from "./traffic.js";
+import { CROSS_MARK, makeVote, PAUSE_MARK } from "./servers.js";
 
 /** @import { Mark } from "./marks.js" */
 /**
@@ -36,8 +35,8 @@ function withBadge(name, sign) {
 }
 
 const letter = (/** @type {string} */ text) => svg("text", { y: 4 }, text);
-const message = (/** @type {Partial<Mark>} */ mark) => [
-  makeMark({ kind: "append", reply: false, ok: true, hollow: false, ...mark }, 0, "C1"),
+const message = (/** @type {Partial<Mark>} */ mark, isSeveral = false) => [
+  makeMark({ kind: "append", reply: false, ok: true, hollow: false, ...mark }, 0, isSeveral),
 ];
 
 /** @param {RingState} state @param {FlightState["kind"]} kind */
@@ -89,8 +88,12 @@ const SERVERS = [
     canOccur: (state) => hasPlace(state, "outsider"),
   },
   { name: "timer", draw: () => [arc()] },
-  { name: "lease", draw: () => [group("leader", arc())], canOccur: (state) => state.leader_guard },
-  { name: "lacksMajority", draw: () => [group("lacks-majority", circle("halo"))] },
+  {
+    name: "lease",
+    draw: () => [group(`leader ${termClass(1)}`, arc())],
+    canOccur: (state) => state.leader_guard,
+  },
+  { name: "lacksMajority", draw: () => withBadge("leader lacks-majority", letter("L")) },
   {
     name: "violated",
     draw: () => [group("violated", circle("halo"))],
@@ -126,9 +129,9 @@ const MESSAGES = [
   },
   { name: "client", draw: () => message({ kind: "client" }) },
   { name: "reply", draw: () => message({ reply: true }), canOccur: hasFigure2 },
-  { name: "onHold", draw: () => [path("hold", HOLD_MARK)] },
-  { name: "bundle", draw: () => [group("flight", svg("text", { class: "count", y: 4 }, "×2"))] },
-  { name: "lost", draw: () => [path("lost", CROSS_MARK)] },
+  { name: "onHold", draw: () => [makeHeldMark({ held: 2, heading: null })] },
+  { name: "bundle", draw: () => message({}, true) },
+  { name: "lost", draw: () => [makeLostMark()] },
 ];
 
 /** @type {Entry[]} */
@@ -144,6 +147,14 @@ const LINKS = [
     ],
   },
   { name: "partition", draw: () => [path("divider", "M0 -9V9")] },
+  {
+    name: "bothSides",
+    draw: () => [
+      path("divider", "M0 -10V10"),
+      group("clients", svg("rect", { x: -12, y: -3, width: 24, height: 12, rx: 4 })),
+    ],
+  },
+  { name: "asked", draw: () => [group("clients", path("", "M-15 0H15"))] },
   {
     name: "transfer",
     draw: () => [group("transfer", line(-15, 12), path("", "M6 -5 14 0 6 5"))],

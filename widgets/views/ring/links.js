@@ -60,12 +60,17 @@ export function updateLine(node, { there, back }, ring, { selected, state }) {
   );
   setAttributes(node, { class: selected ? "link chosen" : isWithinSide ? "link" : "link across" });
   [there, back].forEach((link, place) =>
-    updateHalf(node.children[place], link, { oneWay, name: halfClass(link, state) }, ring),
+    updateHalf(
+      node.children[place],
+      link,
+      { oneWay, hasGap: isWithinSide && !link.up, name: halfClass(link, state) },
+      ring,
+    ),
   );
 }
 
 /**
- * Dashed: messages are lost, copied or reordered. Heavy: they are slow. The numbers are in the tip.
+ * Red: messages are lost, copied or reordered. Heavy: they are slow. The numbers are in the tip.
  * @param {LinkState} link @param {ClusterState} state
  */
 function halfClass(link, { healthy_loss, healthy_delay_ms }) {
@@ -79,15 +84,15 @@ function halfClass(link, { healthy_loss, healthy_delay_ms }) {
 /**
  * @param {Element} node
  * @param {LinkState} link
- * @param {{ oneWay: boolean, name: string }} look
+ * @param {{ oneWay: boolean, hasGap: boolean, name: string }} look
  * @param {Layout} ring
  */
-function updateHalf(node, link, { oneWay, name }, ring) {
+function updateHalf(node, link, { oneWay, hasGap, name }, ring) {
   const [line, arrow] = node.children;
   const path = pathBetween(ring, link.source, link.target);
-  const gap = link.up ? 0 : Math.min(0.2, GAP_PX / (path.end - path.start));
+  const gap = hasGap ? Math.min(0.2, GAP_PX / (path.end - path.start)) : 0;
   setAttributes(node, { class: name });
-  setAttributes(line, lineEnds(pointOn(path, 0), pointOn(path, 0.5 - gap)));
+  setAttributes(line, lineEnds(path.from, pointOn(path, 0.5 - gap)));
   // On a link that is open in one direction only, the open half ends in an arrow.
   const transform = `${translateTo(pointOn(path, 0.5))} rotate(${degrees(path)})`;
   setAttributes(arrow, { display: oneWay && link.up ? null : "none", transform });

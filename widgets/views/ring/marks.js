@@ -1,6 +1,7 @@
 // The marks of messages: a shape for each kind, and an arrowhead that points to the receiver.
 
 import { svg } from "../../js/nodes.js";
+import { heldSize } from "./routes.js";
 
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow">} Mark */
 
@@ -12,66 +13,58 @@ const OUTLINES = {
   vote: "M0 -7.5 7.5 0 0 7.5 -7.5 0z",
   prevote: "M0 -7.5 7.5 0 0 7.5 -7.5 0z",
   snapshot: "M-5.5 -5.5h11v11h-11z",
+  client: "M-3.5 -4.5h7a4.5 4.5 0 0 1 0 9h-7a4.5 4.5 0 0 1 0 -9z",
   timeout: "M0 -8 2.2 -2.2 8 0 2.2 2.2 0 8 -2.2 2.2 -8 0 -2.2 -2.2z",
 };
 const SHAPE_PX = 7;
-const CLIENT_HEIGHT = 16;
 
 /**
  * @param {Mark} mark
  * @param {number | null} heading In degrees; null for no arrowhead.
- * @param {string} [client]
+ * @param {boolean} isSeveral Whether it stands for several messages.
  */
-export function makeMark(mark, heading, client = "") {
+export function makeMark(mark, heading, isSeveral = false) {
   const side = mark.reply ? "reply" : mark.hollow ? "request hollow" : "request";
-  const isClient = mark.kind === "client";
   const node = svg("g", { class: `flight ${mark.kind} ${side}` }, markShape(mark));
-  if (heading !== null)
-    node.prepend(makeHead(heading, isClient ? clientRadius(mark, heading) : SHAPE_PX));
-  const label = client.length > 3 ? "C" : client; // a longer name does not fit
-  if (isClient) node.append(svg("text", { x: mark.reply ? -5 : 0, y: 4 }, label));
+  if (isSeveral) node.prepend(markShape(mark, "translate(-3,-3)"));
+  if (heading !== null) node.prepend(makeHead(heading, SHAPE_PX));
   // the lab can't tell whether an opaque reply is positive
-  if (mark.reply && mark.kind !== "opaque") {
-    const d = mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6";
-    node.append(svg("path", { class: "sign", d, transform: isClient ? "translate(9,0)" : null }));
-  }
+  if (mark.reply && mark.kind !== "opaque")
+    node.append(svg("path", { class: "sign", d: mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6" }));
   return node;
+}
+
+/**
+ * The one mark for all messages that are held on a link.
+ * @param {{ held?: number, heading: number | null, isCramped?: boolean }} place
+ */
+export function makeHeldMark({ held = 1, heading, isCramped }) {
+  const { width, height } = isCramped ? { width: 7, height: 7 } : heldSize(held);
+  const box = { x: -width / 2, y: -height / 2, width, height, rx: height / 2 };
+  const node = svg("g", { class: "flight" }, svg("rect", { class: "shape hold", ...box }));
+  if (heading !== null) node.prepend(makeHead(heading, width / 2 + 1));
+  if (!isCramped) node.append(svg("text", { class: "count", y: 4 }, String(held)));
+  return node;
+}
+
+/** A circle that is struck through. */
+export function makeLostMark() {
+  return svg("path", { class: "lost", d: "M-5 0a5 5 0 1 0 10 0a5 5 0 1 0 -10 0M-6 6 6 -6" });
 }
 
 /** @param {number} heading @param {number} distance */
 function makeHead(heading, distance) {
   return svg("path", {
     class: "head",
-    d: "M-0.5 -6 9 0 -0.5 6z",
+    d: "M0 -3.5 5 0 0 3.5z",
     transform: `rotate(${heading}) translate(${distance},0)`,
   });
 }
 
-/** @param {Mark} mark */
-function clientWidth(mark) {
-  return mark.reply ? 34 : 24;
-}
-
-/** From the middle of a client's mark to its border. @param {Mark} mark @param {number} heading */
-function clientRadius(mark, heading) {
-  const angle = (heading * Math.PI) / 180;
-  return (
-    Math.round(
-      Math.min(
-        clientWidth(mark) / Math.abs(Math.cos(angle)),
-        CLIENT_HEIGHT / Math.abs(Math.sin(angle)),
-      ) / 2,
-    ) + 1
-  );
-}
-
-/** @param {Mark} mark */
-function markShape(mark) {
-  const [width, height] = [clientWidth(mark), CLIENT_HEIGHT];
-  if (mark.kind === "client")
-    return svg("rect", { x: -width / 2, y: -height / 2, width, height, rx: height / 2 });
+/** @param {Mark} mark @param {string} [transform] */
+function markShape(mark, transform) {
   const outline = OUTLINES[mark.kind];
   return outline
-    ? svg("path", { class: "shape", d: outline })
-    : svg("circle", { class: "shape", r: 6 });
+    ? svg("path", { class: "shape", d: outline, transform })
+    : svg("circle", { class: "shape", r: 5.2, transform });
 }

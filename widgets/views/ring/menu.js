@@ -28,7 +28,6 @@ export class Menu {
     this.contents = contents;
     /** @type {Opened | null} */
     this.opened = null;
-    this.placedHeight = 0;
     this.title = html("b");
     const label = { "data-do": "close-menu", "aria-label": MENU.close, title: MENU.close };
     const shut = button("", { class: "rl-plain", ...label, onclick: close }, icon("close"));
@@ -46,6 +45,8 @@ export class Menu {
       ...contents,
     );
     root.append(this.node);
+    this.resizes = new ResizeObserver(() => this.place());
+    this.resizes.observe(this.node);
     // With Shift, a person selects more servers, including those behind the menu.
     const seeThrough = (/** @type {PointerEvent | KeyboardEvent} */ { shiftKey }) =>
       this.node.classList.toggle("rl-see-through", shiftKey);
@@ -65,10 +66,7 @@ export class Menu {
     setAttributes(this.title, { text: opened.title });
     for (const content of this.contents)
       setAttributes(content, { hidden: content !== opened.content });
-    if (before?.key === opened.key) {
-      if (this.node.offsetHeight !== this.placedHeight) this.place();
-      return;
-    }
+    if (before?.key === opened.key) return;
     this.place();
     if (opened.anchor === document.activeElement) this.focusFirst(opened.content);
   }
@@ -95,6 +93,5 @@ export class Menu {
       disc.getBoundingClientRect(),
     );
     showBeside(this.node, boxOf(this.opened.anchor), discs);
-    this.placedHeight = this.node.offsetHeight;
   }
 }

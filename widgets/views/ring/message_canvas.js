@@ -5,6 +5,7 @@
 /** @import { Point, Size } from "./geometry.js" */
 
 const BORDER = 3; // for strokes
+const THEME_INTERVAL_MS = 500; // reading a style is too slow for each frame
 
 export class MessageCanvas {
   /** @param {Element} layer Its styles apply to the messages. */
@@ -13,11 +14,20 @@ export class MessageCanvas {
     this.node = document.createElement("canvas");
     this.context = /** @type {CanvasRenderingContext2D} */ (this.node.getContext("2d"));
     this.isEmpty = true;
+    this.size = { width: 0, height: 0 };
+    this.refreshed = -Infinity;
     this.scale = 1; // CSS pixels for each of the ring
     this.density = 1; // pixels of the screen for each of the ring
     this.appearance = ""; // what all pictures depend on
     /** @type {Map<string, { canvas: HTMLCanvasElement, half: number }>} */
     this.pictures = new Map();
+  }
+
+  /** @param {Size} size @param {number} scale */
+  resize(size, scale) {
+    this.size = size;
+    this.scale = scale;
+    this.refreshed = -Infinity;
   }
 
   /** Makes new pictures after a change of the theme or of the zoom. */
@@ -29,12 +39,13 @@ export class MessageCanvas {
     this.pictures.clear();
   }
 
-  /**
-   * Begins a frame. No view has changed the page yet, so reading styles forces no layout.
-   * @param {Size} size
-   */
-  clear({ width, height }) {
-    this.refresh();
+  /** Begins a frame. @param {number} now */
+  clear(now) {
+    if (now - this.refreshed > THEME_INTERVAL_MS) {
+      this.refreshed = now;
+      this.refresh();
+    }
+    const { width, height } = this.size;
     const [right, down] = [Math.round(width * this.density), Math.round(height * this.density)];
     if (this.node.width !== right || this.node.height !== down)
       Object.assign(this.node, { width: right, height: down });
@@ -48,26 +59,15 @@ export class MessageCanvas {
    * @param {string} look Names the picture.
    * @param {() => SVGGraphicsElement} make
    * @param {Point} point
-   * @param {{ down?: number, turn?: number, opacity?: number }} [fall]
    */
-  draw(look, make, { x, y }, fall) {
+  draw(look, make, { x, y }, opacity = 1) {
     const picture = this.pictures.get(look) ?? this.copy(make());
     const { canvas, half } = picture;
     if (half === BORDER) return; // while the page is hidden, no node has a size
     this.pictures.set(look, picture);
     this.isEmpty = false;
-    const { context } = this;
-    if (!fall) {
-      context.drawImage(canvas, x - half, y - half, 2 * half, 2 * half);
-      return;
-    }
-    const { down = 0, turn = 0, opacity = 1 } = fall;
-    context.save();
-    context.globalAlpha = opacity;
-    context.translate(x, y + down);
-    context.rotate(turn);
-    context.drawImage(canvas, -half, -half, 2 * half, 2 * half);
-    context.restore();
+    this.context.globalAlpha = opacity;
+    this.context.drawImage(canvas, x - half, y - half, 2 * half, 2 * half);
   }
 
   /** @param {SVGGraphicsElement} node */
@@ -97,9 +97,6 @@ function copyPart(context, part) {
   context.strokeStyle = style.stroke === "none" ? "transparent" : style.stroke;
   context.lineWidth = Number.parseFloat(style.strokeWidth);
   context.lineCap = /** @type {CanvasLineCap} */ (style.strokeLinecap);
-  context.setLineDash(
-    style.strokeDasharray === "none" ? [] : style.strokeDasharray.split(",").map(Number.parseFloat),
-  );
   if (part.matches("text")) copyText(context, part, style);
   else {
     const outline = outlineOf(part);
@@ -122,8 +119,6 @@ function copyText(context, part, style) {
   ];
   context.font = `${style.fontWeight} ${style.fontSize} ${style.fontFamily}`;
   context.textAlign = "center";
-  context.lineJoin = "round";
-  context.strokeText(text, x, y);
   context.fillText(text, x, y);
 }
 

@@ -3,21 +3,14 @@
 
 import { reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { noteWordings } from "../../text/ring.js";
-import { round } from "./geometry.js";
+import { round, textWidth } from "./geometry.js";
 import { freeBoxBeside, middleOf } from "./layout.js";
 
 /** @import { Box } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
 
 const LINE_PX = 13;
-const LETTER_PX = 6;
-const DISTANCE_PX = 4;
-
-/**
- * The notes that each layout shows, since the search for their places takes time.
- * @type {WeakMap<Layout, string>}
- */
-const drawn = new WeakMap();
+const DISTANCE_PX = 5;
 
 /**
  * The lines and the place of each note; no lines if even the shortest wording has no room.
@@ -30,7 +23,7 @@ export function placeNotes(ring, notes) {
   return notes.map(({ id, wordings }) => {
     for (const lines of wordings) {
       const size = {
-        width: LETTER_PX * Math.max(...lines.map((line) => line.length)) + 4,
+        width: Math.max(...lines.map(textWidth)) + 4,
         height: LINE_PX * lines.length,
       };
       const box = freeBoxBeside(ring, id, size, DISTANCE_PX, taken);
@@ -42,20 +35,22 @@ export function placeNotes(ring, notes) {
   });
 }
 
-/** @param {Element} layer @param {ServerState[]} servers @param {Layout} ring */
-export function updateNotes(layer, servers, ring) {
+/** @param {ClusterState} state */
+export function notesOf({ servers, chances }) {
+  const canWin = new Map(chances);
   // the name of a Raft is worth its room only where it tells servers apart
   const isMixed = servers.some(({ node }) => node !== servers[0].node);
-  const notes = servers.map((server) => ({
+  return servers.map((server) => ({
     id: server.id,
-    wordings: noteWordings(isMixed ? server : { ...server, node: "" }),
+    wordings: noteWordings(isMixed ? server : { ...server, node: "" }, canWin.get(server.id)),
   }));
-  const text = JSON.stringify(notes);
-  if (drawn.get(ring) === text) return;
-  drawn.set(ring, text);
+}
+
+/** @param {Element} layer @param {ReturnType<typeof placeNotes>} notes */
+export function updateNotes(layer, notes) {
   reconcile(
     layer,
-    placeNotes(ring, notes),
+    notes,
     ({ id }) => id,
     ({ id }) => svg("text", { "data-notes": id }),
     (node, { lines, box }) => {

@@ -3,22 +3,24 @@
 import { html, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { updateClients } from "./clients.js";
+import { shownClients, updateClients } from "./clients.js";
 import { makeClock } from "./clock.js";
 import { ringLayout } from "./layout.js";
 import { makeLegend } from "./legend.js";
 import { makeLine, makeLinkTarget, pairsOf, updateLine, updateLinkTarget } from "./links.js";
 import { updateQuorums, updateTransfers } from "./membership.js";
-import { updateNotes } from "./notes.js";
+import { notesOf, placeNotes, updateNotes } from "./notes.js";
+import { Routes } from "./routes.js";
 import { Selection } from "./selection.js";
 import { SelectionMenu } from "./selection_menu.js";
 import { isAvailable } from "./server_controls.js";
 import { makeServer, updateServer, updateTimerArc } from "./servers.js";
-import { updateSides } from "./sides.js";
+import { dividersOf } from "./sides.js";
 import { Tip } from "./tip.js";
 import { Traffic } from "./traffic.js";
 
 /** @import { Send } from "../../js/runtime.js" */
+/** @import { Box } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
 
 /**
@@ -48,6 +50,8 @@ class Ring {
   state;
   /** @type {Layout} */
   ring;
+  /** @type {Routes} */
+  routes;
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
@@ -57,7 +61,11 @@ class Ring {
     this.messagesDrawn = 0;
     this.frameCost = 0; // milliseconds, a moving average
     this.arcsDrawn = 0;
-    this.laidOut = ""; // the sides for which the layout was made
+    this.size = { width: 0, height: 0 };
+    /** @type {Map<string, string>} What each part of the picture was last drawn from. */
+    this.drawnFrom = new Map();
+    /** @type {Box[]} */
+    this.noteBoxes = [];
     /** @type {string[]} */
     this.highlightedServers = []; // those that the narration is about
     /** @type {number | null} */
@@ -76,8 +84,8 @@ class Ring {
     const messages = layer("messages");
     this.traffic = new Traffic(messages, (id) => this.selection.toggleMessage(id));
     const layers = [
-      this.sides,
       this.lines,
+      this.sides,
       this.targets,
       this.transfers,
       messages,
@@ -111,7 +119,7 @@ class Ring {
     this.listen();
     this.observers = [
       new IntersectionObserver(([entry]) => this.setVisible(entry.isIntersecting)),
-      new ResizeObserver(() => this.layOut()),
+      new ResizeObserver(() => this.resize(box)),
     ];
     for (const observer of this.observers) observer.observe(box);
   }
@@ -152,64 +160,105 @@ class Ring {
     this.traffic.absorb(state, this.clock.absorb(state, performance.now()));
     updateQuorums(this.quorums, state.membership);
     this.legend.update(state);
-    if (this.isLaidOut) this.refresh();
-    else this.layOut();
+    this.refresh();
     if (this.reducedMotion.matches) this.clock.catchUp();
     if (this.isLaidOut) this.drawArcs(performance.now());
     this.requestFrame();
   }
 
-  layOut() {
+  /** @param {HTMLElement} box The room that the groups of a joint configuration leave. */
+  resize(box) {
+    if (!box.clientWidth || !box.clientHeight) return;
     const scale = Number.parseFloat(getComputedStyle(this.root).fontSize) / UNSCALED_FONT_PX;
     // not its size on the screen, since a story magnifies it
-    const [width, height] = [this.svg.clientWidth / scale, this.svg.clientHeight / scale];
-    if (!this.state || !width || !height) return;
+    const style = getComputedStyle(this.svg);
+    const [width, height] = [style.width, style.height].map(
+      (length) => Number.parseFloat(length) / scale,
+    );
     setAttributes(this.svg, { viewBox: `0 0 ${width} ${height}` });
-    this.traffic.canvas.scale = scale;
-    const ids = this.state.servers.map((server) => server.id);
-    this.ring = ringLayout(ids, this.state.sides, width, height);
-    this.laidOut = this.state.sides.join(" ");
-    updateSides(this.sides, this.state.sides, this.ring);
+    this.traffic.canvas.resize({ width, height }, scale);
+    this.size = { width, height: box.clientHeight / scale };
     this.refresh();
     this.menu.place();
     this.requestFrame();
   }
 
-  /** False while a new state waits for its layout, since a hidden ring has no size. */
+  /** False until the ring has both a state and a size. */
   get isLaidOut() {
-    return Boolean(this.ring) && this.laidOut === this.state.sides.join(" ");
+    return Boolean(this.state) && this.size.width > 0;
+  }
+
+  /**
+   * Draws a part only if its inputs have changed. From state to state, few do.
+   * @param {string} part @param {unknown} inputs @param {() => void} draw
+   */
+  redraw(part, inputs, draw) {
+    const text = JSON.stringify(inputs);
+    if (this.drawnFrom.get(part) === text) return;
+    draw();
+    this.drawnFrom.set(part, text);
   }
 
   refresh() {
     if (!this.isLaidOut) return;
-    const { state, ring } = this;
+    const { state } = this;
+    const clients = shownClients(state).map(({ id, reaches }) => ({ id, reaches }));
+    this.redraw("layout", [state.sides, clients, this.size], () => this.layOut(clients));
+    const links = [state.links, state.healthy_delay_ms, state.healthy_loss];
+    this.redraw("links", [links, state.available_commands, this.selection.link], () =>
+      this.refreshLinks(),
+    );
+    this.refreshServers();
+    this.redraw("clients", state.clients, () => updateClients(this.clients, state, this.ring));
+    const notes = notesOf(state);
+    this.redraw("notes", notes, () => {
+      const placed = placeNotes(this.ring, notes);
+      this.noteBoxes = placed.flatMap(({ box }) => box ?? []);
+      updateNotes(this.notes, placed);
+    });
+    this.traffic.heldPlaces = this.routes.heldPlaces(state.flights, this.noteBoxes);
     const leaders = state.servers.filter((server) => server.alive && server.role === "leader");
-    this.refreshLinks();
+    updateTransfers(this.transfers, leaders, this.ring);
+    this.menu.update(state, this.traffic);
+    // Messages can have the Tab stop only while time stands still.
+    const stops = state.playing || state.flights.map(({ id }) => id);
+    this.redraw("Tab stop", [stops, state.available_commands], this.refreshTabStop);
+  }
+
+  /** @param {Pick<ClientState, "id" | "reaches">[]} clients */
+  layOut(clients) {
+    this.ring = ringLayout(this.state.sides, clients, this.size);
+    this.drawnFrom.clear();
+    reconcile(
+      this.sides,
+      dividersOf(this.ring),
+      (d) => d,
+      (d) => svg("path", { class: "divider", d }),
+    );
+  }
+
+  refreshServers() {
+    const { state, ring } = this;
     reconcile(
       this.servers,
       state.servers,
       (server) => server.id,
       (server) => makeServer(server, (id, adding) => this.selection.toggleServer(id, adding)),
       (node, server) => {
-        const violated = state.violated?.includes(server.id) ?? false;
-        const highlighted = this.highlightedServers.includes(server.id);
-        updateServer(node, server, ring, {
+        const marks = {
           selected: this.selection.servers.has(server.id),
-          violated,
-          highlighted,
+          violated: state.violated?.includes(server.id) ?? false,
+          highlighted: this.highlightedServers.includes(server.id),
           canWin: state.chances.find(([id]) => id === server.id)?.[1],
-        });
+        };
+        this.redraw(server.id, [server, marks], () => updateServer(node, server, ring, marks));
       },
     );
-    updateClients(this.clients, state, ring);
-    updateNotes(this.notes, state.servers, ring);
-    updateTransfers(this.transfers, leaders, ring);
-    this.menu.update(state, this.traffic);
-    this.refreshTabStop();
   }
 
   refreshLinks() {
     const { state, ring } = this;
+    this.routes = new Routes(ring, state.links);
     const pairs = pairsOf(state);
     reconcile(
       this.lines,
@@ -252,7 +301,7 @@ class Ring {
     const reducedMotion = this.reducedMotion.matches;
     const shown_ms = reducedMotion ? this.state.now_ms : this.clock.tick(now);
     const start = performance.now();
-    this.traffic.move(this.ring, shown_ms, now, reducedMotion);
+    this.traffic.move(this.routes, shown_ms, now, reducedMotion);
     this.frameCost += (performance.now() - start - this.frameCost) * COST_SMOOTHING;
     const isMoving = !reducedMotion && !this.clock.isSettled();
     if (!isMoving || now - this.arcsDrawn > ARCS_INTERVAL_MS) this.drawArcs(now);

@@ -1,13 +1,16 @@
 """The static picture of the ring."""
 
-from itertools import permutations
-from math import atan2, cos, degrees, pi, sin
+from collections import Counter
+from collections.abc import Iterator
+from itertools import pairwise, permutations
+from math import atan2, cos, degrees, dist, pi, sin
 
+from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from widgets.palette import term_colours
+from widgets.palette import term_colours, term_tint
 from widgets.text.cluster_status import chances
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.quorums import current_quorums
@@ -15,6 +18,11 @@ from widgets.views.ring.servers import groups_of, place, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
 
 RING_HEIGHT = 395
+RADIUS = 130
+INNER_RADIUS = 85
+OUTER_RADIUS = 172
+"""Servers stand at RADIUS. The line of a partition passes them at the other two."""
+HELD_RADIUS = 10
 GAP = 0.8
 """The extra space between two sides of a partition, as a share of that between two servers."""
 MEMBER_NOTES = {"voter": (), "learner": ("learner",), "outsider": ("not a member",)}
@@ -23,21 +31,19 @@ MEMBER_NOTES = {"voter": (), "learner": ("learner",), "outsider": ("not a member
 def ring_svg(view: ClusterView) -> str:
     """Servers, links, messages in flight, and the majorities."""
     groups_apart = sides(view)
-    seats = seats_of(groups_apart)
-    areas = []
+    angles = angles_of(groups_apart)
+    seats = {server: on_circle(angle, RADIUS) for server, angle in angles.items()}
+    borders = list(partition_lines(groups_apart, angles))
+    dividers = [
+        stroke(*ends, stroke=BAD, stroke_width=2, stroke_dasharray="6 4") for ends in borders
+    ]
     lines = []
     healthy = view.config.healthy_link
     for side in groups_apart:
-        if len(groups_apart) > 1:
-            areas.append(area([seats[server] for server in side]))
         for source, target in permutations(side, 2):
             link = view.links.get((source, target))
             lines.append(half_link(link, healthy, seats[source], seats[target]))
-    flights = []
-    for sent in view.messages.values():
-        if sent.source in seats and sent.target in seats:
-            share = flown(sent.at_ms, sent.deliver_at_ms, view.held_ms.get(sent.id, view.at_ms))
-            flights.append(arrow(seats[sent.source], seats[sent.target], share))
+    flights = message_marks(view, seats, borders)
     configuration, verb, groups = current_quorums(view)
     is_mixed = len({server.node for server in view.servers.values()}) > 1
     can_win = chances(view)
@@ -52,27 +58,75 @@ def ring_svg(view: ClusterView) -> str:
         for row, line in enumerate(reversed(quorums))
     ]
     moment = text(8, RING_HEIGHT - 7, f"{view.at_ms:,.0f} ms", fill=SOFT, anchor="start")
-    return picture(400, RING_HEIGHT, *areas, *lines, *discs, *flights, *captions, moment)
+    return picture(400, RING_HEIGHT, *lines, *dividers, *discs, *flights, *captions, moment)
 
 
-def seats_of(groups: list[list[ServerId]]) -> dict[ServerId, Point]:
-    """Each server's position: clockwise from the top, with a gap after each side of a partition."""
+def angles_of(groups: list[list[ServerId]]) -> dict[ServerId, float]:
+    """Each server's angle: clockwise from the top, with a gap after each side of a partition."""
     gap = GAP if len(groups) > 1 else 0
     in_order = [(server, number) for number, side in enumerate(groups) for server in side]
     step = 2 * pi / (len(in_order) + gap * len(groups))
-    angles = {server: step * (seat + gap * side) for seat, (server, side) in enumerate(in_order)}
-    return {
-        server: (200 + 130 * sin(angle), 185 - 130 * cos(angle)) for server, angle in angles.items()
-    }
+    return {server: step * (seat + gap * side) for seat, (server, side) in enumerate(in_order)}
 
 
-def area(seats: list[Point]) -> str:
-    """The shade behind one side of a partition."""
-    corners = "L".join(f"{x:.1f} {y:.1f}" for x, y in seats)
-    return (
-        f'<path d="M{corners}Z" fill="#f1f3f5" stroke="#f1f3f5" stroke-width="80" '
-        'stroke-linejoin="round" stroke-linecap="round"/>'
-    )
+def on_circle(angle: float, radius: float) -> Point:
+    return 200 + radius * sin(angle), 185 - radius * cos(angle)
+
+
+def partition_lines(
+    groups: list[list[ServerId]], angles: dict[ServerId, float]
+) -> Iterator[tuple[Point, Point]]:
+    """The segments of a line around each side except the largest."""
+    margin = pi * (1 + GAP) / (len(angles) + GAP * len(groups))
+    for side in sorted(groups, key=len)[:-1]:
+        first, last = angles[side[0]] - margin, angles[side[-1]] + margin
+        bend = INNER_RADIUS / max(cos((last - first) / 2), INNER_RADIUS / RADIUS)
+        corners = [(first, OUTER_RADIUS), (first, bend), (last, bend), (last, OUTER_RADIUS)]
+        yield from pairwise(on_circle(*corner) for corner in corners)
+
+
+def share_before(start: Point, end: Point, border: tuple[Point, Point]) -> float:
+    """The share of a way that lies before a segment; 1 if they do not cross."""
+
+    def offset(point: Point, one: Point, other: Point) -> float:
+        right, down = other[0] - one[0], other[1] - one[1]
+        return right * (point[1] - one[1]) - down * (point[0] - one[0])
+
+    before, after = offset(start, *border), offset(end, *border)
+    if before * after >= 0 or offset(border[0], start, end) * offset(border[1], start, end) > 0:
+        return 1
+    return before / (before - after)
+
+
+def message_marks(
+    view: ClusterView, seats: dict[ServerId, Point], borders: list[tuple[Point, Point]]
+) -> list[str]:
+    """An arrow for each moving message, at most up to a partition, and counts of the held ones."""
+    arrows = []
+    held: Counter[tuple[Point, Point]] = Counter()
+    for sent in sorted(view.messages.values(), key=lambda sent: sent.id):
+        if sent.source not in seats or sent.target not in seats:
+            continue
+        start, end = seats[sent.source], seats[sent.target]
+        if sent.id in view.held_ms or sent.deliver_at_ms - sent.at_ms > HOLDING_DELAY_MS[0] / 2:
+            held[min(start, end), max(start, end)] += 1
+            continue
+        stops = [share_before(start, end, border) - 9 / dist(start, end) for border in borders]
+        share = min([flown(sent.at_ms, sent.deliver_at_ms, view.at_ms), *stops])
+        arrows.append(arrow(start, end, share))
+    return [*arrows, *held_marks(held)]
+
+
+def held_marks(held: Counter[tuple[Point, Point]]) -> Iterator[str]:
+    """A count on each link, near its middle and clear of the other counts."""
+    taken: list[Point] = []
+    for ends, count in held.items():
+        places = [between(*ends, share) for share in (0.5, 0.4, 0.6, 0.3, 0.7)]
+        free = (one for one in places if all(dist(one, other) > 2 * HELD_RADIUS for other in taken))
+        x, y = next(free, places[0])
+        taken.append((x, y))
+        yield circle(x, y, HELD_RADIUS, fill=INK)
+        yield text(x, y + 4, str(count), size=11, bold=True, fill=PANEL)
 
 
 def arrow(start: Point, end: Point, share: float) -> str:
@@ -119,12 +173,12 @@ def disc(
     is_mixed: bool,
     can_win: bool | None,
 ) -> str:
-    """A server. Its colour shows the term and its border the role; it is pale unless it votes.
+    """A server. Its colour shows the term and its border the role; only a voter is filled.
 
     If the cluster `is_mixed` from several Rafts, a note names this server's. Another says whether
     it `can_win` an election, unless that is None.
     """
-    fill, ink = term_colours(server.current_term)
+    colour, _ = term_colours(server.current_term)
     is_voter = place(server.id, configuration) == "voter"
     notes = ["paused"] if server.alive and server.paused else []
     notes += MEMBER_NOTES[place(server.id, configuration)]
@@ -135,25 +189,25 @@ def disc(
         notes.append("can win" if can_win else "can't win")
     below = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
     if server.role is None:
-        body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb", stroke_dasharray="2 4")
+        body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb")
         return (
             body
-            + text(x, y - 1, server.id, size=15, bold=True, fill=SOFT)
+            + text(x, y - 1, server.id, size=13, bold=True, fill=SOFT)
             + text(x, y + 14, "crashed", size=11, fill=SOFT)
+            + circle(x - 25, y - 25, 10, fill=BAD)
+            + text(x - 25, y - 21, "×", bold=True, fill=PANEL)
             + below
         )
     edge = {
         Role.LEADER: {"stroke": INK, "stroke_width": 4},
-        Role.CANDIDATE: {"stroke": INK, "stroke_width": 2.5, "stroke_dasharray": "6 4"},
-        Role.FOLLOWER: {"stroke": PANEL, "stroke_width": 2},
+        Role.CANDIDATE: {"stroke": INK, "stroke_width": 2},
+        Role.FOLLOWER: {"stroke": colour, "stroke_width": 2},
     }[server.role]
-    if not is_voter:
-        ink = INK
     shapes = [
         circle(x, y, 31, fill=PANEL),
-        circle(x, y, 31, fill=fill, fill_opacity=1 if is_voter else 0.35, **edge),
-        text(x, y - 1, server.id, size=15, bold=True, fill=ink),
-        text(x, y + 14, f"term {server.current_term}", size=11, fill=ink),
+        circle(x, y, 31, fill=term_tint(server.current_term) if is_voter else PANEL, **edge),
+        text(x, y - 1, server.id, size=13, bold=True),
+        text(x, y + 14, f"term {server.current_term}", size=11),
         below,
     ]
     if server.role is not Role.FOLLOWER:

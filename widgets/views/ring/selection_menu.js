@@ -51,7 +51,7 @@ export class SelectionMenu {
       this.openedServers(state) ?? this.openedLink(state) ?? this.openedMessage(state, traffic);
     this.menu.update(this.selection.hasMenu ? opened : null);
     if (!opened) this.selection.forget();
-    if (!this.menu.opened) this.servers.showsMore = false;
+    if (!this.menu.opened) this.servers.page = "main";
   }
 
   /** @param {RingState} state @returns {Opened | null} */
@@ -59,7 +59,8 @@ export class SelectionMenu {
     const [last] = [...this.selection.servers].reverse();
     const anchor = last && this.root.querySelector(`.server[data-server="${CSS.escape(last)}"]`);
     if (!anchor) return null;
-    this.servers.update(state);
+    this.servers.state = state;
+    if (this.selection.hasMenu) this.servers.update();
     return {
       title: this.servers.title,
       content: this.servers.node,
@@ -70,6 +71,7 @@ export class SelectionMenu {
 
   /** @param {RingState} state @returns {Opened | null} */
   openedLink(state) {
+    if (this.selection.link === null) return null;
     const pair = pairsOf(state).find((one) => one.name === this.selection.link);
     const anchor =
       pair && this.root.querySelector(`.link-target[data-link="${CSS.escape(pair.name)}"]`);
@@ -104,6 +106,7 @@ export class SelectionMenu {
   }
 
   stop() {
+    this.menu.resizes.disconnect();
     document.removeEventListener("pointerdown", this.closeOutside, true);
     document.removeEventListener("scroll", this.place, true);
   }

@@ -1,6 +1,7 @@
 // The actions on the selected servers, which open beside them: only those that are possible now.
+// The menu shows one short page at a time: the main actions, the groups behind "More", or one group.
 
-import { button, explainRefusal, html, setAttributes, setHidden } from "../../js/nodes.js";
+import { button, explainRefusal, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { aboutControl, CONTROL_TEXTS, MENU, SELECT_FIRST } from "../../text/controls.js";
 import { conditionText, progressText, votedForText } from "../../text/ring.js";
 import { isAvailable, isOffered, MAIN, SECTIONS } from "./server_controls.js";
@@ -17,16 +18,16 @@ export class ServerMenu {
   constructor(send, selection) {
     this.send = send;
     this.selection = selection;
-    this.showsMore = false;
+    this.page = "main"; // or "more", or the title of a group
     /** @type {Map<Control, HTMLButtonElement>} */
     this.buttons = new Map();
     this.more = button(MENU.more, {
       "data-do": "more",
       "aria-description": `${MENU.aboutMore} (m)`,
-      onclick: () => this.toggleMore(),
+      onclick: () => this.turnTo("more"),
     });
     this.vote = html("span", { class: "rl-soft" });
-    const main = html(
+    this.main = html(
       "div",
       { class: "rl-buttons rl-list" },
       this.vote,
@@ -35,9 +36,17 @@ export class ServerMenu {
     );
     this.sections = SECTIONS.map((section) => this.makeSection(section));
     this.condition = html("p", { class: "rl-soft" });
-    // a longer text moves no button
-    this.details = html("div", { class: "rl-sections rl-wide" }, ...this.sections, this.condition);
-    this.node = html("div", { class: "rl-server-menu" }, main, this.details);
+    const openers = this.sections.map(({ opener }) => opener);
+    this.details = html("div", { class: "rl-sections rl-list" }, ...openers, this.condition);
+    const goBack = () => this.turnTo(this.page === "more" ? "main" : "more");
+    this.back = button(
+      "",
+      { "data-do": "menu-back", class: "rl-soft", onclick: goBack },
+      icon("back"),
+      MENU.back,
+    );
+    const lists = this.sections.map(({ list }) => list);
+    this.node = html("div", { class: "rl-list" }, this.main, this.back, this.details, ...lists);
   }
 
   /** @param {Control} control */
@@ -52,13 +61,17 @@ export class ServerMenu {
 
   /** @param {{ title: string, controls: Control[] }} section */
   makeSection({ title, controls }) {
-    const label = html("span", { class: "rl-soft" }, title);
-    return html(
+    const attributes = {
+      "data-do": `more-${title.toLowerCase()}`,
+      onclick: () => this.turnTo(title),
+    };
+    const list = html(
       "div",
-      { class: "rl-row", role: "group", "aria-label": title },
-      label,
+      { class: "rl-list", role: "group", "aria-label": title },
+      html("b", {}, title),
       ...controls.map((one) => this.makeButton(one)),
     );
+    return { title, controls, list, opener: button("", attributes, title, icon("on")) };
   }
 
   get selected() {
@@ -84,10 +97,8 @@ export class ServerMenu {
     this.selection.closeMenu();
   }
 
-  /** @param {RingState} state */
-  update(state) {
-    this.state = state;
-    const { selected } = this;
+  update() {
+    const { selected, state } = this;
     const [server] = selected;
     const condition =
       selected.length === 1
@@ -97,13 +108,17 @@ export class ServerMenu {
     const hasVote = selected.length === 1 && server.alive && state.reports_figure_2;
     setAttributes(this.vote, { hidden: !hasVote, text: hasVote ? votedForText(server) : "" });
     for (const [control, node] of this.buttons) this.updateButton(control, node);
-    for (const section of this.sections)
-      setAttributes(section, { hidden: !section.querySelector("button:not([hidden])") });
-    const hasMore = this.sections.some((section) => !section.hidden);
-    const hasAny = hasMore || MAIN.some((control) => isOffered(control, selected, state));
-    setAttributes(this.more, { hidden: !hasMore, "aria-expanded": String(this.showsMore) });
+    const offers = (/** @type {Control} */ control) => isOffered(control, selected, state);
+    const hasMore = SECTIONS.some(({ controls }) => controls.some(offers));
+    for (const { title, controls, opener, list } of this.sections) {
+      setHidden(opener, !controls.some(offers));
+      setHidden(list, this.page !== title);
+    }
+    setHidden(this.more, !hasMore);
+    setHidden(this.main, this.page !== "main");
+    setHidden(this.back, this.page === "main");
     // without any action, the menu shows the server's condition
-    setHidden(this.details, hasAny && !(hasMore && this.showsMore));
+    setHidden(this.details, this.page !== "more" && (hasMore || MAIN.some(offers)));
   }
 
   /** @param {Control} control @param {HTMLButtonElement} node */
@@ -118,9 +133,12 @@ export class ServerMenu {
       setAttributes(node, { "aria-pressed": String(selected.every(control.pressed)) });
   }
 
-  toggleMore() {
-    this.showsMore = !this.showsMore;
+  /** @param {string} page */
+  turnTo(page) {
+    const hadFocus = this.node.contains(document.activeElement);
+    this.page = page;
     this.selection.set([...this.selection.servers]);
+    if (hadFocus) (page === "main" ? this.more : this.back).focus({ preventScroll: true });
   }
 
   /** Whether it handled the key. @param {string} name @param {RingState} state */
@@ -130,7 +148,7 @@ export class ServerMenu {
       name === "m" &&
       SECTIONS.some(({ controls }) => controls.some((control) => isAvailable(state, control.type)))
     ) {
-      if (this.selection.servers.size) this.toggleMore();
+      if (this.selection.servers.size) this.turnTo(this.page === "main" ? "more" : "main");
       else explainRefusal(this.node, SELECT_FIRST);
       return true;
     }

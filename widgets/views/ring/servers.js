@@ -3,19 +3,19 @@
 import { reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
 import { chanceText, SHAPES, serverText } from "../../text/ring.js";
-import { CROSS_MARK, pathBetween, positionOf, round, translateTo } from "./geometry.js";
+import { pathBetween, positionOf, textWidth, translateTo } from "./geometry.js";
 
 /** @import { Layout } from "./layout.js" */
 
 const LONG_PRESS_MS = 500;
+export const CROSS_MARK = "M-3 -3 3 3M3 -3-3 3";
 export const PAUSE_MARK = "M-3.2 -4h2v8h-2zM1.2 -4h2v8h-2z";
 
 /** The circles of a server, and by how much each is larger than its disc. */
-const CIRCLES = { halo: 8, focus: 8, "timer-track": 3.5, timer: 3.5, disc: 0 };
-const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5.5, none: 2.5 };
-const CHANCE_BOX = { x: -26, y: -6.5, width: 52, height: 13, rx: 6.5 };
-const LETTER_EM = 0.57; // the mean width, in a wide font
-const MAX_SQUEEZE = 1.35;
+const CIRCLES = { halo: 7, focus: 7, timer: 3.5, disc: 0 };
+const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5, none: 2.5 };
+const TERM_BASELINE = 10.5;
+const SMALL_DISC = 20; // below this radius, names are smaller
 
 /** @param {ServerState} server @param {(id: string, adding: boolean) => void} select */
 export function makeServer(server, select) {
@@ -24,15 +24,13 @@ export function makeServer(server, select) {
     { class: "server", tabindex: "-1", role: "button", "data-server": server.id },
     svg("circle", { class: "halo" }),
     svg("circle", { class: "focus" }),
-    svg("circle", { class: "timer-track" }),
     svg("circle", { class: "timer", pathLength: 100, transform: "rotate(-90)" }),
     svg("circle", { class: "disc" }),
-    svg("text", { class: "name", y: -2 }, server.id),
-    svg("text", { class: "term", lengthAdjust: "spacingAndGlyphs" }),
-    svg("g", { class: "badge role" }, svg("circle", { r: 8.5 }), svg("text", { y: 4 })),
-    svg("g", { class: "badge health" }, svg("circle", { r: 8.5 }), svg("path")),
+    svg("text", { class: "name" }, server.id),
+    svg("text", { class: "term", y: TERM_BASELINE }),
+    svg("g", { class: "badge role" }, svg("circle", { r: 8 }), svg("text", { y: 4 })),
+    svg("g", { class: "badge health" }, svg("circle", { r: 8 }), svg("path")),
     svg("g", { class: "votes" }),
-    svg("g", { class: "chance" }, svg("rect", CHANCE_BOX), svg("text", { y: 3.5 })),
   );
   const stopPress = onLongPress(node, () => select(server.id, true));
   node.addEventListener("click", (event) => stopPress() || select(server.id, event.shiftKey));
@@ -84,7 +82,7 @@ export function updateServer(node, server, ring, { selected, violated, highlight
     selected ? "chosen" : "",
     termClass(server.alive ? server.term : 0),
   ];
-  const chance = canWin === undefined ? "" : chanceText(canWin);
+  const chance = chanceText(canWin);
   const labels = [serverText(server), chance, violated && SHAPES.violated];
   setAttributes(node, {
     transform: translateTo(positionOf(ring, server.id)),
@@ -94,13 +92,12 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   });
   for (const [name, larger] of Object.entries(CIRCLES))
     setAttributes(inner(name), { r: ring.disc + larger });
-  setAttributes(inner("name"), { "font-size": Math.round(ring.disc * 0.58) });
-  setAttributes(inner("term"), termLabel(server, ring.disc));
-  const display = server.timer || server.lease ? null : "none";
-  setAttributes(inner("timer-track"), { display });
-  setAttributes(inner("timer"), { display });
+  const term = termLabel(server, ring.disc);
+  setAttributes(inner("name"), { y: term ? -3 : 4, "font-size": ring.disc < SMALL_DISC ? 11 : 13 });
+  setAttributes(inner("term"), { text: term });
+  setAttributes(inner("timer"), { display: server.timer || server.lease ? null : "none" });
   const letter = roleLetter(server);
-  const corner = 0.75 * (ring.disc + 3);
+  const corner = Math.max(12.5, 0.72 * (ring.disc + 3));
   setAttributes(inner("role"), {
     display: letter ? null : "none",
     transform: translateTo({ x: corner, y: -corner }),
@@ -113,30 +110,20 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   setAttributes(inner("health").children[1], {
     d: condition === "paused" ? PAUSE_MARK : CROSS_MARK,
   });
-  setAttributes(inner("chance"), {
-    class: canWin ? "chance can-win" : "chance",
-    display: chance ? null : "none",
-    transform: translateTo({ x: 0, y: ring.disc + 1 }),
-  });
-  setAttributes(inner("chance").children[1], { text: chance });
   updateVotes(inner("votes"), server, ring);
 }
 
 /**
- * The text below a server's name, narrowed to fit its disc. Only where that would be illegible,
- * "term" becomes "t".
+ * The longest text that fits below a server's name; "" if none does.
  * @param {Pick<ServerState, "alive" | "halted" | "term">} server @param {number} disc
  */
 export function termLabel(server, disc) {
-  const size = disc > 26 ? 12 : disc > 21 ? 11 : 10;
-  const y = size - 1.5;
-  const room = 2 * Math.sqrt(Math.max(1, (disc - 1.5) ** 2 - y ** 2));
-  const widthOf = (/** @type {string} */ text) => text.length * LETTER_EM * size;
-  const [long, short] = server.alive
+  const wordings = server.alive
     ? [`term ${server.term}`, `t${server.term}`]
     : [server.halted ? "halted" : "crashed", "down"];
-  const text = widthOf(long) > room * MAX_SQUEEZE ? short : long;
-  return { text, y, "font-size": size, textLength: widthOf(text) > room ? round(room) : null };
+  return (
+    wordings.find((text) => Math.hypot(textWidth(text) / 2, TERM_BASELINE) <= disc - 1.5) ?? ""
+  );
 }
 
 /** @param {ServerState} server */
@@ -168,9 +155,8 @@ function updateVotes(node, server, ring) {
 
 /** @param {VoteState["state"]} state */
 export function makeVote(state) {
-  const cross =
-    state === "refused" ? [svg("path", { d: "M-2.2 -2.2 2.2 2.2M2.2 -2.2-2.2 2.2" })] : [];
-  return svg("g", { class: `ballot ${state}` }, svg("circle", { r: VOTE_RADII[state] }), ...cross);
+  const minus = state === "refused" ? [svg("path", { d: "M-2.5 0h5" })] : [];
+  return svg("g", { class: `ballot ${state}` }, svg("circle", { r: VOTE_RADII[state] }), ...minus);
 }
 
 /**
@@ -183,5 +169,5 @@ export function updateTimerArc(node, server, now_ms) {
   const [begin, end] = span;
   const left = Math.max(0, Math.min(1, (end - now_ms) / (end - begin || 1)));
   const arc = /** @type {Element} */ (node.querySelector(".timer"));
-  setAttributes(arc, { "stroke-dasharray": `${round(left * 100)} 200` });
+  setAttributes(arc, { "stroke-dasharray": `${Math.round(left * 100)} 200` });
 }

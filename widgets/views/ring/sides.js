@@ -1,58 +1,81 @@
-// The sides of a partition: a shaded area behind each, and a line between them.
+// The sides of a partition. Each has a rectangle of its own, and lines run between them.
 
-import { reconcile, setAttributes, svg } from "../../js/nodes.js";
-import { apart, positionOf, round } from "./geometry.js";
+import { round } from "./geometry.js";
 
-/** @import { Point } from "./geometry.js" */
-/** @import { Layout } from "./layout.js" */
+/** @import { Box, Size } from "./geometry.js" */
+/** @typedef {Pick<ClientState, "id" | "reaches">} Client */
+/** @typedef {{ servers: string[], clients: string[] }} Members */
+/** @typedef {Members & { box: Box }} Side */
 
-/** @param {Element} layer @param {string[][]} sides @param {Layout} ring */
-export function updateSides(layer, sides, ring) {
-  const areas = sides.map((side) => ({
-    class: "side",
-    d: outline(side, ring),
-    "stroke-width": 2 * ring.edge + 8,
-  }));
-  const divider = { class: "divider", d: dividerOf(ring) };
-  /** @type {Record<string, unknown>[]} */
-  const paths = sides.length > 1 ? [...areas, divider] : [];
-  reconcile(
-    layer,
-    paths,
-    (path) => path.d,
-    () => svg("path"),
-    setAttributes,
-  );
-}
-
-/** @param {Point} point */
-function pointText({ x, y }) {
-  return `${round(x)} ${round(y)}`;
-}
-
-/** @param {string[]} side @param {Layout} ring */
-function outline(side, ring) {
-  const clockwise = [...ring.positions.keys()].filter((id) => side.includes(id));
-  return `M${clockwise.map((id) => pointText(positionOf(ring, id))).join("L")}Z`;
-}
+const MAX_STACKED = 3; // servers and clients in a column that several sides share
+const MIN_COLUMN_PX = 66; // holds a client
+const LINE_INSET_PX = 4;
 
 /**
- * From the middle of all gaps through each of them, to the border of the room.
- * @param {Layout} ring
+ * Divides the room, with the smallest side at the left. A client that reaches several sides belongs
+ * to none. Those that reach no server are a side of their own.
+ * @param {string[][]} groups The servers that links connect.
+ * @param {Client[]} clients @param {Size} size @returns {Side[]}
  */
-function dividerOf({ gaps, width, height }) {
-  const mean = (/** @type {"x" | "y"} */ axis) =>
-    gaps.reduce((sum, gap) => sum + gap[axis], 0) / gaps.length;
-  const middle = { x: mean("x"), y: mean("y") };
-  const rays = gaps.map((gap) => {
-    const [right, down] = [gap.x - middle.x, gap.y - middle.y].map(
-      (part) => part / (apart(gap, middle) || 1),
-    );
-    const toSide = ((right > 0 ? width - middle.x : middle.x) - 4) / Math.abs(right);
-    const toEnd = ((down > 0 ? height - middle.y : middle.y) - 4) / Math.abs(down);
-    const way = Math.min(toSide, toEnd, width);
-    const end = { x: middle.x + right * way, y: middle.y + down * way };
-    return `M${pointText(middle)}L${pointText(end)}`;
+export function divideRoom(groups, clients, { width, height }) {
+  const columns = columnsOf(membersOf(groups, clients));
+  const least = Math.min(MIN_COLUMN_PX, width / columns.length);
+  const spare = width - least * columns.length;
+  const weights = columns.map((column) => Math.max(...column.map(countOf)) ** 1.5);
+  const sides = [];
+  let left = 0;
+  for (const [place, column] of columns.entries()) {
+    const wide = least + (spare * weights[place]) / sum(weights);
+    let top = 0;
+    for (const members of column) {
+      const high = (height * countOf(members)) / sum(column.map(countOf));
+      sides.push({ ...members, box: { left, top, width: wide, height: high } });
+      top += high;
+    }
+    left += wide;
+  }
+  return sides;
+}
+
+/** @param {string[][]} groups @param {Client[]} clients @returns {Members[]} */
+function membersOf(groups, clients) {
+  /** @type {Members[]} */
+  const sides = [[], ...groups].map((servers) => ({ servers, clients: [] }));
+  for (const { id, reaches } of clients) {
+    const side = sides.find(({ servers }) => reaches.every((one) => servers.includes(one)));
+    side?.clients.push(id);
+  }
+  return sides.filter(countOf).sort((one, other) => one.servers.length - other.servers.length);
+}
+
+/** Small sides share a column, but a partition has at least two. @param {Members[]} sides */
+function columnsOf(sides) {
+  const limit = Math.min(MAX_STACKED, sum(sides.map(countOf)) - 1);
+  /** @type {Members[][]} */
+  const columns = [];
+  for (const side of sides) {
+    const column = columns.find((others) => sum([...others, side].map(countOf)) <= limit);
+    if (column) column.push(side);
+    else columns.push([side]);
+  }
+  return columns;
+}
+
+/** @param {Members} members */
+function countOf({ servers, clients }) {
+  return servers.length + clients.length;
+}
+
+/** @param {number[]} numbers */
+function sum(numbers) {
+  return numbers.reduce((total, number) => total + number, 0);
+}
+
+/** The lines between the sides, as SVG paths. @param {{ sides: Side[], height: number }} ring */
+export function dividersOf({ sides, height }) {
+  return sides.slice(1).map(({ box: { left, top, width } }) => {
+    if (top > 0)
+      return `M${round(left + LINE_INSET_PX)} ${round(top)}h${round(width - 2 * LINE_INSET_PX)}`;
+    return `M${round(left)} ${LINE_INSET_PX}V${round(height - LINE_INSET_PX)}`;
   });
-  return rays.join("");
 }

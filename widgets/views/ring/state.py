@@ -166,14 +166,17 @@ class ClientState(TypedDict):
     """A client beside the ring.
 
     Attributes:
-        server: The server that has received its pending request, if any.
+        labels: Complete labels, the longest first.
+        server: The server that has received its pending request, or that gave its latest answer.
+        reaches: The servers to which its link is up in at least one direction.
     """
 
     id: ClientId
     status: Literal["idle", "waiting", "done"]
-    label: str
+    labels: list[str]
     about: str
     server: ServerId | None
+    reaches: list[ServerId]
 
 
 class ClusterState(TypedDict):

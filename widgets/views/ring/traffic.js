@@ -1,44 +1,31 @@
-// The messages in flight, and those that fall off where they were dropped. While time stands still,
+// The messages in flight, and those that fade where they were dropped. While time stands still,
 // each is an SVG node that can be selected.
 
 import { setAttributes, setChildren, svg, viewOf } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import {
-  ASIDE,
-  apart,
-  CROSS_MARK,
-  degrees,
-  pathBetween,
-  pointOn,
-  translateTo,
-} from "./geometry.js";
-import { makeMark } from "./marks.js";
+import { apart, translateTo } from "./geometry.js";
+import { makeHeldMark, makeLostMark, makeMark } from "./marks.js";
 import { MessageCanvas } from "./message_canvas.js";
+import { isHeld, linkOf } from "./routes.js";
 
 /** @import { Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
-/**
- * @typedef {Point & { heading: number | null }} Place heading: the direction of a message in
- *   degrees, if it is drawn.
- */
+/** @import { Place, Routes } from "./routes.js" */
 /**
  * @typedef {{ flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place |
  *   null, hides?: number[], look?: string }} Flying hides: the ids of messages that can't be told
  *   apart from it; undefined if it is hidden itself.
  */
-/** @typedef {{ count: number, held: boolean, chosen: boolean, highlighted: boolean }} Look */
+/** @typedef {{ isSeveral: boolean, chosen: boolean, highlighted: boolean }} Look */
 
-const FALL_MS = 700;
+const FADE_MS = 700;
 const NEAR_PX = 9;
-const INSET_PX = 9; // at both ends of a way, so that a message covers no server
-const CROWD = 30; // More messages move without arrowheads and counts.
+const CROWD = 30; // More messages move without arrowheads.
 const HIT_PX = 12;
-const HEADING_STEP = 10; // each heading of each mark is a picture of its own
-export const HOLD_MARK = "M-6 -9h-4v18h4M6 -9h4v18h-4";
 
 /**
- * Bundles messages that fly the same way and can't be told apart: the first one stands for the
- * others.
+ * Bundles messages that fly the same way and can't be told apart, and those that are held on one
+ * link: the first one stands for the others.
  * @param {Iterable<Flying>} flying
  */
 export function bundle(flying) {
@@ -48,7 +35,9 @@ export function bundle(flying) {
     entry.hides = [];
     if (!entry.point) continue;
     const { x, y } = entry.point;
-    const way = `${entry.flight.source}>${entry.flight.target}`;
+    const way = entry.point.held
+      ? linkOf(entry.flight)
+      : `${entry.flight.source}>${entry.flight.target}`;
     const visible = seen.get(way) ?? [];
     const first = visible.find(
       ({ point }) => point && Math.abs(point.x - x) + Math.abs(point.y - y) < NEAR_PX,
@@ -65,7 +54,8 @@ export function bundle(flying) {
  * @param {Point} point @param {Layout} ring
  */
 function isBehindServer(point, ring) {
-  return [...ring.positions.values()].some((server) => apart(server, point) < ring.edge);
+  for (const server of ring.positions.values()) if (apart(server, point) < ring.disc) return true;
+  return false;
 }
 
 /**
@@ -80,31 +70,33 @@ export class Traffic {
     this.select = select;
     /** @type {Map<number, Flying>} */
     this.flying = new Map();
-    /** @type {Map<number, { flight: FlightState, point: Place, since: number }>} */
-    this.falling = new Map();
+    /** @type {Map<number, { point: Place, since: number }>} */
+    this.fading = new Map();
     /** @type {Set<number>} */
-    this.fallen = new Set();
+    this.lost = new Set();
     /** @type {Set<number>} */
     this.current = new Set();
+    /** @type {Map<string, Place>} */
+    this.heldPlaces = new Map();
     this.playing = true;
     this.selected = 0; // ids start at 1
     this.highlighted = 0; // what the narration is about
   }
 
   get busy() {
-    return this.falling.size > 0;
+    return this.fading.size > 0;
   }
 
   /**
    * @param {RingState} state
-   * @param {boolean} jumped Whether time has jumped: then nothing flies on or falls.
+   * @param {boolean} jumped Whether time has jumped: then nothing flies on or fades.
    */
   absorb(state, jumped) {
     this.playing = state.playing;
     this.current = new Set(state.flights.map((flight) => flight.id));
     const dropped = new Set(state.dropped.map((drop) => drop.id));
-    for (const id of this.fallen) if (jumped || !dropped.has(id)) this.fallen.delete(id);
-    if (jumped) this.falling.clear();
+    for (const id of this.lost) if (jumped || !dropped.has(id)) this.lost.delete(id);
+    if (jumped) this.fading.clear();
     for (const flight of state.flights) this.keep(flight);
     for (const drop of state.dropped) this.keep(drop, drop.at_ms);
     for (const [id, { flight, droppedAt }] of this.flying) {
@@ -122,7 +114,7 @@ export class Traffic {
 
   /** @param {FlightState} flight @param {number} [droppedAt] */
   keep(flight, droppedAt) {
-    if (this.fallen.has(flight.id)) return;
+    if (this.lost.has(flight.id)) return;
     const entry = this.flying.get(flight.id);
     if (entry) Object.assign(entry, { flight, droppedAt });
     else this.flying.set(flight.id, { flight, node: null, droppedAt });
@@ -157,118 +149,90 @@ export class Traffic {
   /**
    * Draws this simulated time. `now` is real time. With reduced motion, messages stand in the
    * middle of their way while time passes.
-   * @param {Layout} ring
+   * @param {Routes} routes
    * @param {number} shown_ms
    * @param {number} now
    * @param {boolean} reducedMotion
    */
-  move(ring, shown_ms, now, reducedMotion) {
+  move(routes, shown_ms, now, reducedMotion) {
     for (const [id, entry] of this.flying) {
       const { flight, droppedAt } = entry;
       const end = droppedAt ?? flight.deliver_ms;
       if (shown_ms < end || (droppedAt === undefined && this.current.has(id))) {
-        const at_ms = Math.min(shown_ms, end, flight.held_ms ?? end);
-        const share = reducedMotion && this.playing ? 0.5 : shareOfWay(flight, at_ms);
-        entry.point = shown_ms >= flight.sent_ms ? pointAt(flight, ring, share) : null;
+        const share = reducedMotion && this.playing ? 0.5 : shareOfWay(flight, shown_ms);
+        entry.point = shown_ms >= flight.sent_ms ? this.placeOf(flight, routes, share) : null;
         continue;
       }
       this.remove(id);
-      if (droppedAt !== undefined)
-        this.startFall(flight, pointAt(flight, ring, shareOfWay(flight, droppedAt)), now);
+      if (droppedAt === undefined) continue;
+      this.lost.add(id);
+      const point = entry.point?.held
+        ? entry.point
+        : this.placeOf(flight, routes, shareOfWay(flight, end));
+      if (point) this.fading.set(id, { point, since: now });
     }
     bundle(this.flying.values());
-    this.canvas.clear(ring);
+    this.canvas.clear(now);
+    this.paintLosses(routes.ring, now);
     for (const entry of this.flying.values()) {
-      const { point } = entry;
-      if (!point) continue;
-      if (!this.playing || reducedMotion) this.draw(entry, point);
-      else if (isBehindServer(point, ring)) removeNode(entry);
-      else if (this.flying.size <= CROWD) this.paint(entry, point);
-      else this.paintInCrowd(entry, point);
+      if (!entry.point) continue;
+      if (!this.playing || reducedMotion) this.draw(entry, entry.point);
+      else this.paint(entry, entry.point, routes.ring);
     }
-    for (const [id, drop] of this.falling) this.paintFall(id, drop, now, reducedMotion);
   }
 
-  /** Draws a message that moves. @param {Flying} entry @param {Place} point */
-  paint(entry, point) {
+  /** @param {FlightState} flight @param {Routes} routes @param {number} share */
+  placeOf(flight, routes, share) {
+    if (!routes.has(flight)) return null;
+    return (isHeld(flight) && this.heldPlaces.get(linkOf(flight))) || routes.placeAt(flight, share);
+  }
+
+  /** Draws a message that moves. @param {Flying} entry @param {Place} point @param {Layout} ring */
+  paint(entry, point, ring) {
     const { flight, hides } = entry;
     removeNode(entry);
-    if (!hides) return;
+    if (!hides || isBehindServer(point, ring)) return;
+    const place = this.flying.size > CROWD ? { ...point, heading: null } : point;
     const look = this.lookOf(flight, hides);
-    const make = () => {
-      const node = withHitArea(markOf(flight, point));
-      updateLook(node, look);
-      return node;
-    };
-    this.canvas.draw(`${markName(flight, point)} ${lookName(look)}`, make, point);
-  }
-
-  /** Draws one of very many messages that move. @param {Flying} entry @param {Place} point */
-  paintInCrowd(entry, point) {
-    const { flight, hides } = entry;
-    removeNode(entry);
-    if (!hides) return;
-    const place = { x: point.x, y: point.y, heading: null };
-    this.canvas.draw(markName(flight, place), () => markOf(flight, place), place);
+    this.canvas.draw(markName(flight, place, look), () => markOf(flight, place, look), place);
   }
 
   /** Draws a message that can be selected. @param {Flying} entry @param {Place} point */
   draw(entry, point) {
     const { hides, flight } = entry;
     if (!entry.node) {
-      entry.node = this.layer.appendChild(makeFlight(flight, point, this.select));
+      entry.node = this.layer.appendChild(makeFlight(flight, this.select));
       entry.look = undefined;
     }
     setAttributes(entry.node, { transform: translateTo(point), display: hides ? null : "none" });
     if (!hides) return;
     const look = this.lookOf(flight, hides);
-    const name = `${point.heading} ${lookName(look)}`;
+    const name = markName(flight, point, look);
     if (entry.look === name) return;
     entry.look = name;
-    setChildren(entry.node, [...withHitArea(markOf(flight, point)).children]);
-    updateLook(entry.node, look);
+    const mark = markOf(flight, point, look);
+    setAttributes(entry.node, { class: mark.getAttribute("class") });
+    setChildren(entry.node, [...mark.children]);
   }
 
   /** @param {FlightState} flight @param {number[]} hides @returns {Look} */
   lookOf(flight, hides) {
     const isThis = (/** @type {number} */ id) => flight.id === id || hides.includes(id);
     return {
-      count: hides.length + 1,
-      held: flight.held_ms !== undefined,
+      isSeveral: hides.length > 0,
       chosen: isThis(this.selected),
       highlighted: isThis(this.highlighted),
     };
   }
 
-  /** @param {FlightState} flight @param {Place | null} point @param {number} now */
-  startFall(flight, point, now) {
-    this.fallen.add(flight.id);
-    if (point)
-      this.falling.set(flight.id, { flight, point: { ...point, heading: null }, since: now });
-  }
-
-  /**
-   * @param {number} id
-   * @param {{ flight: FlightState, point: Place, since: number }} drop
-   * @param {number} now
-   * @param {boolean} reducedMotion
-   */
-  paintFall(id, { flight, point, since }, now, reducedMotion) {
-    const share = (now - since) / FALL_MS;
-    if (share >= 1) {
-      this.falling.delete(id);
-      return;
+  /** @param {Layout} ring @param {number} now */
+  paintLosses(ring, now) {
+    for (const [id, { point, since }] of this.fading) {
+      const share = (now - since) / FADE_MS;
+      if (share >= 1) this.fading.delete(id);
+      else if (!isBehindServer(point, ring))
+        this.canvas.draw("lost", makeLostMark, point, 1 - share * share);
     }
-    const moved = reducedMotion ? 0 : share;
-    const opacity = 1 - moved * moved;
-    this.canvas.draw(markName(flight, point), () => markOf(flight, point), point, {
-      down: 34 * moved * moved,
-      turn: moved,
-      opacity,
-    });
-    this.canvas.draw("lost", () => svg("path", { class: "lost", d: CROSS_MARK }), point, {
-      opacity,
-    });
   }
 }
 
@@ -278,57 +242,36 @@ function removeNode(entry) {
   entry.node = null;
 }
 
-/** @param {FlightState} flight */
-function clientOf(flight) {
-  return flight.reply ? flight.target : flight.source;
-}
-
-/** @param {FlightState} flight @param {Place} place */
-function markOf(flight, { heading }) {
-  return makeMark(flight, heading, clientOf(flight));
+/** @param {FlightState} flight @param {Place} place @param {Look} look */
+function markOf(flight, place, { isSeveral, chosen, highlighted }) {
+  const node = place.held ? makeHeldMark(place) : makeMark(flight, place.heading, isSeveral);
+  node.prepend(svg("circle", { class: "hit", r: HIT_PX }));
+  node.classList.toggle("chosen", chosen);
+  node.classList.toggle("highlighted", highlighted);
+  return node;
 }
 
 /**
  * Two messages whose marks have the same name look the same.
- * @param {FlightState} flight @param {Place} place
+ * @param {FlightState} flight @param {Place} place @param {Look} look
  */
-function markName(flight, { heading }) {
-  const { kind, reply, ok, hollow } = flight;
-  return [kind, reply, ok, hollow, heading, kind === "client" ? clientOf(flight) : ""].join();
+function markName({ kind, reply, ok, hollow }, { heading, held, isCramped }, look) {
+  const shape = held ? `${held} ${isCramped}` : `${kind} ${reply} ${ok} ${hollow}`;
+  return `${shape} ${heading} ${look.isSeveral} ${look.chosen} ${look.highlighted}`;
 }
 
-/** @param {Look} look */
-function lookName(look) {
-  return Object.values(look).join();
-}
-
-/** @param {SVGGElement} mark */
-function withHitArea(mark) {
-  mark.prepend(svg("circle", { class: "hit", r: HIT_PX }));
-  return mark;
-}
-
-/** @param {FlightState} flight @param {Place} place @param {(id: number) => void} select */
-function makeFlight(flight, place, select) {
-  const node = markOf(flight, place);
-  setAttributes(node, {
+/** @param {FlightState} flight @param {(id: number) => void} select */
+function makeFlight(flight, select) {
+  const node = svg("g", {
+    class: "flight",
     "data-flight": flight.id,
     role: "button",
     tabindex: "-1",
     "aria-label": flight.label,
   });
-  setAttributes(node, { "data-lm-suppress-shortcuts": "true" });
   node.addEventListener("click", () => select(flight.id));
   onActivate(node, () => select(flight.id));
   return node;
-}
-
-/** @param {Element} node @param {Look} look */
-function updateLook(node, { count, held, chosen, highlighted }) {
-  node.classList.toggle("chosen", chosen);
-  node.classList.toggle("highlighted", highlighted);
-  if (held) node.append(svg("path", { class: "hold", d: HOLD_MARK }));
-  if (count > 1) node.append(svg("text", { class: "count", x: 13, y: -6 }, `×${count}`));
 }
 
 /** @param {FlightState} flight @param {number} at_ms */
@@ -337,17 +280,4 @@ function shareOfWay(flight, at_ms) {
     0,
     Math.min(1, (at_ms - flight.sent_ms) / (flight.deliver_ms - flight.sent_ms || 1)),
   );
-}
-
-/**
- * The point at this share of a message's way, or null if neither of its ends is on the ring any
- * more.
- * @param {FlightState} flight @param {Layout} ring @param {number} share
- */
-function pointAt(flight, ring, share) {
-  if (!ring.positions.has(flight.source) && !ring.positions.has(flight.target)) return null;
-  const path = pathBetween(ring, flight.source, flight.target);
-  const inset = Math.min(1 / 3, INSET_PX / (path.end - path.start));
-  const { x, y } = pointOn(path, inset + share * (1 - 2 * inset), ASIDE);
-  return { x, y, heading: HEADING_STEP * Math.round(degrees(path) / HEADING_STEP) };
 }

@@ -101,19 +101,27 @@ def fate_text(view: ClusterView, server: ServerId, index: Index) -> str:
 
     The arguments and errors are those of `entry_fate`.
     """
+    return fate_wordings(view, server, index)[0]
+
+
+def fate_wordings(view: ClusterView, server: ServerId, index: Index) -> list[str]:
+    """`fate_text`, and then increasingly short sentences for where it does not fit."""
     fate = entry_fate(view, server, index)
     holder = view.servers[server]
     match fate:
         case None:
-            return ""
+            return [""]
         case Fate.COMMITTED | Fate.SAFE:
-            return _safe_text(view, holder, index, fate)
+            return [*_safe_texts(view, holder, index, fate), f"Entry {index} is {fate}."]
         case Fate.OPEN:
-            return _open_text(view, holder, index)
+            return [
+                *_open_texts(view, holder, index),
+                f"Entry {index} of {server} is not safe yet.",
+            ]
         case Fate.WILL_BE_OVERWRITTEN:
-            return _overwritten_text(view, holder, index)
+            return [*_overwritten_texts(view, holder, index), f"{server} will lose entry {index}."]
         case Fate.SKIPPED:
-            return _skipped_text(view, holder, index)
+            return [_skipped_text(view, holder, index), f"Entry {index} was skipped as a repeat."]
 
 
 def _find(view: ClusterView, server: object, index: object) -> tuple[ServerView, Index]:
@@ -165,43 +173,48 @@ def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[Server
 # ---- sentences
 
 
-def _safe_text(view: ClusterView, holder: ServerView, index: Index, fate: Fate) -> str:
+def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate) -> list[str]:
     if any(server.alive and server.commit_index >= index for server in view.servers.values()):
         if holder.commit_index >= index:
             unaware = ""
         else:
             unaware = f", though {holder.id} doesn't know it yet"
-        return f"Entry {index} is committed{unaware}."
-    return (
-        f"Entry {index} is {fate}, though no running server knows that yet: "
-        "only a server that has it can win (§5.4.1)."
-    )
+        return [f"Entry {index} is committed{unaware}."]
+    unknown = f"Entry {index} is {fate}, though no running server knows that yet"
+    reason = "only a server that has it can win"
+    return [f"{unknown}: {reason} (§5.4.1).", f"{unknown}.", f"Entry {index} is {fate}: {reason}."]
 
 
-def _open_text(view: ClusterView, holder: ServerView, index: Index) -> str:
+def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     term = holder.log.term_at(index)
     start = f"Entry {index} of {holder.id} is open"
     if not holder.alive and index > holder.synced_index:
-        return f"{start}: it was not synced before the crash, so {holder.id} may have lost it."
+        return [
+            f"{start}: it was not synced before the crash, so {holder.id} may have lost it.",
+            f"{holder.id} may have lost entry {index} in the crash.",
+        ]
     holders = [server for server in _electable(view) if _holds(server, index, term)]
     keepers = [server for server in holders if server.alive or index <= server.synced_index]
     keepers.sort(key=lambda server: server not in view.leaders)
     rivals = _would_overwrite(view, index, term)
     if keepers and rivals:
-        return (
-            f"{start}: as leader, {keepers[0].id} would keep it, and {rivals[0].id} would "
-            "overwrite it."
-        )
+        keeper, rival = keepers[0].id, rivals[0].id
+        return [
+            f"{start}: as leader, {keeper} would keep it, and {rival} would overwrite it.",
+            f"As leader, {keeper} would keep entry {index}; {rival} would overwrite it.",
+        ]
     if keepers:
-        return f"{start}: as leader, {keepers[0].id} would keep it, but it is not safe yet."
+        return [f"{start}: as leader, {keepers[0].id} would keep it, but it is not safe yet."]
     if rivals and not holders:
-        return (
-            f"{start}: no server that has it could win now, and {rivals[0].id} would overwrite it."
-        )
-    return f"{start}: it is not safe yet."
+        rival = rivals[0].id
+        return [
+            f"{start}: no server that has it could win now, and {rival} would overwrite it.",
+            f"As leader, {rival} would overwrite entry {index} of {holder.id}.",
+        ]
+    return [f"{start}: it is not safe yet."]
 
 
-def _overwritten_text(view: ClusterView, holder: ServerView, index: Index) -> str:
+def _overwritten_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     entry = holder.log[index]
     names = [server.id for server in view.servers.values() if _holds(server, index, entry.term)]
     holders = join_with_and(names) if len(names) <= MOST_NAMED else f"{len(names)} servers"
@@ -209,12 +222,17 @@ def _overwritten_text(view: ClusterView, holder: ServerView, index: Index) -> st
     client = entry.client_id
     if effect := committed_as(view, holder.id, index):
         if _is_safe(view, effect, entry.term):  # the other copy came first
-            return f"{text} It repeats {client}'s command, which is committed as {effect}."
-        return f"{text} {client} sent it again, and it is committed as {effect}."
+            return [f"{text} It repeats {client}'s command, which is committed as {effect}.", text]
+        return [
+            f"{text} {client} sent it again, and it is committed as {effect}.",
+            f"{text} It was resent as {effect}.",
+            f"{holders} will lose entry {index}; it was resent as {effect}.",
+            text,
+        ]
     waiting = view.pending.get(client)
     if waiting and waiting.sequence_num == entry.sequence_num:
-        return f"{text} {client} is still waiting for an answer."
-    return text
+        return [f"{text} {client} is still waiting for an answer.", text]
+    return [text]
 
 
 def _skipped_text(view: ClusterView, holder: ServerView, index: Index) -> str:

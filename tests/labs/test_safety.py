@@ -108,7 +108,7 @@ def committed_after_s2_has_timed_out(cluster: Cluster) -> str:
 
 
 def sentence_below_the_logs(cluster: Cluster) -> str:
-    return log_state(cluster.view, None)["fate_text"]
+    return log_state(cluster.view, None)["fate_wordings"][0]
 
 
 def test_the_ring_marks_who_can_win():

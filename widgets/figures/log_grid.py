@@ -40,7 +40,7 @@ from widgets.models.logs import (
     ranked_indexes,
     with_saved_logs,
 )
-from widgets.palette import term_colours
+from widgets.palette import term_colours, term_tint
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
@@ -70,7 +70,7 @@ def log_grid(run: Run, at_ms: float | None = None) -> Figure:
 
     A cell shows the key above the value; hover over it for the whole command. Its colour and the
     number in its corner give the term. It is filled if the server knows that the entry is
-    committed, dashed if not, and pale without a border if the server is crashed.
+    committed, and dashed if not. A bar marks the commit index.
 
     An entry that will be overwritten has a red border, and one that is safe, although no running
     server knows it to be committed, has a green one. A command that will be overwritten, or was
@@ -117,12 +117,9 @@ class Placed(Struct, frozen=True):
         return self.cell.last <= self.server.commit_index if self.server.alive else None
 
     @property
-    def is_filled(self) -> bool:
-        return self.cell.is_entry and bool(self.committed) and self.fate is not Fate.SKIPPED
-
-    @property
-    def ink(self) -> str:
-        return term_colours(self.server.log[self.cell.last].term)[1] if self.is_filled else GREY
+    def is_dashed(self) -> bool:
+        """A crashed server is shown as it was."""
+        return bool(self.cell.stripes) and self.cell.last > self.server.known_committed
 
 
 class Logs(Panel):
@@ -143,29 +140,26 @@ class Logs(Panel):
         entries = [it for it in cells if it.cell.is_entry]
         folds = [it for it in cells if not it.cell.is_entry]
         marked = {fate: [it for it in cells if it.fate is fate] for fate in LEGENDS}
-        unsure = [
-            it
-            for it in cells
-            if it.cell.stripes and it.committed is False and it.fate not in LEGENDS
-        ]
+        unsure = [it for it in cells if it.is_dashed and it.fate not in LEGENDS]
         legend = [f"dashed: {STATES[False]}", *(LEGENDS[fate] for fate in LEGENDS if marked[fate])]
         notes = ["; ".join(legend)]
         sentence = fate_sentence(view, ranked_indexes(view))
         if sentence:
-            notes.append(sentence[1])
+            notes.append(sentence[1][0])
         return PanelDrawing(
             title="<b>Applied entries</b>" if is_applied else "<b>Logs</b>",
             notes=[] if is_applied else notes,
             height_px=room.scaled(ROW_PX) * len(servers),
             traces=[
                 boxes("entries", [_entry(it) for it in entries], 2 * HALF_HEIGHT),
-                boxes("folds", [box for it in folds for box in _fold(it)], 1.6 * HALF_HEIGHT),
-                _texts("terms", [_term(it) for it in entries], room.text_px - 2),
+                boxes("folds", [box for it in folds for box in _fold(it)], 2 * HALF_HEIGHT),
+                _texts("terms", [_term(it) for it in entries], room.text_px),
                 _texts("commands", [_label(it) for it in cells], room.text_px),
                 _borders(STATES[False], unsure, GREY, 1, DASHED),
                 _borders("will be overwritten", marked[Fate.WILL_BE_OVERWRITTEN], RED, 2, DASHED),
                 _borders("safe", marked[Fate.SAFE], GREEN, 2, "solid"),
                 _borders("skipped", marked[Fate.SKIPPED], GREY, 1, "solid"),
+                _commit_marks(cells),
             ],
             xaxis={
                 "range": [0, row_length(sum(it.width for it in columns), room)],
@@ -217,14 +211,15 @@ def _heading(server: ServerView) -> str:
         state = "leader"
     else:
         return server.id
-    return f'{server.id}<br><span style="font-size:85%">{state}</span>'
+    return f"{server.id}<br>{state}"
 
 
 def _entry(placed: Placed) -> Rectangle:
     server = placed.server
     index = placed.cell.last
     [(left, right, term)] = placed.cell.stripes
-    fill, _ = term_colours(term)
+    is_hollow = placed.is_dashed or placed.fate is Fate.SKIPPED
+    fill = pale(term_colours(term)[0], 0.08) if is_hollow else term_tint(term)
     hover = (
         f"{server.id}, index {index:,}, term {term or 'unknown'}<br>"
         f"{plain(command_text(server.log[index].command, LONGEST))}<br>{STATES[placed.committed]}"
@@ -233,9 +228,7 @@ def _entry(placed: Placed) -> Rectangle:
         hover += f"<br>fate: {placed.fate.value}"
     # Plotly hides the labels that don't fit in any panel only if the top panel's bars have text.
     blank = "\N{NO-BREAK SPACE}"
-    return Rectangle(
-        placed.row, left, right, blank, hover, fill if placed.is_filled else pale(fill, 0.16)
-    )
+    return Rectangle(placed.row, left, right, blank, hover, fill)
 
 
 def _fold(placed: Placed) -> Iterator[Rectangle]:
@@ -247,13 +240,15 @@ def _fold(placed: Placed) -> Iterator[Rectangle]:
     if not placed.cell.stripes:
         yield Rectangle(placed.row, column.left, column.left + column.width, "", hover, SHADE)
     for left, right, term in placed.cell.stripes:
-        yield Rectangle(placed.row, left, right, "", hover, pale(term_colours(term)[0], 0.25))
+        yield Rectangle(placed.row, left, right, "", hover, term_tint(term))
 
 
 def _term(placed: Placed) -> Rectangle:
-    [(left, _, term)] = placed.cell.stripes
+    [(left, right, term)] = placed.cell.stripes
     text = str(term or "?")
-    return Rectangle(placed.row - 0.28, left, left + len(text) + 0.5, text, ink=placed.ink)
+    if not any(placed.cell.lines):
+        return Rectangle(placed.row, left, right, f"<b>{text}</b>")
+    return Rectangle(placed.row - 0.2, left, left + len(text) + 0.6, text)
 
 
 def _label(placed: Placed) -> Rectangle:
@@ -263,7 +258,7 @@ def _label(placed: Placed) -> Rectangle:
         lines = [f"<s>{line}</s>" for line in lines]
     text = "<br>".join(lines)
     y = placed.row + 0.03  # plotly sets two lines a little high
-    return Rectangle(y, column.left, column.left + column.width, text, ink=placed.ink)
+    return Rectangle(y, column.left, column.left + column.width, text)
 
 
 def _texts(name: str, shown: list[Rectangle], size: float) -> PlotlyTrace:
@@ -274,9 +269,18 @@ def _texts(name: str, shown: list[Rectangle], size: float) -> PlotlyTrace:
         "y": [box.y for box in shown],
         "text": [box.text for box in shown],
         "textfont.size": size,
-        "textfont.color": [box.ink for box in shown],
     }
     return PlotlyTrace(name, style, data)
+
+
+def _commit_marks(cells: list[Placed]) -> PlotlyTrace:
+    """A bar after the last entry that each running server knows to be committed."""
+    bars = []
+    for placed in cells:
+        if placed.server.alive and placed.cell.last == placed.server.commit_index:
+            right = placed.cell.column.left + placed.cell.column.width
+            bars.append(Rectangle(placed.row, right - 0.45, right, fill=GREY))
+    return boxes("commit marks", bars, 2 * HALF_HEIGHT)
 
 
 def _borders(name: str, cells: list[Placed], colour: str, width: int, dash: str) -> PlotlyTrace:

@@ -459,16 +459,12 @@ interface LogRowState {
   sent: string;
 }
 
-/** How many of the voters have the entry with this index and term.
-
-Attributes:
-    contested: Whether others have another entry there. */
+/** How many of the voters have the entry with this index and term. */
 interface CopiesState {
   index: number;
   term: number;
   count: number;
   voters: number;
-  contested: boolean;
 }
 
 /** All logs at the indexes `ranked`, of which the first is the most important.
@@ -477,8 +473,9 @@ Attributes:
     begin, end: The first and the last index over all logs.
     is_scrolled: Whether a fold is open.
     leader: The latest leader, or "".
-    fate, fate_text: The fate that matters most, and a sentence about it; both "" if there is
-        none.
+    is_figure: Whether fillers show their term alone.
+    fate: The fate that matters most, or "".
+    fate_wordings: Increasingly short sentences about it.
     source: Whether the rows show the logs that the servers report, the logs that they have
         saved, or the entries that they have applied.
     copies: The number of replicas of each ranked index that is not known to be committed. */
@@ -489,7 +486,8 @@ interface LogState {
   is_scrolled: boolean;
   leader: string;
   fate: string;
-  fate_text: string;
+  fate_wordings: string[];
+  is_figure: boolean;
   source: "reported" | "saved" | "applied";
   copies: CopiesState[];
   servers: LogRowState[];

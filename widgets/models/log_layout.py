@@ -1,7 +1,7 @@
 """The cells of the logs in a figure or a static picture, which can't measure text.
 
 A fold is one column that stands for several entries, which are not shown.
-Positions and widths are in characters. In the lab, log_columns.js measures them.
+Positions and widths are in characters. In the lab, log_layout.js measures them.
 """
 
 from collections.abc import Iterator
@@ -12,26 +12,30 @@ from msgspec.structs import replace
 
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Term
+from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
-from widgets.models.logs import extent, holds, ranked_indexes, term_spans
+from widgets.models.logs import extent, holds, is_figure, is_filler, ranked_indexes, term_spans
 from widgets.text.commands import command_lines
 from widgets.text.format import fit, text_width
 
-# The widths of a fold, and of the narrowest and widest column of an entry.
+# The widths of a fold, and of the widest column of an entry.
 FOLD = 10
-NARROWEST = 6
 WIDEST = 25
 
 TERM_WIDTH = 3
 MARGIN = 0.2
 """The space on each side of a cell."""
+SHORT_LABELS: dict[type, str] = {Configuration: "config", OpenSession: "session"}
+"""What replaces a label that does not fit. Only a user's data is shortened."""
 
 
 class LogColumn(Struct, frozen=True):
     """One index, or a fold from `first` to `last`.
 
     all_texts: the keys and values of all columns. A shortened text must still differ from them.
+    is_figure: whether fillers show their term alone.
     """
 
     first: Index
@@ -40,6 +44,7 @@ class LogColumn(Struct, frozen=True):
     width: int
     is_fold: bool
     all_texts: frozenset[str] = frozenset()
+    is_figure: bool = False
 
     @property
     def heading(self) -> str:
@@ -72,26 +77,27 @@ def fit_columns(view: ClusterView, room: int) -> list[LogColumn]:
             all_texts = frozenset(
                 text for index in widths for lines in _lines(view, index) for text in lines
             )
-            return [replace(column, all_texts=all_texts) for column in columns]
+            return [
+                replace(column, all_texts=all_texts, is_figure=is_figure(view))
+                for column in columns
+            ]
         widths.popitem()  # the least important index
 
 
 def _lines(view: ClusterView, index: Index) -> list[tuple[str, str]]:
+    in_figure = is_figure(view)
     logs = [server.log for server in view.servers.values() if holds(server.log, index)]
-    return [command_lines(log[index].command) for log in logs]
+    return [_entry_lines(log[index], in_figure=in_figure) for log in logs]
 
 
-def _room_for_term(value: str) -> int:
-    """The width that the term takes from a key. It is beside the key only if there is a value."""
-    return TERM_WIDTH if value else 0
+def _entry_lines(entry: Entry, *, in_figure: bool) -> tuple[str, str]:
+    return ("", "") if in_figure and is_filler(entry) else command_lines(entry.command)
 
 
 def _width(view: ClusterView, index: Index) -> int:
     lines = _lines(view, index)
-    needed = (
-        max(text_width(key) + _room_for_term(value), text_width(value)) for key, value in lines
-    )
-    return max(NARROWEST, max(needed) + 1)
+    needed = (max(text_width(key) + TERM_WIDTH, text_width(value)) for key, value in lines)
+    return max(needed) + 1
 
 
 def _with_lone_entries(view: ClusterView, widths: dict[Index, int]) -> dict[Index, int]:
@@ -162,12 +168,14 @@ def _fold_lines(
 
 
 def _entry_cell(column: LogColumn, entry: Entry) -> Cell:
-    key, value = command_lines(entry.command)
+    key, value = _entry_lines(entry, in_figure=column.is_figure)
     room = column.width - 1
     lines = (
-        fit(key, room - _room_for_term(value), column.all_texts),
+        fit(key, room - TERM_WIDTH, column.all_texts),
         fit(value, room, column.all_texts),
     )
+    if lines != (key, value) and type(entry.command) in SHORT_LABELS:
+        lines = SHORT_LABELS[type(entry.command)], ""
     left = column.left + MARGIN
     width = column.width - 2 * MARGIN
     return Cell(column, column.last, lines, [(left, left + width, entry.term)])

@@ -12,12 +12,13 @@ from itertools import chain, islice
 
 from msgspec.structs import replace
 
-from raftcore.checks.fates import Fate, entry_fate, fate_text
+from raftcore.checks.fates import Fate, entry_fate, fate_wordings
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
-from raftcore.vocabulary.commands import OpenSession
+from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.messages import Entry
 from widgets.text.cluster_status import can_commit
 
 MAX_ENTRIES = 16
@@ -65,6 +66,28 @@ def _with_saved_log(server: ServerView) -> ServerView:
     snapshots = tuple(it for it in server.snapshots if it.last_included_index == log.base_index)
     synced_index = log.last_index if server.alive else 0
     return replace(server, log=log, synced_index=synced_index, snapshots=snapshots)
+
+
+def is_figure(view: ClusterView) -> bool:
+    """Whether the logs were given as terms, like those of Figures 7 and 8.
+
+    Their fillers are then drawn as in the paper, with the term alone.
+    """
+    logs = [server.log for server in view.servers.values()]
+    return any(holds(log, 1) and _is_made_up(log[1]) for log in logs)
+
+
+def is_filler(entry: Entry) -> bool:
+    """Whether only the term matters: the entry is a no-op, or its command is made up."""
+    return entry.command is None or _is_made_up(entry)
+
+
+def _is_made_up(entry: Entry) -> bool:
+    """Whether the entry is one that `initial_logs.log_of` makes."""
+    match entry:
+        case Entry(command=Set(key, value), client_id=""):
+            return key.removeprefix("x").isdigit() and value == str(entry.term)
+    return False
 
 
 def extent(view: ClusterView) -> range:
@@ -195,8 +218,8 @@ def _will_be_overwritten(view: ClusterView, server: ServerId, index: Index) -> b
     return entry_fate(view, server, index) is Fate.WILL_BE_OVERWRITTEN
 
 
-def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, str] | None:
-    """The fate that matters most among the entries at these indexes, and what to say of it.
+def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, list[str]] | None:
+    """The fate that matters most among the entries at these indexes, and its `fate_wordings`.
 
     The indexes are ranked. A skipped entry is mentioned only while it is one of the first few.
     """
@@ -209,7 +232,7 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, st
             ]
         if entries:
             server, index = min(entries, key=partial(_priority, view, fate))
-            return fate, fate_text(view, server, index)
+            return fate, fate_wordings(view, server, index)
     return None
 
 

@@ -38,14 +38,24 @@ LONGEST_FAILURE = 160
 
 
 def configuration_label(configuration: Configuration) -> str:
-    """A configuration in short: "voters 1–3+4" with S4 as a learner, or "1–3→2–4" if joint."""
-    voters = server_numbers(configuration.voters)
-    if configuration.is_joint:
-        voters = f"{voters}→{server_numbers(configuration.next_voters)}"
-    else:
-        voters = f"voters {voters}"
-    learners = server_numbers((*configuration.learners, *configuration.learners_next))
-    return f"{voters}+{learners}" if learners else voters
+    """A configuration in short: "voters 1–3, learner 4", or "1–3→2–4" if joint."""
+    voters = _voter_numbers(configuration)
+    if configuration.learners:
+        return ", ".join(_configuration_lines(configuration))
+    return voters if configuration.is_joint else f"voters {voters}"
+
+
+def _configuration_lines(configuration: Configuration) -> tuple[str, str]:
+    voters = _voter_numbers(configuration)
+    learners = configuration.learners
+    if not learners:
+        return "voters", voters
+    noun = "learner" if len(learners) == 1 else "learners"
+    return f"voters {voters}", f"{noun} {server_numbers(learners)}"
+
+
+def _voter_numbers(configuration: Configuration) -> str:
+    return "→".join(map(server_numbers, configuration.voter_groups))
 
 
 def server_numbers(servers: Iterable[ServerId]) -> str:
@@ -77,7 +87,7 @@ def command_text(
     >>> command_text(Set("city", "New York")), command_text(Cas("x", "0", "123456789"), 5)
     ('SET city "New York"', 'CAS x 0 123…9')
     >>> command_text(None), command_text(Configuration(("S1", "S2"), learners=("S3",)))
-    ('no-op', 'voters 1 2+3')
+    ('no-op', 'voters 1 2, learner 3')
     """
     if command is None:
         return "no-op"
@@ -125,7 +135,7 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
         case OpenSession():
             return "new client", ""
         case Configuration():
-            return "voters", configuration_label(command).removeprefix("voters ")
+            return _configuration_lines(command)
         case Set(key, value):
             return key, value_text(value)
         case Append(key, value):

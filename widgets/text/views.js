@@ -21,15 +21,21 @@ export const STORY = {
 
 export const LOG = {
   title: "Logs",
-  legend: "commit index · dashed: not known to be committed · colour and small number: term",
-  empty: "The logs and kvStore are still empty.",
+  legends: [
+    "commit index · dashed: not known to be committed · colour and number: term",
+    "commit index · dashed: not known to be committed",
+    "commit index",
+  ],
+  /** What replaces an entry's label that does not fit. @type {Record<string, string>} */
+  shortLabels: { configuration: "config", session: "session" },
+  empty: "The logs are still empty.",
   /** @param {CopiesState} copies */
   copies: ({ index, term, count, voters }) =>
     `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
   follow: "Back to the newest",
   boxShapes: "Square corners: a configuration. Hatched: compacted into the snapshot.",
   /** @param {string} leader */
-  progress: (leader) => (leader ? `known to ${leader}` : "no leader"),
+  progress: (leader) => (leader ? `matchIndex and nextIndex of ${leader}` : "There is no leader."),
   /** @param {number} first @param {number} last @param {number} commit */
   fold: (first, last, commit) =>
     `Show entries ${first} to ${last}. This server's commit index: ${commit}.`,
@@ -38,17 +44,21 @@ export const LOG = {
 
 /** What logs and commit indexes are called for an opaque node, which does not show them. */
 export const APPLIED = {
-  title: "Applied entries",
-  legend: "last applied · this Raft does not show its log",
-  empty: "No server has applied an entry, so kvStore is still empty.",
+  title: "Applied",
+  legends: ["last applied · this Raft does not show its log", "last applied"],
+  empty: "No server has applied an entry.",
   plot: "Last applied",
 };
 
 /** The same for an opaque node whose saved log the lab can read. */
 export const SAVED_LOG = {
   title: "Saved logs",
-  legend: "last applied · dashed: saved, but not applied · colour and small number: term",
-  empty: "The saved logs and kvStore are still empty.",
+  legends: [
+    "last applied · dashed: saved, but not applied · colour and number: term",
+    "last applied · dashed: saved, but not applied",
+    "last applied",
+  ],
+  empty: "The saved logs are still empty.",
 };
 
 export const ENTRY = {

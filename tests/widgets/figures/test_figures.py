@@ -29,7 +29,7 @@ from widgets.figures import (
 from widgets.figures.kv_store import Stores
 from widgets.figures.panels import PanelFigure
 from widgets.models.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
-from widgets.palette import term_colours
+from widgets.palette import term_colours, term_tint
 from widgets.play.frame import Frame
 
 OF_CAMPAIGNS = {"distributions", "sweep"}
@@ -222,7 +222,7 @@ def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
         cells.base, cells.x, cells.y, cells.marker.color, strict=True
     ):
         server, index = list(view.servers.values())[row], int(headings[round(left + width / 2, 1)])
-        solid = colour == term_colours(server.log[index].term)[0]
+        solid = colour == term_tint(server.log[index].term)
         assert solid == (index <= server.commit_index)
     assert "crashed" in " ".join(figure.layout.yaxis.ticktext)
 

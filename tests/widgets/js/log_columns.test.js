@@ -3,7 +3,13 @@ import { test } from "node:test";
 import { fitColumns, rankFrom } from "../../../widgets/views/log/log_columns.js";
 
 test("the most important indexes get columns, and folds cover all others", () => {
-  const columns = fitColumns([23, 18, 22, 21, 17], { begin: 1, end: 23 }, () => 100, 450);
+  const columns = fitColumns(
+    [23, 18, 22, 21, 17],
+    { begin: 1, end: 23 },
+    () => 100,
+    () => 54,
+    450,
+  );
   assert.equal(
     columns.map(({ first, last }) => [first, last]).join(" "),
     "1,17 18,18 19,21 22,22 23,23",

@@ -28,7 +28,8 @@ def test_the_newest_entry_and_the_first_conflict_come_first():
 
 
 def sentence_of(view: ClusterView) -> tuple[Fate, str] | None:
-    return fate_sentence(view, ranked_indexes(view))
+    found = fate_sentence(view, ranked_indexes(view))
+    return (found[0], found[1][0]) if found else None
 
 
 def test_entries_that_are_said_to_be_overwritten_are():

@@ -1,5 +1,8 @@
 """The logs: snapshots, configurations, sessions and the progress of followers."""
 
+import re
+from itertools import product
+
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
@@ -16,6 +19,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport, RunChecker, ViolationReport
+from widgets.text.commands import command_lines, command_text
 from widgets.views.log.log_grid import LogGrid, evidence
 from widgets.views.log.log_svg import log_svg
 
@@ -81,7 +85,12 @@ def test_configurations_and_sessions_are_marked_and_explained():
     )
     picture = drawn(cluster_view(server("S1", entries=entries)))
 
-    assert [entry[4] for entry in picture["entries"]] == ["", "", "configuration", ""]
+    assert [entry[4] for entry in picture["entries"]] == [
+        "command",
+        "session",
+        "configuration",
+        "filler",
+    ]
     assert [("§6" in entry[3], "thesis 6.3" in entry[3]) for entry in picture["entries"]][
         2:0:-1
     ] == [
@@ -218,7 +227,6 @@ def test_each_uncommitted_index_says_how_many_servers_have_its_entry():
     assert copies(cluster.view) == [(1, 1, 5, 5), (2, 2, 2, 5)], (
         "without a leader, the most frequent entry"
     )
-    assert [it["contested"] for it in drawn(cluster.view)["copies"]] == [False, True]
     leader = replace(cluster.view.servers["S5"], role=Role.LEADER, commit_index=1)
     assert copies(replace(cluster.view, servers={**cluster.view.servers, "S5": leader})) == [
         (2, 3, 1, 5)
@@ -229,3 +237,36 @@ def test_an_entry_that_a_crash_may_have_lost_is_not_counted():
     down = server("S2", 1, entries=terms(1, 1), alive=False, synced_index=1)
     copies = drawn(cluster_view(server("S1", 1, entries=terms(1, 1)), down))["copies"]
     assert [it["count"] for it in copies] == [2, 1]
+
+
+def test_every_configuration_lists_its_voters_and_learners_apart():
+    def numbers(text: str) -> set[str]:
+        return {f"S{digit}" for digit in re.findall(r"\d", text)}
+
+    places = ["voters", "next_voters", "voters next_voters", "learners", "voters learners_next", ""]
+    for chosen in product(places, repeat=3):
+        members = {"S1": "voters", **dict(zip(["S3", "S5", "S7"], chosen, strict=True))}
+        groups = [
+            tuple(name for name in members if field in members[name].split())
+            for field in Configuration.__struct_fields__
+        ]
+        configuration = Configuration(*groups)
+        for label in (command_text(configuration), " ".join(command_lines(configuration))):
+            voters, _, learners = label.partition("learner")
+            assert numbers(voters) == set(configuration.all_voters)
+            assert numbers(learners) == set(configuration.learners)
+
+
+def test_the_logs_of_a_figure_show_terms_alone_except_for_commands_of_clients():
+    cluster = by_hand(FIGURE_8)
+    elect(cluster, "S1")
+    cluster.submit("SET x4 4", through="S1")
+    settle(cluster)
+    picture = drawn(cluster.view)
+    assert picture["is_figure"]
+    assert [entry[1] for entry in picture["entries"] if entry[4] == "command"] == ["x4"]
+    assert re.findall(r">(x\d|no-op)<", log_svg(cluster.view)) == ["x4"] * 5
+
+    ordinary = Cluster(3)
+    ordinary.client("C1").set("x1", 1)
+    assert not drawn(ordinary.view)["is_figure"]

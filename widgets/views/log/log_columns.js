@@ -2,20 +2,16 @@
 
 /** @typedef {{ first: number, last: number, width: number, isFold: boolean }} Column */
 
-/** Room for "15 more" and for the heading. @param {number} first @param {number} last */
-export function foldWidth(first, last) {
-  return Math.max(54, 7 * `${first}–${last}`.length, 7 * `${last - first + 1} more`.length);
-}
-
 /**
  * As many of the ranked indexes as fit, in the order of the log, with folds between them.
  * @param {number[]} ranked
  * @param {{ begin: number, end: number }} extent
  * @param {(index: number) => number} widthOf
+ * @param {(first: number, last: number) => number} foldWidth
  * @param {number} room
  * @returns {Column[]}
  */
-export function fitColumns(ranked, { begin, end }, widthOf, room) {
+export function fitColumns(ranked, { begin, end }, widthOf, foldWidth, room) {
   const entries = ranked.map((first) => ({
     first,
     last: first,
@@ -31,8 +27,9 @@ export function fitColumns(ranked, { begin, end }, widthOf, room) {
       ...fold(begin, before(0)),
       ...sorted.flatMap((entry, place) => [entry, ...fold(entry.last + 1, before(place + 1))]),
     ];
-    if (entries.length <= 1 || columns.reduce((sum, { width }) => sum + width, 0) <= room)
-      return columns;
+    const excess = columns.reduce((sum, { width }) => sum + width, 0) - room;
+    if (excess > 0 && entries.length === 1) entries[0].width -= excess;
+    if (excess <= 0 || entries.length <= 1) return columns;
     entries.pop();
   }
 }

@@ -2,20 +2,23 @@
 // between them are folded.
 
 import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
+import { makeDetail, showDetail } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
-import { COMPACT_FROM, NAME_PX, ServerRows, widthStyle } from "../../js/server_rows.js";
+import { shareTabStop } from "../../js/tab_stop.js";
+import { TextFitter } from "../../js/text_fitter.js";
 import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
-import { fitColumns, foldWidth, rankFrom } from "./log_columns.js";
-import { allTexts, columnKey, entryWidth, fateClass, sharedKey, updateLogRow } from "./log_row.js";
+import { rankFrom } from "./log_columns.js";
+import { LogLayout, rangeText, TEXT_PX } from "./log_layout.js";
+import { columnKey, fateClass, updateLogRow } from "./log_row.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { Column } from "./log_columns.js" */
-/** @import { Grid } from "./log_row.js" */
+/** @import { Box, Highlight } from "./log_layout.js" */
 
-const COMPACT_HEAD_PX = 66; // the index beside its copies
-const WIDEST_PX = 190;
-const READABLE_PX = 92;
-const DIGIT_PX = 7;
+const MARGIN_PX = 10;
+const TWO_LINES_PX = 28;
+/** What a line break can waste. */
+const LONGEST_WORD_PX = 75;
 const STORY = ".rl-caption.rl-mode-story";
 const WORDING = { reported: LOG, saved: SAVED_LOG, applied: APPLIED };
 
@@ -24,30 +27,61 @@ class LogGrid {
   state;
   /** @type {{ index: number, step: number } | null} The fold that the person has opened. */
   opened = null;
-  /** @type {{ servers: string[], index: number } | undefined} */
+  /** @type {Highlight | undefined} */
   highlighted;
   /** @type {string[]} */
   selected = [];
-  /** Whether it has ever shown an entry. Going back in time must not change the layout. */
-  isUsed = false;
+  /** @type {Box | undefined} */
+  box;
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.root = root;
     this.send = send;
-    this.rows = new ServerRows(
-      root,
-      "logs",
-      () => this.draw(),
-      (box) => this.activate(box),
-    );
+    this.head = html("tr");
+    this.body = html("tbody");
+    this.detail = makeDetail();
+    this.refreshTabStop = shareTabStop(this.body, "[role=button]");
     this.legend = html("small");
     this.follow = button(LOG.follow, {
       "data-do": "follow",
       hidden: true,
       onclick: () => this.open(null),
     });
-    this.rows.foot.append(this.legend, this.follow);
+    this.table = html("table", {}, html("thead", {}, this.head), this.body);
+    const foot = html("div", { class: "rl-log-foot" }, this.legend, this.follow);
+    const region = html("div", { role: "region", "aria-label": "logs" }, this.table, foot);
+    root.append(region, this.detail);
+    this.observer = new ResizeObserver(([entry]) => this.resize(entry));
+    this.observer.observe(region);
+    this.listen();
+  }
+
+  /** @param {ResizeObserverEntry} entry */
+  resize({ target, contentRect: { width, height } }) {
+    if (!width) return;
+    const { fontSize, fontFamily } = getComputedStyle(target);
+    const unit = Number.parseFloat(fontSize) / TEXT_PX;
+    const text = new TextFitter(fontFamily, TEXT_PX);
+    this.box = { width: width / unit, height: height / unit, text };
+    this.draw();
+  }
+
+  listen() {
+    const { root, body, legend } = this;
+    const onClick = (/** @type {any} */ event) => {
+      const box = event.target.closest("[role=button]");
+      if (!box) return;
+      event.preventDefault();
+      this.activate(box);
+    };
+    body.addEventListener("click", onClick);
+    body.addEventListener("keydown", (event) => {
+      if (["Enter", " "].includes(event.key)) onClick(event);
+    });
+    legend.addEventListener("click", () => {
+      if (legend.title) showDetail(this.detail, legend, legend.title);
+    });
     root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
       this.highlighted = detail?.entry;
       this.draw();
@@ -66,11 +100,11 @@ class LogGrid {
       const isLeading = !box.parentElement?.matches("[data-index] ~ *");
       const opened = { index: Number(isLeading ? last : first), step: isLeading ? -1 : 1 };
       if (can_ask || ranked.includes(opened.index)) this.open(opened);
-      else this.rows.showDetail(box, LOG.notInPage);
+      else showDetail(this.detail, box, LOG.notInPage);
     } else if (can_ask && box.matches(".rl-open")) {
       const server = box.closest("tr")?.dataset.log ?? "";
       this.send({ type: "AskAboutEntry", server, index: Number(index) });
-    } else this.rows.showDetail(box);
+    } else showDetail(this.detail, box, box.title);
   }
 
   /** @param {LogGrid["opened"]} opened */
@@ -85,8 +119,7 @@ class LogGrid {
   update(state) {
     if (this.state?.is_scrolled && !state.is_scrolled) this.opened = null;
     this.state = state;
-    this.isUsed ||= state.end > 0;
-    this.rows.setCount(state.servers.length);
+    setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
     this.draw();
   }
 
@@ -103,20 +136,6 @@ class LogGrid {
     return labAsks || storyAsks || this.selected.includes(this.state.leader);
   }
 
-  /** The widths of the columns before the entries, by name. @param {boolean} isCompact */
-  fixedWidths(isCompact) {
-    const indexPx = DIGIT_PX * String(this.state.end + 1).length;
-    const hasSnapshot = this.state.servers.some((server) => server.snapshot);
-    /** @type {Record<string, number>} */
-    const widths = { name: NAME_PX };
-    if (this.showsProgress) {
-      const notesPerLine = isCompact ? 2 : 1;
-      widths.notes = (40 + indexPx) * notesPerLine;
-    }
-    if (hasSnapshot) widths.snapshot = Math.max(56, 24 + indexPx);
-    return widths;
-  }
-
   /** The indexes that may get a column, most important first. */
   rankedIndexes() {
     const { ranked } = this.state;
@@ -126,88 +145,100 @@ class LogGrid {
     return [storyIndex, ...ranked.filter((index) => index !== storyIndex)];
   }
 
-  /** Chooses the columns that fit, and their widths. @returns {Grid} */
-  arrange() {
-    const { state, rows, highlighted } = this;
-    const isCompact = state.servers.length >= COMPACT_FROM;
-    const fixed = this.fixedWidths(isCompact);
-    const grid = { state, rows, isCompact, highlighted, fixed, columns: [] };
-
-    const room = rows.room - (fixed.notes ?? 0) - (fixed.snapshot ?? 0);
-    // three entries must fit beside two folds: the newest, and both sides of a difference
-    const third = Math.floor((room - foldWidth(state.begin, state.end) * 2) / 3);
-    const widest = Math.min(WIDEST_PX, Math.max(READABLE_PX, third));
-    const widthOf = (/** @type {number} */ index) => Math.min(entryWidth(index, grid), widest);
-    const entries = fitColumns(this.rankedIndexes(), state, widthOf, room);
-    return { ...grid, columns: [...Object.keys(fixed), ...entries, "rest"] };
-  }
-
   draw() {
-    const { state, rows } = this;
-    if (!state || !rows.room) return;
-    const grid = this.arrange();
-    reconcile(rows.head, grid.columns, columnKey, makeHead, (head, column) =>
-      updateHead(head, column, grid),
+    const { state, box } = this;
+    if (!state || !box) return;
+    const layout = new LogLayout(state, box, {
+      ranked: this.rankedIndexes(),
+      title: WORDING[state.source].title,
+      showsProgress: this.showsProgress,
+      highlighted: this.highlighted,
+    });
+    setAttributes(this.table, {
+      style: `--row: ${scaled(layout.rowHeight)}`,
+      "data-tall": layout.isTall,
+      "data-stacked": layout.isStacked,
+    });
+    reconcile(this.head, layout.columns, columnKey, makeHead, (head, column) =>
+      updateHead(head, column, layout),
     );
     reconcile(
-      rows.body,
+      this.body,
       state.servers,
       (server) => server.id,
       (server) => html("tr", { "data-log": server.id }),
-      (row, server) => updateLogRow(row, server, grid),
+      (row, server) => updateLogRow(row, server, layout),
     );
-    setAttributes(this.legend, legendOf(grid));
-    this.root.closest(".rl-lab-servers")?.toggleAttribute("data-unused", !this.isUsed);
-    setHidden(this.follow, !this.opened && !state.is_scrolled);
-    rows.refreshTabStop();
+    this.drawFoot(layout, box);
+    this.refreshTabStop();
+  }
+
+  /** @param {LogLayout} layout @param {Box} box */
+  drawFoot(layout, { width, text }) {
+    const isScrolled = this.opened !== null || this.state.is_scrolled;
+    setHidden(this.follow, !isScrolled);
+    const line = width - MARGIN_PX - (isScrolled ? text.measure(LOG.follow) : 0);
+    const mayWrap = this.state.fate && layout.footHeight >= TWO_LINES_PX;
+    const room = mayWrap ? 2 * line - LONGEST_WORD_PX : line;
+    const { wordings, ...attributes } = legendOf(layout);
+    setAttributes(this.legend, { ...attributes, text: layout.choose(wordings, room) });
   }
 
   stop() {
-    this.rows.observer.disconnect();
+    this.observer.disconnect();
   }
+}
+
+/** @param {number} pixels */
+function scaled(pixels) {
+  return `calc(${pixels} * var(--rl-px))`;
 }
 
 /** @param {Column | string} column */
 function makeHead(column) {
-  if (column === "rest") return html("td");
   if (typeof column === "string") return html("th", { scope: "col", class: `rl-${column}` });
-  return html("th", { scope: "col", class: "rl-index" }, html("span"), html("span"), html("div"));
+  return html("th", { scope: "col", class: "rl-index" }, html("span"), html("span"));
 }
 
 /**
  * With an uncommitted index, shows how many servers have its entry.
- * @param {Element} head @param {Column | string} column @param {Grid} grid
+ * @param {Element} head @param {Column | string} column @param {LogLayout} layout
  */
-function updateHead(head, column, grid) {
-  const { state, fixed, rows } = grid;
-  if (column === "rest") return;
+function updateHead(head, column, layout) {
+  const { state, fixed, text } = layout;
   if (typeof column === "string") {
-    const name = WORDING[state.source].title;
-    const text = { name, notes: LOG.progress(state.leader) }[column] ?? column;
-    setAttributes(head, { text, style: widthStyle(fixed[column]) });
+    setAttributes(head, {
+      text: { name: WORDING[state.source].title, notes: "match next" }[column] ?? column,
+      title: column === "notes" && LOG.progress(state.leader),
+      style: `width: ${scaled(fixed[column])}`,
+    });
     return;
   }
   const { first, last, width, isFold } = column;
   const copies = state.copies.find((one) => !isFold && one.index === first);
-  const [count, index, key] = head.children;
-  const hasRoom = !grid.isCompact || width >= COMPACT_HEAD_PX;
-  setAttributes(head, { style: widthStyle(width), title: copies ? LOG.copies(copies) : null });
-  setAttributes(index, { text: first === last ? `${first}` : `${first}–${last}` });
-  setAttributes(key, {
-    text: isFold ? "" : rows.text.fit(sharedKey(first, grid), width, allTexts(grid)),
+  const [index, count] = head.children;
+  const heading = layout.choose([rangeText(first, last), "…"], width);
+  const room = width - text.measure(heading) - MARGIN_PX;
+  const share = copies ? layout.choose([`${copies.count}/${copies.voters}`], room) : "";
+  setAttributes(head, {
+    style: `width: ${scaled(width)}`,
+    title: copies ? LOG.copies(copies) : null,
   });
+  setAttributes(index, { text: heading });
   setAttributes(count, {
-    text: copies && hasRoom ? `${copies.count} of ${copies.voters}` : "",
-    class: copies?.contested ? `rl-copies rl-contested ${termClass(copies.term)}` : "rl-copies",
+    text: share,
+    class: copies && share ? `rl-copies ${termClass(copies.term)}` : null,
   });
 }
 
-/** The attributes of the line below the logs. @param {Grid} grid */
-function legendOf({ state }) {
-  const { fate, fate_text } = state;
-  if (fate) return { text: fate_text, title: fate_text, class: `rl-fate ${fateClass(fate)}` };
-  if (state.end === 0) return { text: WORDING[state.source].empty, title: null, class: null };
-  return { text: WORDING[state.source].legend, title: LOG.boxShapes, class: "rl-key" };
+/** The wordings and the attributes of the line below the logs. @param {LogLayout} layout */
+function legendOf({ state, fixed }) {
+  const { fate, fate_wordings: wordings } = state;
+  const { empty, legends } = WORDING[state.source];
+  if (fate) return { wordings, title: wordings[0], class: `rl-fate ${fateClass(fate)}` };
+  if (state.end === 0) return { wordings: [empty], title: null, class: null };
+  if (fixed.notes) return { wordings: [LOG.progress(state.leader)], title: null, class: null };
+  return { wordings: legends, title: `Bar: ${legends[0]}. ${LOG.boxShapes}`, class: "rl-key" };
 }
 
 export default defineView("log", (root, send) => new LogGrid(root, send));

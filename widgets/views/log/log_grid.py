@@ -34,6 +34,8 @@ from widgets.models.logs import (
     extent,
     fate_sentence,
     holds,
+    is_figure,
+    is_filler,
     log_source,
     marked_fates,
     overwritten_from,
@@ -65,7 +67,7 @@ class LogGrid(View):
     """
 
     _esm = read_assets("js/dist/log_grid.js")
-    _css = read_assets("js/server_rows.css", "views/log/log_grid.css")
+    _css = read_assets("views/log/log_grid.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._from: Index | None = None
@@ -140,7 +142,8 @@ def log_state(
         "is_scrolled": start is not None,
         "leader": leader.id if leader else "",
         "fate": sentence[0].value if sentence else "",
-        "fate_text": sentence[1] if sentence else "",
+        "fate_wordings": sentence[1] if sentence else [],
+        "is_figure": is_figure(view),
         "source": log_source(view).value,
         "copies": copies(view, sorted(index for index in ranked if index > commit)),
         "servers": [
@@ -177,7 +180,6 @@ def copies(view: ClusterView, indexes: list[Index]) -> list[CopiesState]:
                 "term": term,
                 "count": terms[term],
                 "voters": len(voters),
-                "contested": terms.keys() != {term},
             }
         )
     return found
@@ -223,12 +225,13 @@ def entries_named(event: Event) -> range:
 @lru_cache(maxsize=4 * MAX_ENTRIES)
 def entry_state(entry: Entry) -> EntryState:
     text = entry_text(entry)
-    kind = ""
+    kind = "filler" if is_filler(entry) else "command"
     if isinstance(entry.command, Configuration):
         text = f"{text}. {CONFIGURATION}"
         kind = "configuration"
     elif isinstance(entry.command, OpenSession):
         text = f"{text}. {SESSION}"
+        kind = "session"
     return (entry.term, *command_lines(entry.command), text, kind)
 
 

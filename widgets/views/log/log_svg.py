@@ -12,7 +12,7 @@ from widgets.models.logs import (
     overwritten_from,
     with_saved_logs,
 )
-from widgets.palette import term_colours
+from widgets.palette import term_colours, term_tint
 from widgets.text.labels import role_name
 from widgets.views.svg import BAD, GOOD, INK, LINE, SOFT, box, faded, picture, text
 
@@ -70,28 +70,40 @@ def _cell(cell: Cell, server: ServerView, y: float, fate: Fate | None) -> Iterat
     x = _x(cell.column.left)
     width = CHARACTER_PX * cell.column.width
     is_committed = cell.last <= server.known_committed
-    is_solid = is_committed and cell.is_entry and fate is not Fate.SKIPPED
-    ink = INK
-    for left, right, term in cell.stripes:
-        fill, term_ink = term_colours(term)
-        ink = term_ink if is_solid else INK
-        opacity = 1 if is_solid else 0.35
-        yield box(_x(left), y + 1, _x(right) - _x(left), 33, rx=4, fill=fill, fill_opacity=opacity)
-        if cell.is_entry:
-            yield text(x + 4, y + 11, str(term or "?"), size=9, fill=ink, anchor="start")
     if not cell.stripes:
         yield box(x + 1, y + 1, width - 2, 33, rx=4, fill=LINE)
-    elif fate is Fate.SAFE:
-        yield box(x + 2, y + 1, width - 4, 33, rx=4, fill="none", stroke=GOOD, stroke_width=2)
-    elif not is_committed:
-        edge = BAD if fate is Fate.WILL_BE_OVERWRITTEN else SOFT
-        yield box(
-            x + 2, y + 1, width - 4, 33, rx=4, fill="none", stroke=edge, stroke_dasharray="4 3"
-        )
-    key, value = cell.lines
+    elif not cell.is_entry or (is_committed and fate is not Fate.SKIPPED):
+        for left, right, term in cell.stripes:
+            yield box(_x(left), y + 1, _x(right) - _x(left), 33, rx=4, fill=term_tint(term))
+    if cell.stripes and (border := _border(cell, fate, is_committed=is_committed)):
+        yield box(x + 2, y + 1, width - 4, 33, rx=4, fill="none", stroke_width=1.5, **border)
+    yield from _labels(cell, y)
     if cell.is_entry and fate in (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED):
-        yield box(x + 6, y + (24 if value else 18), width - 12, 1, fill=INK)  # struck through
-    yield text(x + width / 2, y + (15 if value else 22), key, size=11, fill=ink)
-    yield text(x + width / 2, y + 28, value, size=11, fill=ink)
+        yield box(x + 6, y + (24 if cell.lines[1] else 18), width - 12, 1, fill=INK)
     if server.alive and cell.last == server.commit_index:
-        yield box(x + width - 3, y - 1, 4, 37, fill=INK)
+        yield box(x + width - 3, y + 1, 3, 33, fill=INK)
+
+
+def _border(cell: Cell, fate: Fate | None, *, is_committed: bool) -> dict[str, str]:
+    """The attributes of a cell's border; none for an ordinary committed entry."""
+    _, _, term = cell.stripes[-1]
+    colour = BAD if fate is Fate.WILL_BE_OVERWRITTEN else term_colours(term)[0]
+    if fate is Fate.SAFE:
+        return {"stroke": GOOD}
+    if not is_committed:
+        return {"stroke": colour, "stroke_dasharray": "4 3"}
+    return {"stroke": SOFT} if fate is Fate.SKIPPED else {}
+
+
+def _labels(cell: Cell, y: float) -> Iterator[str]:
+    middle = _x(cell.column.left + cell.column.width / 2)
+    key, value = cell.lines
+    if cell.is_entry:
+        [(left, _, term)] = cell.stripes
+        number = str(term or "?")
+        if not (key or value):
+            yield text(middle, y + 22, number, size=13, bold=True)
+            return
+        yield text(_x(left) + 3, y + 12, number, size=11, fill=SOFT, anchor="start")
+    yield text(middle, y + (15 if value else 24), key, size=11)
+    yield text(middle, y + 28, value, size=11)

@@ -9,7 +9,11 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from widgets.views.ring.state import RoleName, ServerPlace
 
 EntryState: TypeAlias = tuple[Term, str, str, str, str]
-"""An entry: its term, the two lines of its cell, the full text, and "configuration" or nothing."""
+"""An entry: its term, the two lines of its cell, the full text, and its kind.
+
+The kind is "command" if the lines are a user's data, which may be shortened. Otherwise it is
+"configuration", "session" or "filler".
+"""
 
 
 class SnapshotState(TypedDict):
@@ -54,17 +58,12 @@ class LogRowState(TypedDict):
 
 
 class CopiesState(TypedDict):
-    """How many of the voters have the entry with this index and term.
-
-    Attributes:
-        contested: Whether others have another entry there.
-    """
+    """How many of the voters have the entry with this index and term."""
 
     index: Index
     term: Term
     count: int
     voters: int
-    contested: bool
 
 
 class LogState(TypedDict):
@@ -74,8 +73,9 @@ class LogState(TypedDict):
         begin, end: The first and the last index over all logs.
         is_scrolled: Whether a fold is open.
         leader: The latest leader, or "".
-        fate, fate_text: The fate that matters most, and a sentence about it; both "" if there is
-            none.
+        is_figure: Whether fillers show their term alone.
+        fate: The fate that matters most, or "".
+        fate_wordings: Increasingly short sentences about it.
         source: Whether the rows show the logs that the servers report, the logs that they have
             saved, or the entries that they have applied.
         copies: The number of replicas of each ranked index that is not known to be committed.
@@ -87,7 +87,8 @@ class LogState(TypedDict):
     is_scrolled: bool
     leader: ServerId
     fate: str
-    fate_text: str
+    fate_wordings: list[str]
+    is_figure: bool
     source: Literal["reported", "saved", "applied"]
     copies: list[CopiesState]
     servers: list[LogRowState]

@@ -1,4 +1,4 @@
-"""The colours of terms and servers, read from runtime.css, where they are defined.
+"""The colours of lines in plots, and those of terms, which runtime.css defines.
 
 Those of terms repeat after twelve, so a term's number is always shown with its colour.
 """
@@ -14,7 +14,22 @@ NO_TERM, *TERMS = re.findall(
     r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*--term-ink: (#\w{6});\s*\}", STYLE
 )
 TINT_PERCENT = int(re.findall(r"--term-tint: .* (\d+)%", STYLE)[0])
-SERVERS = re.findall(r"--server: (#\w{6});", STYLE)
+
+SERVER_LINE = "#8a949e"
+"""The line of a server's commit index. It has no hue, since hue means a term."""
+
+LINE_COLOURS = (
+    "#8a4fff",
+    "#2e8b22",
+    "#d6249f",
+    "#0f8b9d",
+    "#a8731a",
+    "#737d8c",
+    "#e0394e",
+    "#4a6cf7",
+    "#7f8500",
+)
+"""For plots without terms, such as those of a user's function. They suit both themes."""
 
 
 def term_colours(term: Term) -> tuple[str, str]:
@@ -36,12 +51,3 @@ def term_tint(term: Term) -> str:
     colour, _ = term_colours(term)
     red, green, blue = bytes.fromhex(colour.removeprefix("#"))
     return f"rgba({red},{green},{blue},{TINT_PERCENT / 100})"
-
-
-def server_colour(position: int) -> str:
-    """The colour of a server's line in a plot.
-
-    position: its place among the servers of the cluster, from 0.
-    """
-    colour: str = SERVERS[position]
-    return colour

@@ -16,12 +16,12 @@ from raftcore.vocabulary.validation import as_list, check_path
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box
 from widgets.lab import Lab
-from widgets.live_plot.plain_lines import lines_svg
-from widgets.models.samples import Sampler, commit_indexes
+from widgets.models.window import Window
 from widgets.page.html_export import page_html
 from widgets.play.story_steps import Step, StoryProgress, check_text
-from widgets.text.labels import commit_title
 from widgets.views.caption.caption import Caption, caption_state
+from widgets.views.commit_plot.commit_lines import SPAN_MS, commit_lines
+from widgets.views.commit_plot.commit_svg import commit_svg
 from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.stores.stores_svg import stores_svg
@@ -159,7 +159,6 @@ class StoryLab(Lab):
 def _steps_svg(run: Run, story: StoryProgress) -> str:
     """The title, and each step's caption above the parts that the step shows."""
     parts = [text_svg([story.title])]
-    sampler = Sampler(commit_indexes)
     for number, step in enumerate(story.steps, start=1):
         heading = f"Step {number} of {len(story.steps)}, at {step.at_ms:,.0f} ms"
         parts.append(text_svg(filter(None, [heading, step.caption, step.task])))
@@ -170,8 +169,10 @@ def _steps_svg(run: Run, story: StoryProgress) -> str:
         if "stores" in step.show:
             beside.append(stores_svg(view))
         if "plot" in step.show:
-            samples = sampler.up_to(view, run.trace, step.at_ms, None)
-            beside += [text_svg([commit_title(view.known)]), lines_svg(samples, step.at_ms)]
+            window = Window(run.trace, step.at_ms, step.at_ms)
+            window.follow(step.at_ms)
+            lines = commit_lines(window.series, step.at_ms - SPAN_MS, step.at_ms)
+            beside.append(commit_svg(lines, view))
         ring = ring_svg(view) if "ring" in step.show else ""
         parts.append(side_by_side(ring, column(*beside)))
     return column(*parts)

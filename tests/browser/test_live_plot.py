@@ -91,6 +91,25 @@ Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])""
     expect(plot.get_by_text("no-op").first).to_have_css("font-size", "14px", timeout=LIMIT_MS)
 
 
+def test_a_plot_that_is_shown_twice_suits_the_narrower_place(notebook: Page):
+    twice = """from ipywidgets import VBox
+plot = LivePlot(cluster, "commit_index")
+VBox([plot, plot])"""
+    put(notebook, PAUSED, twice)
+    views = notebook.locator(".rl-live-plot")
+    expect(views.last).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
+    views.evaluate_all("(all) => all.forEach((view) => { view.style.width = '600px' })")
+    label = views.first.locator(".xtick text").first
+    expect(label).to_have_css("font-size", "12px", timeout=LIMIT_MS)
+    # the wider one reports last
+    views.first.evaluate("(view) => { view.style.width = '900px' }")
+    expect(views.first.locator(".main-svg").first).to_have_attribute("width", "900")
+    views.last.evaluate("(view) => { view.style.width = '1200px' }")
+    expect(views.last.locator(".main-svg").first).to_have_attribute("width", "1200")
+    for view in views.all():
+        expect(view.locator(".xtick text").first).to_have_css("font-size", "13px", timeout=LIMIT_MS)
+
+
 def test_our_styles_reach_plotlys_text_hover_box_and_buttons(notebook: Page):
     put(notebook, PAUSED, 'LivePlot(cluster, lambda it: {"sent": len(it.view.messages)})')
     plot = notebook.locator(".rl-live-plot")

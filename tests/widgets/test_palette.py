@@ -8,7 +8,7 @@ import pytest
 
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets
-from widgets.palette import NO_TERM, SERVERS, TERMS, term_colours
+from widgets.palette import LINE_COLOURS, NO_TERM, TERMS, term_colours
 
 MIN_DISTANCE = 40.0  # in CIELAB
 MIN_CONTRAST = 4.5  # WCAG 2, level AA
@@ -67,11 +67,11 @@ def test_twelve_terms_in_a_row_have_different_colours():
 
 
 def test_each_server_has_a_colour_that_no_other_server_and_no_term_has():
-    assert len(SERVERS) == MAX_SERVERS
-    pairs = [*combinations(SERVERS, 2), *product(SERVERS, [fill for fill, _ in TERMS])]
+    assert len(LINE_COLOURS) == MAX_SERVERS
+    pairs = [*combinations(LINE_COLOURS, 2), *product(LINE_COLOURS, [fill for fill, _ in TERMS])]
     assert [pair for pair in pairs if distance(*pair) < MIN_DISTANCE / 2] == []
 
 
 @pytest.mark.parametrize("background", ["#ffffff", "#111111"])
 def test_the_lines_of_servers_are_visible_in_both_themes(background):
-    assert [colour for colour in SERVERS if contrast(colour, background) < 3] == []
+    assert [colour for colour in LINE_COLOURS if contrast(colour, background) < 3] == []

@@ -14,7 +14,7 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_list
 from widgets.figures.canvas import Figure, Numbers, canvas, empty
-from widgets.palette import SERVERS
+from widgets.palette import LINE_COLOURS
 
 SYMBOLS = ("circle", "square", "diamond", "triangle-up", "triangle-down")  # for print in grey
 POINTS = 200
@@ -150,7 +150,7 @@ def distributions(
     check_columns(table, x, *names)
     traces = []
     groups = table.groupby(names, sort=False, dropna=False) if names else [((x,), table)]
-    for colour, (cells, runs) in zip(cycle(SERVERS), groups, strict=False):
+    for colour, (cells, runs) in zip(cycle(LINE_COLOURS), groups, strict=False):
         label = ", ".join(map(str, cells))
         values = _numbers(runs[x])
         if not values.size:

@@ -8,7 +8,7 @@ import numpy as np
 import plotly.graph_objects as go
 from numpy.typing import NDArray
 
-from widgets.palette import SERVERS
+from widgets.palette import LINE_COLOURS
 
 Figure: TypeAlias = Any  # plotly has no types
 Props: TypeAlias = dict[str, Any]
@@ -38,7 +38,7 @@ TEMPLATE = go.layout.Template(
     layout={
         "paper_bgcolor": CLEAR,
         "plot_bgcolor": CLEAR,
-        "font": {"family": "system-ui, Helvetica, Arial, sans-serif", "size": 12, "color": GREY},
+        "font": {"family": "system-ui, Segoe UI, Roboto, sans-serif", "size": 12, "color": GREY},
         "title": {
             "font": {"size": 14, "weight": 600},
             "subtitle": {"font": {"size": 12}},
@@ -48,7 +48,7 @@ TEMPLATE = go.layout.Template(
             "pad": {"l": 8, "t": 10},
         },
         "legend": {"title": {"font": {"size": 12}}, "tracegroupgap": 0},
-        "colorway": SERVERS,
+        "colorway": LINE_COLOURS,
         "height": 320,
         "margin": {"l": 56, "r": 16, "t": 40, "b": 32},
         "xaxis": _AXIS,
@@ -64,8 +64,8 @@ TEMPLATE = go.layout.Template(
 )
 """The plotly template of the lab's figures.
 
-It is transparent, suits light and dark themes, and draws lines in the servers' colours. Use it in
-your own figures with `px.line(…, template=TEMPLATE)`.
+It is transparent, suits light and dark themes, and draws lines in colours that no term has. Use it
+in your own figures with `px.line(…, template=TEMPLATE)`.
 """
 
 TIME_AXIS: Props = {"showgrid": False, "ticksuffix": " ms", "nticks": 8}

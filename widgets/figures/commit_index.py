@@ -2,13 +2,12 @@
 
 from collections.abc import Iterator, Sequence
 from itertools import dropwhile, pairwise
-from math import ceil, inf, isnan, log10
+from math import ceil, isnan, log10, nan
 from typing import ClassVar
 
 import pandas as pd
 
 from raftcore.trace.run import Run
-from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
@@ -18,11 +17,13 @@ from widgets.figures.lines import (
     Line,
     Lines,
     end_labels,
-    line_traces,
+    step_trace,
     whole_run,
 )
 from widgets.figures.panels import (
+    LEFT_PX,
     SHADE,
+    SMALLEST_TEXT_PX,
     PanelDrawing,
     PlotlyTrace,
     Rectangle,
@@ -31,10 +32,11 @@ from widgets.figures.panels import (
     pale,
     static_figure,
 )
-from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
+from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes, place_labels
+from widgets.models.commit_history import BandReader, sampled_steps
 from widgets.models.samples import commit_indexes
-from widgets.models.series import BAND_EVENTS, FULL_BANDS, Retention, TimelineSeries
-from widgets.palette import term_colours
+from widgets.models.series import Step, TimelineSeries
+from widgets.palette import SERVER_LINE, term_tint
 from widgets.play.frame import Frame
 from widgets.text.labels import commit_title
 
@@ -43,9 +45,8 @@ PADDING_PX = 8
 MOST_BANDS = 30
 """The maximum number of leaders, and of faults. More would be unreadable and slow to draw."""
 
-LEFT_OUT = "…", " earlier leaders and faults are not shown"
+LEFT_OUT = "earlier leaders and faults are not shown", "not shown"
 HOVER = "%{fullData.name}: index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
-ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
 
 
 @public_function
@@ -53,7 +54,8 @@ def commit_index(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's commit index over time, at up to 500 evenly spaced moments.
 
     Above the lines are the latest 30 leaders, in the colours of their terms, and the latest 30
-    faults. A line has a gap while its server is crashed, and a ring where it restarts.
+    faults. A line has a gap while its server is crashed, and a ring where it restarts. The
+    leader's line is the thick one.
 
     Args:
         run: A cluster or a recording.
@@ -84,32 +86,32 @@ class CommitIndexes(Lines):
     def __init__(self, *, compact: bool = False) -> None:
         super().__init__(commit_indexes)
         self._lines_px = 80 if compact else 140
-        self._folded: tuple[Trace, int, TimelineSeries] | None = None
-        """The trace, the position up to which it was read, and the bands found in it so far."""
+        self._bands = BandReader()
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         sampled = self._sample(frame, zoom)
         now_ms = frame.view.at_ms
-        lines = {name: _corners(line) for name, line in sampled.items()}
+        series = self._bands.up_to(frame.trace, now_ms)
+        steps = sampled_steps(self.samples, series)
+        lines = {name: step_line(steps[name], now_ms) for name in steps}
         from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
-        points = (point for line in sampled.values() for point in line)
+        points = (point for line in (*sampled.values(), *lines.values()) for point in line)
         values = [
             index for at_ms, index in points if from_ms <= at_ms <= to_ms and not isnan(index)
         ]
         low = min(values, default=0)
         high = max([low + 4, *values])
-        lines_px = room.scaled(self._lines_px)
+        lines_px = room.scaled(max(self._lines_px, LABEL_PX * len(lines)))
         lane_px = room.scaled(LANE_PX)
         pixel = (high - low) / (lines_px - 2 * PADDING_PX)  # in units of the y axis
         bottom = low - PADDING_PX * pixel
         top = high + PADDING_PX * pixel
-        lanes = self._lanes(frame, from_ms, to_ms)
-        bands = [
-            (top + (len(lanes) - place - 0.5) * lane_px * pixel, band)
+        lanes = _lanes(series, from_ms, to_ms)
+        rows = {
+            top + (len(lanes) - place - 0.5) * lane_px * pixel: lane
             for place, lane in enumerate(lanes)
-            for band in lane
-        ]
-        restarts = restart_rings(sampled)
+        }
+        restarts = restart_rings(lines)
         title = commit_title(frame.view.known)
         legend = "   ○ restart" if restarts.data["x"] else ""
         return PanelDrawing(
@@ -117,12 +119,11 @@ class CommitIndexes(Lines):
             height_px=lines_px + lane_px * len(lanes),
             right_px=room.scaled(SERVERS_PX),
             traces=[
-                *_band_traces(bands, now_ms, (from_ms, to_ms), (bottom, top), lane_px * pixel),
-                *line_traces(lines, hovertemplate=HOVER),
+                *_band_traces(rows, now_ms, (from_ms, to_ms), (bottom, top), lane_px * pixel),
+                _band_labels(rows, zoom or (0.0, max(frame.end_ms, 1)), to_ms, room),
+                *server_traces(lines, frame.view.leader),
                 restarts,
-                end_labels(
-                    sampled, frame.view.servers, room.scaled(LABEL_PX) * pixel, room.text_px
-                ),
+                server_labels(lines, room.scaled(LABEL_PX) * pixel, room.text_px),
             ],
             xaxis=whole_run(frame, room, SERVERS_PX),
             yaxis={
@@ -137,95 +138,99 @@ class CommitIndexes(Lines):
 
     def forget(self) -> None:
         super().forget()
-        self._folded = None
+        self._bands.forget()
 
-    def _series(self, frame: Frame) -> TimelineSeries:
-        """The bands of the run, at least up to this frame. Each event is read once."""
-        trace = frame.trace
-        if self._folded is None or self._folded[0] is not trace:
-            first = trace.view_after(0)
-            self._folded = trace, 0, TimelineSeries(first.servers, first.config, ONLY_BANDS)
-        _, position, series = self._folded
-        end = max(position, trace.position_at(frame.view.at_ms))
-        series.absorb(*trace.select(BAND_EVENTS, position, end))
-        self._folded = trace, end, series
-        return series
 
-    def _lanes(self, frame: Frame, from_ms: float, to_ms: float) -> list[Sequence[CommitBar]]:
-        """The lanes from top to bottom."""
-        series = self._series(frame)
-        kinds = commit_bars(series, from_ms, to_ms)
-        left_out = [bar.begin_ms for bars in kinds for bar in bars[:-MOST_BANDS]]
-        since_ms = max([series.since_ms, *left_out])
-        leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in kinds)
-        leader_lanes = in_lanes(leaders) or ((),)  # one lane is reserved even without a leader
-        lanes: list[Sequence[CommitBar]] = [*leader_lanes, *in_lanes(faults)]
-        if since_ms > max(from_ms, 0):
-            lanes.append([CommitBar(0.0, since_ms, LEFT_OUT)])
-        return lanes
+def _lanes(series: TimelineSeries, from_ms: float, to_ms: float) -> list[Sequence[CommitBar]]:
+    """The lanes from top to bottom."""
+    kinds = commit_bars(series, from_ms, to_ms)
+    left_out = [bar.begin_ms for bars in kinds for bar in bars[:-MOST_BANDS]]
+    since_ms = max([series.since_ms, *left_out])
+    leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in kinds)
+    leader_lanes = in_lanes(leaders) or ((),)  # one lane is reserved even without a leader
+    lanes: list[Sequence[CommitBar]] = [*leader_lanes, *in_lanes(faults)]
+    if since_ms > max(from_ms, 0):
+        lanes.append([CommitBar(0.0, since_ms, LEFT_OUT)])
+    return lanes
+
+
+def _is_fault(band: CommitBar) -> bool:
+    return band.leader is None and band.labels != LEFT_OUT
 
 
 def _band_traces(
-    bands: list[tuple[float, CommitBar]],
-    now_ms: float,
-    times: Span,
-    area: Span,
-    lane: float,
+    rows: dict[float, Sequence[CommitBar]], now_ms: float, times: Span, area: Span, height: float
 ) -> Iterator[PlotlyTrace]:
-    """The bands at their heights, their labels, and a tint behind the lines while a server leads.
+    """The bands, and a tint behind the lines during each fault.
 
     Args:
-        bands: Each band with its y value.
+        rows: The lanes by their y values.
         now_ms: The moment shown.
         times: The time span that is shown.
         area: The y values of the bottom and the top of the lines.
-        lane: The height of a lane, in units of the y axis.
+        height: The height of a lane, in units of the y axis.
     """
     shown = list[Rectangle]()
-    symbols = list[Rectangle]()
-    labels = list[Rectangle]()
     tints = list[Rectangle]()
-    for y, band in bands:
-        # plotly hides the text of a box that ends beyond the axis, even by a rounding error
-        left = max(band.begin_ms, times[0])
-        right = min(band.end_ms, times[1] - 1e-6)
-        parts = [plain(part) for part in band.parts]
-        if band.term is not None:
-            fill, ink = term_colours(band.term)
-            parts[0] = f"<b>{parts[0]}</b>"
-            tints.append(Rectangle(sum(area) / 2, left, right, fill=pale(fill, 0.1)))
-        else:
-            fill = SHADE if band.parts == LEFT_OUT else pale(RED, 0.22)
-            ink = GREY
-        until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
-        hover = f"{''.join(parts)}<br>from {band.begin_ms:,.0f} {until}"
-        shown.append(Rectangle(y, left, right, "", hover, fill))
-        # Each part follows an invisible copy of those before it, so a label is as long as fits.
-        for count, part in enumerate(parts):
-            before = f'<span style="fill-opacity:0">{"".join(parts[:count])}</span>'
-            is_symbol = count == 0 and band.term is None
-            label = Rectangle(y, left, right, before + part, ink=ink)
-            if is_symbol:
-                symbols.append(label)
+    for y, lane in rows.items():
+        for band in lane:
+            left = max(band.begin_ms, times[0])
+            right = min(band.end_ms, times[1])
+            if _is_fault(band):
+                fill = pale(RED, 0.12)
+                tints.append(Rectangle(sum(area) / 2, left, right, fill=pale(RED, 0.06)))
             else:
-                labels.append(label)
-    yield boxes("tints of terms", tints, area[1] - area[0], hoverinfo="skip")
-    yield boxes("leaders and faults", shown, 0.9 * lane)
-    # higher than a lane, since plotly keeps a margin around a text
-    text = {"hoverinfo": "skip", "insidetextanchor": "start"}
-    yield boxes("labels", labels, 3 * lane, **text)
-    yield boxes("symbols", symbols, 3 * lane, **text, constraintext="none")
+                fill = SHADE if band.term is None else term_tint(band.term)
+            until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
+            hover = f"{plain(band.labels[0])}<br>from {band.begin_ms:,.0f} {until}"
+            shown.append(Rectangle(y, left, right, "", hover, fill))
+    yield boxes("tints of faults", tints, area[1] - area[0], hoverinfo="skip")
+    yield boxes("leaders and faults", shown, 0.9 * height)
 
 
-def _corners(line: Line) -> Line:
-    """Drop the points of a step line that don't change its shape."""
-    kept = [line[0]]
-    for before, point in pairwise(line):
-        if isnan(point[1]) and not isnan(before[1]):
-            kept += [before, point]
-        elif point[1] != before[1] and not isnan(point[1]):
-            kept.append(point)
-    return [*kept, line[-1]]
+def _band_labels(
+    rows: dict[float, Sequence[CommitBar]], axis: Span, to_ms: float, room: Room
+) -> PlotlyTrace:
+    """The labels that fit the bands up to `to_ms`, on a time axis with the range `axis`."""
+    from_ms = axis[0]
+    width_px = max(room.width_px - LEFT_PX - room.scaled(SERVERS_PX), 1)
+    pixel_ms = (axis[1] - from_ms) / width_px * room.text_px / SMALLEST_TEXT_PX
+    data: Props = {"x": [], "y": [], "text": [], "textfont.color": []}
+    for y, lane in rows.items():
+        labels = place_labels(lane, lambda at_ms: max(at_ms - from_ms, 0) / pixel_ms, to_ms)
+        for band, (start, label) in zip(lane, labels, strict=True):
+            data["x"].append(from_ms + start * pixel_ms)
+            data["y"].append(y)
+            data["text"].append(plain(label))
+            data["textfont.color"].append(RED if _is_fault(band) else GREY)
+    style = {"type": "scatter", "mode": "text", "textposition": "middle right", "hoverinfo": "skip"}
+    return PlotlyTrace("labels", style, data)
+
+
+def step_line(steps: Sequence[Step], end_ms: float) -> Line:
+    """A server's steps as a line up to `end_ms`."""
+    line: Line = []
+    for at_ms, index in (*steps, (end_ms, steps[-1][1])):
+        if index is None and line:  # plotly draws nothing towards a gap
+            line.append((at_ms, line[-1][1]))
+        line.append((at_ms, nan if index is None else index))
+    return line
+
+
+def server_traces(lines: dict[str, Line], leader: str | None) -> Iterator[PlotlyTrace]:
+    """A thin line for each server, and a thick one over the leader's."""
+    for name, line in lines.items():
+        yield step_trace(name, line, {"color": SERVER_LINE, "width": 1.25}, hovertemplate=HOVER)
+    leading = lines[leader] if leader else []
+    yield step_trace("leader", leading, {"color": GREY, "width": 2.25}, hoverinfo="skip")
+
+
+def server_labels(
+    lines: dict[str, Line], distance: float, text_px: float = SMALLEST_TEXT_PX
+) -> PlotlyTrace:
+    """The names of the running servers. A crashed one is named by its band."""
+    running = {name: line for name, line in lines.items() if not isnan(line[-1][1])}
+    return end_labels(running, {}, running, distance, text_px)
 
 
 def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:

@@ -1,6 +1,6 @@
 """Numbers of a run over time, as lines with their names at their ends."""
 
-from collections.abc import Container
+from collections.abc import Container, Mapping
 from itertools import chain, islice
 from math import inf, isnan, nan
 from typing import ClassVar, TypeAlias
@@ -12,14 +12,14 @@ from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
 from widgets.figures.panels import LEFT_PX, SMALLEST_TEXT_PX, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
-from widgets.palette import SERVERS, server_colour
+from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
 from widgets.text.format import clip
 
 Line: TypeAlias = list[tuple[float, float]]
 """Simulated milliseconds and values, with NaN for a gap."""
 
-MAX_LINES = 2 * len(SERVERS)
+MAX_LINES = 2 * len(LINE_COLOURS)
 """Each colour is used for a solid line and a dotted one."""
 
 MIN_TIME_LABELS = 3
@@ -82,11 +82,13 @@ class Lines(Panel):
                 f"Your function returns more than {MAX_LINES} names; the others are not drawn."
             )
         title = clip(title, room.characters_in(room.width_px - CLOCK_PX))
+        colours = {name: _colour(position) for position, name in enumerate(lines)}
+        labels = end_labels(lines, colours, servers, distance, room.text_px)
         return PanelDrawing(
             title=f"<b>{plain(title)}</b>",
             height_px=height_px,
             right_px=room.scaled(right_px),
-            traces=[*line_traces(lines), end_labels(lines, servers, distance, room.text_px)],
+            traces=[*line_traces(lines), labels],
             xaxis=whole_run(frame, room, right_px),
             yaxis={"title.text": plain(clip(subject, 26))},
             problem=problem,
@@ -127,27 +129,33 @@ def whole_run(frame: Frame, room: Room, right_px: int) -> Props:
     }
 
 
-def line_traces(lines: dict[str, Line], **style: object) -> list[PlotlyTrace]:
+def line_traces(lines: dict[str, Line]) -> list[PlotlyTrace]:
     """A trace for each line. Where lines agree, the first one covers the others."""
     traces = []
     for position, (name, line) in enumerate(lines.items()):
-        dash = "solid" if position < len(SERVERS) else "dot"
-        stroke = {"shape": "hv", "color": _colour(position), "width": 2, "dash": dash}
-        x, y = np.array(line).T
-        look = {"type": "scatter", "mode": "lines", "line": stroke, "cliponaxis": False, **style}
-        traces.append(PlotlyTrace(plain(name), look, {"x": x, "y": y}))
+        dash = "solid" if position < len(LINE_COLOURS) else "dot"
+        traces.append(
+            step_trace(name, line, {"color": _colour(position), "width": 2, "dash": dash})
+        )
     return traces[::-1]
+
+
+def step_trace(name: str, line: Line, stroke: Props, **style: object) -> PlotlyTrace:
+    x, y = np.array(line).reshape(-1, 2).T
+    look = {"type": "scatter", "mode": "lines", "line": {"shape": "hv", **stroke}}
+    return PlotlyTrace(plain(name), {**look, "cliponaxis": False, **style}, {"x": x, "y": y})
 
 
 def end_labels(
     lines: dict[str, Line],
+    colours: Mapping[str, str],
     servers: Container[str],
     distance: float,
     text_px: float = SMALLEST_TEXT_PX,
 ) -> PlotlyTrace:
     """The names at the ends of the lines, at least `distance` above each other.
 
-    Servers whose lines end at the same point share a label.
+    Servers whose lines end at the same point share a label. A name without a colour has the text's.
     """
     groups: dict[tuple[float, float, str], list[str]] = {}
     for name, line in lines.items():
@@ -156,10 +164,9 @@ def end_labels(
             group = "" if name in servers else name
             groups.setdefault((*end, group), []).append(name)
     now_ms = max((line[-1][0] for line in lines.values()), default=0.0)
-    painted = {
-        name: f'<span style="color:{_colour(position)}">{plain(clip(name, NAME_CHARACTERS))}</span>'
-        for position, name in enumerate(lines)
-    }
+    painted = {name: plain(clip(name, NAME_CHARACTERS)) for name in lines}
+    for name, colour in colours.items():
+        painted[name] = f'<span style="color:{colour}">{painted[name]}</span>'
     data: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
     floor = inf  # the lower edge of the previous label; they are placed from the top down
     for (at_ms, value, _), names in sorted(groups.items(), key=lambda item: -item[0][1]):
@@ -182,4 +189,4 @@ def end_labels(
 
 
 def _colour(position: int) -> str:
-    return server_colour(position % len(SERVERS))
+    return LINE_COLOURS[position % len(LINE_COLOURS)]

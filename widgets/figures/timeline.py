@@ -1,8 +1,7 @@
 """The timeline of a whole run as a plotly figure, made of the same shapes as the lab's."""
 
 from collections.abc import Iterable, Iterator
-from math import inf, nan
-from operator import itemgetter
+from math import inf
 
 import numpy as np
 import plotly.graph_objects as go
@@ -24,12 +23,12 @@ from widgets.figures.canvas import (
     canvas,
     plain,
 )
-from widgets.figures.commit_index import HOVER, restart_rings
-from widgets.figures.lines import LABEL_PX, SERVERS_PX, Line, end_labels, line_traces
+from widgets.figures.commit_index import restart_rings, server_labels, server_traces, step_line
+from widgets.figures.lines import LABEL_PX, SERVERS_PX
 from widgets.figures.panels import pale
-from widgets.models.series import OperationSpan, ServerSeries, TimelineSeries, series_of
+from widgets.models.series import OperationSpan, TimelineSeries, series_of
 from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
-from widgets.palette import term_colours
+from widgets.palette import term_colours, term_tint
 from widgets.text.labels import commit_title
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
@@ -41,8 +40,8 @@ MARKERS = {
 }
 PANEL_PX = 120
 GAP_PX = 16
-STRETCH = 1.9
-"""How much taller the bars are than the lab's, whose 13 pixels are too few for plotly's text."""
+STRETCH = 2.05
+"""How much taller the bars are than the lab's, whose 12 pixels are too few for plotly's text."""
 
 NARROW = 0.2
 """A bar shorter than this share of the run gets its shortest label."""
@@ -84,7 +83,7 @@ def timeline(run: Run) -> Figure:
         [
             bar_trace(bars, end_ms),
             point_trace(point for point in drawing.points if point.y < lanes_end),
-            *commit_traces(series, end_ms),
+            *commit_traces(series, end_ms, run.view.leader),
             *wait_traces(operations, end_ms),
         ],
         "",
@@ -179,31 +178,23 @@ def point_trace(points: Iterable[Point]) -> go.Scatter:
     )
 
 
-def commit_traces(series: TimelineSeries, end_ms: float) -> Iterator[go.Scatter]:
+def commit_traces(
+    series: TimelineSeries, end_ms: float, leader: str | None
+) -> Iterator[go.Scatter]:
     """Each server's commit index, in the style of the figure `commit_index`."""
-    lines = {name: _line(server, end_ms) for name, server in series.servers.items()}
+    lines = {
+        name: step_line(server.with_restarts(server.commits.steps, end_ms), end_ms)
+        for name, server in series.servers.items()
+    }
     highest = max(
         index or 0 for server in series.servers.values() for _, index in server.commits.steps
     )
-    labels = end_labels(lines, series.servers, max(highest, 1) * LABEL_PX / PANEL_PX)
+    labels = server_labels(lines, max(highest, 1) * LABEL_PX / PANEL_PX)
     rings = restart_rings(lines)
-    for trace in (*line_traces(lines, hovertemplate=HOVER), rings, labels):
+    for trace in (*server_traces(lines, leader), rings, labels):
         yield go.Scatter(
             trace.style | trace.data, name=trace.name, yaxis="y2", showlegend=trace is rings
         )
-
-
-def _line(server: ServerSeries, end_ms: float) -> Line:
-    """A server's commit index, with a gap before each restart."""
-    # the steps are thinned out, and may have lost a restart
-    restarts = [(at_ms, value) for at_ms, index in server.restarts for value in (None, index)]
-    steps = sorted([*restarts, *server.commits.steps], key=itemgetter(0))
-    line: Line = []
-    for at_ms, index in (*steps, (end_ms, steps[-1][1])):
-        if index is None and line:  # plotly draws nothing towards a gap
-            line.append((at_ms, line[-1][1]))
-        line.append((at_ms, nan if index is None else index))
-    return line
 
 
 def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.Scatter]:
@@ -244,6 +235,8 @@ def hover_text(title: str) -> str:
 
 def colour(name: str, term: Term, opacity: float = 1.0) -> str:
     """A colour of LOOKS that reads on light and on dark."""
-    fill, ink = term_colours(term)
-    value = {"none": CLEAR, "term": fill, "term-ink": ink, "bad": RED}.get(name, GREY)
+    if name == "tint":
+        return term_tint(term)
+    fill, _ = term_colours(term)
+    value = {"none": CLEAR, "term": fill, "bad": RED}.get(name, GREY)
     return value if opacity == 1 or value == CLEAR else pale(value, opacity)

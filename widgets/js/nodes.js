@@ -169,6 +169,14 @@ export function termClass(term) {
   return `rl-t${term > 0 ? ((term - 1) % TERM_COLOURS) + 1 : 0}`;
 }
 
+/**
+ * The length of --rl-px at a node. It computes styles, so call it only after a resize.
+ * @param {Element} node
+ */
+export function unitOf(node) {
+  return Number.parseFloat(getComputedStyle(node).getPropertyValue("--rl-px")) || 1;
+}
+
 /** A moment as the lab's clock shows it. @param {number} ms */
 export function clockText(ms) {
   return `${Math.round(ms).toLocaleString("en")} ms`;

@@ -117,6 +117,7 @@ export default defineView("live-plot", (root, send) => {
   root.append(moment, plot, problem);
   let [latest, latestMoment, drawn, drawnSize] = ["", "", "", ""];
   let reportedWidth = 0;
+  let layoutWidth = 0;
   /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
   let plotly;
   const drawing = scheduleDrawing(plot, () => {
@@ -126,7 +127,9 @@ export default defineView("live-plot", (root, send) => {
       if (!picture.isConnected) plot.replaceChildren(picture);
       return false;
     }
-    if (plot.clientWidth !== reportedWidth) {
+    if (!plot.clientWidth) return false;
+    // All windows share one figure, so it must suit the narrowest.
+    if (plot.clientWidth !== reportedWidth || plot.clientWidth < layoutWidth) {
       reportedWidth = plot.clientWidth;
       send({ type: "ResizePlot", width_px: reportedWidth }); // the kernel chooses what fits
     }
@@ -136,6 +139,7 @@ export default defineView("live-plot", (root, send) => {
     const { data, layout } = JSON.parse(latest);
     plot.style.height = `${layout.height}px`; // it grows or shrinks if the view has a height
     const [width, height] = [plot.clientWidth, plot.clientHeight];
+    layout.font = { family: getComputedStyle(root).fontFamily, ...layout.font };
     plotly.react(plot, data, { width, ...layout, height }, CONFIG);
     if (!drawn) reportZoom(plot, send);
     [drawn, drawnSize] = [latest, size()];
@@ -151,6 +155,7 @@ export default defineView("live-plot", (root, send) => {
     update(state) {
       setAttributes(problem, { text: state.problem, hidden: !state.problem });
       [latest, latestMoment] = [state.figure, state.moment];
+      layoutWidth = state.width_px ?? 0;
       // It is drawn only in sight. Without its height until then, it would move the page.
       if (!drawn && latest.startsWith("{"))
         plot.style.height = `${JSON.parse(latest).layout.height}px`;

@@ -23,7 +23,7 @@ from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike
-from widgets.live_plot.plain_lines import PlainLines, lines_problem, lines_svg
+from widgets.live_plot.plain_lines import LinesPicture, PlainLines, lines_problem
 from widgets.live_plot.state import LivePlotState
 from widgets.models.samples import (
     Measure,
@@ -37,7 +37,6 @@ from widgets.play.frame import Frame
 from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, paused_players, players_showing
 from widgets.text.error_text import error_text
-from widgets.text.labels import commit_title
 from widgets.views.base import View
 from widgets.views.log.log_svg import log_svg
 from widgets.views.stores.stores_svg import stores_svg
@@ -105,9 +104,10 @@ class LivePlot(View):
         self._drawn: Frame | None = None
         # The static picture is made from these, so the player never calls the user's function.
         self._samples: list[Sample] = []
-        self._end_ms = 0.0
+        self._lines_picture = LinesPicture(what if callable(what) else commit_indexes)
         self._zoom: Span | None = None
-        self._width_px: int | None = None  # in the browser that reported it last
+        self._width_px: int | None = None
+        """The width that was reported last. A narrower window then reports its own again."""
         self._is_stale = True
         self._pacer_token: object = None
         """Identifies the current pacer. A pacer stops when this is no longer its own token."""
@@ -157,7 +157,8 @@ class LivePlot(View):
         problem = self._live.update(frame, self._zoom, self._width_px)
         self._drawn = frame
         self._samples = self._live.samples
-        self._end_ms = frame.end_ms
+        if self._samples:
+            self._lines_picture.update(frame, self._samples)
         self._static_output.show(frame)
         return problem
 
@@ -190,6 +191,7 @@ class LivePlot(View):
         self._latest_frame = None
         self._drawn = None
         self._live.forget()
+        self._lines_picture.forget()
 
     def end(self, _reason: str) -> None:
         """Handle the closing of the lab. The run may go on, so `_rejoin` finds its next player."""
@@ -241,6 +243,7 @@ class LivePlot(View):
 
     def view_state(self, frame: Frame) -> LivePlotState:
         with self._figure_lock:
+            width_px = self._width_px
             try:
                 problem = self._draw(frame)
                 figure = self._live.to_json()
@@ -248,23 +251,27 @@ class LivePlot(View):
                 # a cell may change the figure in any way, and at any time
                 figure = self.state.get("figure", "")
                 problem = error_text(error)
-        return {"figure": figure, "moment": _moment_text(frame), "problem": problem}
+        return {
+            "figure": figure,
+            "moment": _moment_text(frame),
+            "problem": problem,
+            "width_px": width_px,
+        }
 
     # ---- without a kernel
 
     def static_svg(self, view: ClusterView) -> str:
         """The same data in plain SVG: neither GitHub nor nbconvert shows a plotly figure."""
         what = self._what
-        samples = self._samples
         parts = []
         if what in (None, "logs"):
             parts.append(log_svg(view))
         if what in (None, "kv_store"):
             parts.append(stores_svg(view))
-        if what not in ("logs", "kv_store"):
-            heading = [_subject(what, view), lines_problem(samples)]
+        if callable(what):
+            heading = [measure_title(what), lines_problem(self._samples)]
             parts.append(text_svg(filter(None, heading)))
-            parts.append(lines_svg(samples, self._end_ms))
+        parts.append(self._lines_picture.draw())
         return column(*parts)
 
     def update_picture(self) -> None:
@@ -292,13 +299,6 @@ def _update_pictures(_result: object) -> None:
         for observer in tuple(player.playhead.observers):
             if isinstance(observer, LivePlot) and observer.cells:
                 observer.update_picture()
-
-
-def _subject(what: Part | Measure | None, view: ClusterView) -> str:
-    """The title of the lines; "" for a function without a name."""
-    if not callable(what):
-        return commit_title(view.known)
-    return measure_title(what)
 
 
 def _plotly(what: Part | Measure | None) -> "PanelFigure":

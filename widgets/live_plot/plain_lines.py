@@ -1,12 +1,17 @@
 """The numbers of a live plot's function as an SVG, for where there is no plotly or no kernel."""
 
+from collections.abc import Callable
+from functools import partial
 from math import isnan, nan
 from typing import NoReturn
 
-from widgets.models.samples import Measure, Sample, Sampler, Span, failure_text
-from widgets.palette import SERVERS
+from widgets.models.commit_history import BandReader
+from widgets.models.samples import Measure, Sample, Sampler, Span, commit_indexes, failure_text
+from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
 from widgets.views import svg
+from widgets.views.commit_plot.commit_lines import sampled_lines
+from widgets.views.commit_plot.commit_svg import commit_svg
 
 WIDTH = 520
 ROW_PX = 18
@@ -17,22 +22,44 @@ TOP = 10.0
 BOTTOM = 155.0
 
 
+class LinesPicture:
+    """The samples of a measure as an SVG. Commit indexes look as they do in the lab.
+
+    `draw` returns the SVG of the latest update, and neither reads the run nor calls the measure.
+    """
+
+    def __init__(self, measure: Measure) -> None:
+        self._measure = measure
+        self._bands = BandReader()
+        self.draw: Callable[[], str] = lambda: ""
+
+    def update(self, frame: Frame, samples: list[Sample]) -> None:
+        if self._measure is commit_indexes:
+            series = self._bands.up_to(frame.trace, frame.view.at_ms)
+            self.draw = partial(commit_svg, sampled_lines(samples, series, frame.view), frame.view)
+        else:
+            self.draw = partial(lines_svg, samples, frame.end_ms)
+
+    def forget(self) -> None:
+        self._bands.forget()
+
+
 class PlainLines:
     """Stands in for a PanelFigure."""
 
     def __init__(self, measure: Measure) -> None:
         self._sampler = Sampler(measure)
-        self._picture = ""
+        self._picture = LinesPicture(measure)
         self.samples: list[Sample] = []
 
     def update(self, frame: Frame, _zoom: Span | None, _width_px: int | None) -> str:
         """Draw this frame. Returns what went wrong in the user's function, or ""."""
         self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, None)
-        self._picture = lines_svg(self.samples, frame.end_ms)
+        self._picture.update(frame, self.samples)
         return lines_problem(self.samples)
 
     def to_json(self) -> str:
-        return self._picture
+        return self._picture.draw()
 
     @property
     def figure(self) -> NoReturn:
@@ -43,6 +70,7 @@ class PlainLines:
 
     def forget(self) -> None:
         self._sampler.forget()
+        self._picture.forget()
 
 
 def _names(samples: list[Sample]) -> list[str]:
@@ -54,14 +82,16 @@ def lines_problem(samples: list[Sample]) -> str:
     failure = failure_text(samples)
     if failure:
         return failure
-    if len(_names(samples)) > len(SERVERS):  # there is one colour for each line
-        return f"Your function returns more than {len(SERVERS)} names; the others are not drawn."
+    if len(_names(samples)) > len(LINE_COLOURS):  # there is one colour for each line
+        return (
+            f"Your function returns more than {len(LINE_COLOURS)} names; the others are not drawn."
+        )
     return ""
 
 
 def lines_svg(samples: list[Sample], end_ms: float) -> str:
     """A line for each name, over the time from 0 to `end_ms`, and below them a legend."""
-    names = _names(samples)[: len(SERVERS)]
+    names = _names(samples)[: len(LINE_COLOURS)]
     end_ms = max(end_ms, 1)
     lines = {name: [sample.numbers.get(name, nan) for sample in samples] for name in names}
     values = [0.0, *(value for line in lines.values() for value in line if not isnan(value))]
@@ -83,7 +113,7 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
         # earlier lines are wider, so that equal ones do not hide each other
         width = 1.8 + 0.8 * (len(lines) - 1 - place)
         shapes.append(
-            f'<path d="{path}" fill="none" stroke="{SERVERS[place]}" stroke-width="{width:g}"/>'
+            f'<path d="{path}" fill="none" stroke="{LINE_COLOURS[place]}" stroke-width="{width:g}"/>'
         )
     legend, last_row = _legend(names)
     return svg.picture(WIDTH, last_row + 9, *shapes, *legend)
@@ -99,7 +129,7 @@ def _legend(names: list[str]) -> tuple[list[str], float]:
         if place and x + width > WIDTH:
             x = LEFT
             y += ROW_PX
-        shapes.append(svg.box(x, y - 6, 14, 4, fill=SERVERS[place]))
+        shapes.append(svg.box(x, y - 6, 14, 4, fill=LINE_COLOURS[place]))
         shapes.append(svg.text(x + 18, y, name, anchor="start"))
         x += width
     return shapes, y

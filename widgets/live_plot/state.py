@@ -10,8 +10,10 @@ class LivePlotState(TypedDict):
         figure: Plotly's JSON, or an SVG where there is no plotly.
         moment: The time shown, in words.
         problem: What went wrong in the user's function, or "".
+        width_px: The width that the figure is laid out for; None until a browser reports one.
     """
 
     figure: str
     moment: str
     problem: str
+    width_px: int | None

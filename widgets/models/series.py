@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import Enum
 from itertools import islice
 from math import inf
+from operator import itemgetter
 from typing import Any, TypeAlias
 
 from msgspec import Struct
@@ -114,11 +115,16 @@ class Band(Struct, frozen=True, gc=False):
 
 
 class Fault(Struct, frozen=True, gc=False):
-    """These faults lasted from `begin_ms` to `end_ms`; the end is infinite while they last."""
+    """These faults lasted from `begin_ms` to `end_ms`; the end is infinite while they last.
+
+    Attributes:
+        summary: A word or two, for where `label` does not fit. It names no server.
+    """
 
     begin_ms: float
     end_ms: float
     label: str
+    summary: str
 
 
 class OperationSpan(Struct, frozen=True, gc=False):
@@ -215,6 +221,20 @@ class ServerSeries:
         self.commits.add(at_ms, commit)
         self.restarts.append((at_ms, commit))
 
+    def with_restarts(self, steps: Sequence[Step], end_ms: float) -> list[Step]:
+        """These steps of its commit index, plus each restart from the first step to `end_ms`.
+
+        A restarted server soon learns the commit index again, so steps that were thinned out or
+        sampled may have missed that it began at 0, or at its snapshot.
+        """
+        restarts = [
+            (at_ms, value)
+            for at_ms, index in self.restarts
+            if steps and steps[0][0] < at_ms <= end_ms
+            for value in (None, index)
+        ]
+        return sorted([*restarts, *steps], key=itemgetter(0))
+
 
 class FaultSeries:
     """The faults of the network, clocks and disks over time.
@@ -265,28 +285,52 @@ class FaultSeries:
         groups = connected_groups(
             self._servers, {link for link, faults in self._link_faults.items() if CUT in faults}
         )
-        parts = [*partition_texts(groups), *self._server_faults.values(), *self._link_texts(groups)]
+        kinds = dict.fromkeys(partition_texts(groups), "partition")
+        kinds |= {text: f"{part} fault" for (_, part), text in self._server_faults.items()}
+        kinds |= dict.fromkeys(self._link_texts(groups), "link fault")
+        parts = list(kinds)
         more = len(parts) - LABEL_PARTS
         label = " · ".join(parts[:LABEL_PARTS]) + (f" · {more} more" if more > 0 else "")
         if self.open and self.open.label == label:
             return
         if self.open and at_ms > self.open.begin_ms:
             self.ended.append(replace(self.open, end_ms=at_ms))
-        self.open = Fault(at_ms, inf, label) if label else None
+        summary = kinds[parts[0]] if len(parts) == 1 else f"{len(parts)} faults"
+        self.open = Fault(at_ms, inf, label, summary) if label else None
         forget_before(at_ms - self._retention.window_ms, self.ended)
 
     def _link_texts(self, groups: list[list[ServerId]]) -> Iterator[str]:
         """Describe each faulty link once, leaving out the cuts between these groups."""
         group_of = {server: number for number, group in enumerate(groups) for server in group}
-        texts: dict[Direction, str] = {}
+        directions: dict[str, list[Direction]] = {}
         for (source, target), faults in self._link_faults.items():
             is_within_group = group_of.get(source) == group_of.get(target)
             shown = [fault for fault in faults if fault != CUT or is_within_group]
-            texts[source, target] = ", ".join(shown)
-        for (source, target), text in texts.items():
-            mirrored = texts.get((target, source)) == text
-            if text and not (mirrored and source > target):
-                yield f"{source} {'↔' if mirrored else '→'} {target} {text}"
+            if shown:
+                directions.setdefault(", ".join(shown), []).append((source, target))
+        for fault, affected in directions.items():
+            yield f"{links_text(affected)} {fault}"
+
+
+def links_text(directions: list[Direction]) -> str:
+    """One link by both of its ends, and several by the end that they share, if any.
+
+    >>> links_text([("S2", "S1"), ("S1", "S2")]), links_text([("S1", "S2"), ("S3", "S2")])
+    ('S1 ↔ S2', '2 links to S2')
+    """
+    links = {frozenset(direction) for direction in directions}
+    if len(links) == 1:
+        arrow = " → " if len(directions) == 1 else " ↔ "
+        return arrow.join(min(directions))
+    ends = {
+        "to": {target for _, target in directions},
+        "from": {source for source, _ in directions},
+        "of": set(directions[0]).intersection(*links),
+    }
+    for preposition, names in ends.items():
+        if len(names) == 1:
+            return f"{len(links)} links {preposition} {min(names)}"
+    return f"{len(links)} links"
 
 
 def partition_texts(groups: list[list[ServerId]]) -> list[str]:

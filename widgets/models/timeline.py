@@ -20,29 +20,23 @@ from widgets.text.commands import configuration_label
 from widgets.text.labels import role_name
 
 # Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
-# changed, the clients if they sent commands.
+# changed, the clients if they sent commands. Each just holds a line of text; painters stretch them.
 FAULTS = 12
-LANE = 13
+LANE = 12
 VOTERS = 12
 CLIENTS = 12
-MIN_LANE = 11
 
-FULL_LANES = 5
-"""With more servers than this, the lanes shrink, down to MIN_LANE."""
 CLIENT_ROWS = 3
 
 Attributes: TypeAlias = dict[str, str]
 
 LOOKS: dict[str, tuple[Attributes, str]] = {
     "follower": ({"fill": "term"}, "soft"),
-    "candidate": (
-        {"fill": "term", "fill-opacity": "0.3", "stroke": "term", "stroke-dasharray": "4 2"},
-        "ink",
-    ),
-    "leader": ({"fill": "term"}, "term-ink"),
-    "paused": ({"fill": "none", "stroke": "term", "stroke-width": "1.5"}, "ink"),
+    "candidate": ({"fill": "none", "stroke": "term"}, "ink"),
+    "leader": ({"fill": "tint", "stroke": "term"}, "ink"),
+    "paused": ({"fill": "none", "stroke": "soft"}, "soft"),
     "crashed": ({"fill": "soft", "fill-opacity": "0.2"}, "soft"),
-    "fault": ({"fill": "bad", "fill-opacity": "0.1"}, "bad"),
+    "fault": ({"fill": "bad", "fill-opacity": "0.07"}, "bad"),
     "fault label": ({"fill": "none"}, "bad"),
     "voters": (
         {"fill": "soft", "fill-opacity": "0.2", "stroke": "soft", "stroke-opacity": "0.4"},
@@ -58,7 +52,7 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
 }
 """The SVG attributes of a shape and its text's colour.
 
-Colours are names: "term" is that of the shape's term, "term-ink" the text on it.
+Colours are names: "term" is that of the shape's term, and "tint" its pale version.
 """
 
 GLYPHS = {
@@ -75,7 +69,7 @@ BROWSER_COLOURS = {
     "soft": "var(--rl-soft)",
     "bad": "var(--rl-bad)",
     "term": "var(--term)",
-    "term-ink": "var(--term-ink)",
+    "tint": "var(--term-tint)",
 }
 
 OUTCOMES = {True: ("mark", "disc"), False: ("cross", "cross"), None: ("cross", "diamond")}
@@ -123,11 +117,10 @@ class Drawing(Struct, frozen=True):
 
 def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawing:
     """The shapes of a timeline, in the order in which they are painted."""
-    lane = lane_height(len(series.servers))
-    middles = {name: FAULTS + (row + 0.5) * lane for row, name in enumerate(series.servers)}
+    middles = {name: FAULTS + (row + 0.5) * LANE for row, name in enumerate(series.servers)}
     configurations = list(series.memberships.bands()) if series.memberships.has_changed else []
     operations = list(series.operations())
-    servers_height = len(series.servers) * lane
+    servers_height = len(series.servers) * LANE
     voters_top = FAULTS + servers_height
     clients_top = voters_top + VOTERS if configurations else voters_top
     # even without operations, so that the first one moves nothing below the timeline
@@ -142,7 +135,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
     bars = list(fault_bars(series, servers_height, height))
     points: list[Point] = []
     for name, server in series.servers.items():
-        bars += [role_bar(name, band, middles[name], lane, series.known) for band in server.bands]
+        bars += [role_bar(name, band, middles[name], series.known) for band in server.bands]
         points += [crash_point(name, band, middles[name]) for band in crashes(server)]
     bars += [voter_bar(band, voters_top + 1) for band in configurations]
     points += [marker_point(marker, middles[marker.server]) for marker in series.markers]
@@ -152,11 +145,6 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
         points.append(operation_point(y, operation))
     bars += [violation_bar(violation, height) for violation in violations]
     return Drawing(height, lanes, bars, points)
-
-
-def lane_height(servers: int) -> float:
-    """The height of a server's lane in pixels: less if there are many."""
-    return LANE if servers <= FULL_LANES else max(MIN_LANE, LANE * FULL_LANES / servers)
 
 
 def ended(end_ms: float) -> float | None:
@@ -209,7 +197,8 @@ def fault_bars(series: TimelineSeries, servers_height: float, height: float) -> 
     for fault, label_end_ms in zip(faults, label_ends, strict=False):
         title = f"{fault.label}\n{period(fault.begin_ms, fault.end_ms)}"
         yield Bar("fault", fault.begin_ms, ended(fault.end_ms), 0, height, title)
-        yield Bar("fault label", fault.begin_ms, label_end_ms, 0, FAULTS, title, (fault.label,))
+        labels = fault.label, fault.summary
+        yield Bar("fault label", fault.begin_ms, label_end_ms, 0, FAULTS, title, labels)
 
 
 def violation_bar(violation: Violation, height: float) -> Bar:
@@ -217,20 +206,20 @@ def violation_bar(violation: Violation, height: float) -> Bar:
     return Bar("violation", violation.at_ms, violation.at_ms, 0, height, title)
 
 
-def role_bar(server: ServerId, band: Band, middle: float, lane: float, known: Facts) -> Bar:
-    """The bar of a server's role. Colour shows the term; height and outline show the role."""
+def role_bar(server: ServerId, band: Band, middle: float, known: Facts) -> Bar:
+    """The bar of a server's role. Colour shows the term; height and fill show the role."""
     role = role_name(band.role, known)
     state = "crashed" if band.condition is Condition.CRASHED else f"{role} · term {band.term}"
     look = band.role.value
-    height = lane - 1
-    labels: tuple[str, ...] = (state, str(band.term))
+    height = LANE - 2.0
+    labels: tuple[str, ...] = (state, f"term {band.term}", str(band.term))
     if band.condition is not Condition.RUNNING:
         look = band.condition.value
         labels = (band.condition.value,)
         if band.condition is Condition.PAUSED:
             state += " · paused"
     elif band.role is Role.FOLLOWER:
-        height = 4.0
+        height = 2.0
         labels = ()
     title = f"{server} {state}\n{period(band.begin_ms, band.end_ms)}"
     return Bar(

@@ -8,12 +8,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from typing import Literal, Self, TypeAlias, get_args
 
-from msgspec import Struct, field
+from msgspec import UNSET, Struct, field
+from msgspec.structs import asdict
 
 from raftcore._support.copying import copy_state
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
@@ -30,6 +33,7 @@ NotableKind: TypeAlias = Literal[
     "refusal",
     "truncation",
     "fault",
+    "action",
     "snapshot",
     "membership",
     "violation",
@@ -39,7 +43,7 @@ KINDS: dict[type[Event], NotableKind] = {
     events.Invoked: "request",
     events.ReadServed: "read",
     events.LogTruncated: "truncation",
-    events.Restarted: "fault",
+    events.Restarted: "action",
     events.SnapshotTaken: "snapshot",
     events.SnapshotInstalled: "snapshot",
     events.MembershipChangeEnded: "membership",
@@ -56,9 +60,20 @@ QUIET_ACTIONS = (
     actions.StartNemesis,
     actions.StopNemesis,
 )
-"""Actions that are not faults, or whose own events are notable."""
+"""Actions that are not notable, or whose own events are notable."""
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
+
+FAULT_ACTIONS = (
+    actions.Pause,
+    actions.Partition,
+    actions.Isolate,
+    actions.DropMessage,
+    actions.DuplicateMessage,
+    actions.DelayMessage,
+    actions.FlipBit,
+)
+"""Actions that are faults whatever their arguments."""
 
 
 class NotableEvent(Struct, frozen=True, gc=False):
@@ -124,6 +139,7 @@ class _LatestWrite(Struct):
 class _Context(Struct):
     """What earlier events decide about whether the next one is notable."""
 
+    config: Config
     leaders: set[ServerId] = field(default_factory=set)
     refused: dict[ServerId, Index] = field(default_factory=dict)
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
@@ -147,7 +163,7 @@ class NotableEvents(TraceReader[_Savepoint]):
     - Four events of a write: the request, the leader's entry, the commit that answers the client,
       and the first follower that applies it.
     - Copies and commits of entries that a leader has from earlier terms (§5.4.2).
-    - Faults, membership changes and violations.
+    - Faults, other actions such as repairs, membership changes and violations.
     """
 
     def __init__(self, trace: Trace) -> None:
@@ -155,7 +171,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         self._found: dict[NotableKind, list[NotableEvent]] = {
             kind: [] for kind in get_args(NotableKind)
         }
-        self._context = _Context()
+        self._context = _Context(trace.view_after(0).config)
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
         """Read the events up to this position. violations: all that are known."""
@@ -219,7 +235,9 @@ class NotableEvents(TraceReader[_Savepoint]):
             ):
                 return "membership"
             case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
-                return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "fault"
+                return _action_kind(action, context.config)
+            case events.ConfigChanged(config=config):
+                context.config = config
         return None
 
     def _absorb_log_event(self, event: Event, position: int) -> NotableKind | None:
@@ -295,6 +313,29 @@ class NotableEvents(TraceReader[_Savepoint]):
         if count <= most:
             return tuple(found[first:end])
         return tuple(found[first + number * count // most] for number in range(most))
+
+
+def _action_kind(action: actions.TimedAction, config: Config) -> NotableKind:
+    if isinstance(action, MEMBERSHIP_ACTIONS):
+        return "membership"
+    return "fault" if _is_fault(action, config) else "action"
+
+
+def _is_fault(action: actions.TimedAction, config: Config) -> bool:
+    match action:
+        case actions.SetLink():
+            return _departs_from(config.healthy_link, action)
+        case actions.SetDisk():
+            return _departs_from(DiskState(sync_ms=config.sync_ms), action)
+        case actions.SetClockRate(rate=rate):
+            return rate != 1
+    return isinstance(action, FAULT_ACTIONS)
+
+
+def _departs_from(healthy: Struct, action: actions.TimedAction) -> bool:
+    """Whether the action sets a field of a link or a disk to another value than the healthy one."""
+    fields = asdict(healthy).items()
+    return any(getattr(action, name) not in (UNSET, usual) for name, usual in fields)
 
 
 def _position(event: NotableEvent) -> int:

@@ -3,8 +3,8 @@
 
 export const COMMIT_PLOT = {
   title: "Commit index",
-  restart: "○ after a restart",
-  gap: "none since its crash",
+  restart: "○ restart",
+  gap: "down",
   click: "Click to go to this moment.",
 };
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   indexRange,
+  laneEdges,
   placeBars,
   placeLabels,
   ROW_PX,
@@ -31,10 +32,10 @@ test("a window begins with the step before it, and its axis covers only its own 
 test("servers with the same commit index share a label", () => {
   const labels = placeLabels({ S1: 3, S2: 7, S3: 3 }, (index) => 100 - 10 * index, 0, 100);
   assert.deepEqual(
-    labels.map(({ rows, y }) => [rows, y]),
+    labels.map(({ servers, y }) => [servers, y]),
     [
-      [[["S2", "at 7"]], 30],
-      [[["S1", "S3", "at 3"]], 70],
+      [["S2"], 30],
+      [["S1", "S3"], 70],
     ],
   );
 });
@@ -52,10 +53,20 @@ test("labels of close lines neither overlap nor leave the plot", () => {
 
 test("a fault's label ends before the next bar, and a leader's inside its own", () => {
   const labels = (/** @type {number | null} */ term) => {
-    const parts = ["A", " longer", " label"];
-    const lane = [0, 15, 80].map((at) => ({ begin_ms: at, end_ms: at + 15, parts, term }));
-    return placeBars(lane, 100, same, 200).map(({ text }) => text);
+    const bar = { labels: ["A longer label", "A longer", "A"], term, leader: null };
+    const lane = [0, 15, 80].map((at) => ({ ...bar, begin_ms: at, end_ms: at + 15 }));
+    return placeBars(lane, same, 200, 200).map(({ text }) => text);
   };
   assert.deepEqual(labels(null), ["A", "A longer", "A longer label"]);
   assert.deepEqual(labels(1), ["A", "A", "A"]);
+});
+
+test("a fault has a label from its first moment on, and none before", () => {
+  const lane = [{ begin_ms: 100, end_ms: null, labels: ["S1 crashed"], term: null, leader: null }];
+  assert.equal(placeBars(lane, same, 100, 100)[0].text, "S1 crashed");
+  assert.equal(placeBars(lane, same, 99, 100)[0].text, "");
+});
+
+test("lanes stay within their room", () => {
+  for (let count = 1; count < 20; count += 1) assert.ok(laneEdges(count, 70)[count] <= 70);
 });

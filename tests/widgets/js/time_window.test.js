@@ -30,8 +30,8 @@ test("zoom and pan stay within the run", () => {
 
 test("ticks are round and do not crowd", () => {
   assert.deepEqual(
-    windowOf(0, 1000).ticks(),
+    windowOf(0, 1000).ticks(1),
     [0, 100, 200, 300, 400, 500, 600, 700, 800, 900, 1000],
   );
-  assert.deepEqual(windowOf(12.3, 4).ticks(), [12.5, 13, 13.5, 14, 14.5, 15, 15.5, 16]);
+  assert.deepEqual(windowOf(12.3, 4).ticks(1), [12.5, 13, 13.5, 14, 14.5, 15, 15.5, 16]);
 });

@@ -71,7 +71,7 @@ def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():
     cluster.run_for(100)
     assert cluster.view.servers[leader].current_term == 2
     # the commit is that of the first no-op
-    assert kinds(cluster) == [*ELECTED, "fault", *ELECTED, "commit", "fault"]
+    assert kinds(cluster) == [*ELECTED, "fault", *ELECTED, "commit", "action"]
 
 
 def test_a_refusal_that_is_repeated_is_notable_once():

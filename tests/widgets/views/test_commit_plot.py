@@ -9,10 +9,8 @@ from helpers.mentions import Mentions
 from helpers.screen_runs import SCREEN_RUNS
 
 from raftcore import Cluster, Config
-from raftcore.vocabulary.events import Restarted
-from widgets import CommitPlot
-from widgets.figures import commit_index
-from widgets.models.commit_bars import WARNING
+from widgets import CommitPlot, LivePlot
+from widgets.figures import commit_index, timeline
 from widgets.models.series import STEP_MS, Step
 from widgets.play.frame import Frame
 from widgets.views.commit_plot.commit_lines import SPAN_MS
@@ -27,17 +25,11 @@ def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
 
 
 def label(bar: CommitBarState) -> str:
-    return "".join(bar["parts"])
+    return bar["labels"][0]
 
 
 def index_at(steps: list[Step], at_ms: float) -> int | None:
     return [index for begin_ms, index in steps if begin_ms <= at_ms][-1]
-
-
-def restarted_with(cluster: Cluster, server: str, at_ms: float) -> int:
-    """The commit index of a server at its latest restart."""
-    restarts = (it for it in cluster.trace if isinstance(it, Restarted) and it.server == server)
-    return [it.snapshot_index for it in restarts if it.at_ms <= at_ms][-1]
 
 
 def partitioned() -> Cluster:
@@ -68,8 +60,6 @@ def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
             index = index_at(line["commits"], view.at_ms)
             if not server.alive:
                 assert index is None
-            elif index is None:  # it knows no more than its snapshot says
-                assert server.commit_index == restarted_with(cluster, server.id, view.at_ms)
             else:
                 assert index == server.commit_index
 
@@ -93,7 +83,7 @@ def test_two_leaders_and_the_partition_have_the_same_bars_in_lab_picture_and_fig
     (drawn,) = commit_index(cluster).select_traces({"name": "leaders and faults"})
     for bar, hover in zip(bars, drawn.hovertext, strict=True):
         assert label(bar) in re.sub("</?b>", "", hover)
-        assert label(bar) in plot.static_svg(cluster.view)
+        assert any(f">{it}<" in plot.static_svg(cluster.view) for it in bar["labels"][:2])
 
 
 def test_servers_that_agree_share_a_line():
@@ -103,7 +93,7 @@ def test_servers_that_agree_share_a_line():
 
 
 @pytest.mark.parametrize("down_ms", [0, 100])
-def test_a_restart_is_a_mark_and_the_line_resumes_with_what_the_server_learns(down_ms: float):
+def test_a_restarted_server_begins_at_0_in_every_plot(down_ms: float):
     cluster = partitioned()
     name = next(it for it in ("S2", "S3") if it != cluster.leader)
     crashed_ms = cluster.now_ms
@@ -113,8 +103,14 @@ def test_a_restart_is_a_mark_and_the_line_resumes_with_what_the_server_learns(do
     cluster.run_for(200)
     plot = plotted(cluster)
     (line,) = (it for it in plot.drawing["lines"] if it["server"] == name)
-    assert [index for at_ms, index in line["commits"] if at_ms >= crashed_ms][-2:] == [None, 4]
-    assert line["restarts"] == line["commits"][-1:]
+    assert [index for at_ms, index in line["commits"] if at_ms >= crashed_ms][-2:] == [0, 4]
+    assert line["restarts"] == [(crashed_ms + down_ms, 0)]
+    live = LivePlot(cluster, "commit_index")
+    for figure in (live.figure, commit_index(cluster), timeline(cluster)):
+        (rings,) = figure.select_traces({"name": "restarts"})
+        assert list(zip(rings.x, rings.y, strict=True)) == line["restarts"]
+    assert live.static_svg(cluster.view).count("<circle") == 1
+    live.close()
     assert plot.static_svg(cluster.view).count("<circle") == 1
     assert "<circle" not in plot.static_svg(cluster.trace.view_at(crashed_ms - 1))
 
@@ -131,7 +127,7 @@ def test_in_the_static_picture_close_faults_each_have_a_label_or_a_symbol():
     cluster.isolate("S4")
     cluster.run_for(300)
     texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
-    assert {WARNING, "✕ S2 crashed", "‖ S3 paused", f"{WARNING} S4 isolated"} <= set(texts)
+    assert {"partition S1 S4 | S2 S3 S5", "✕ S2", "S3 paused", "S4 isolated"} <= set(texts)
 
 
 def test_in_the_past_the_labels_are_those_of_that_moment():
@@ -158,9 +154,9 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
         "4",
         "0 ms",
         "200 ms",
-        f"{WARNING} S1 isolated",
-        "S1: 3",
-        "S2 S3 S4 S5: 4",
+        "S1 isolated",
+        "S1",
+        "S2 S3 S4",
     } <= set(texts)
 
 

@@ -3,11 +3,12 @@
 commit_plot.js paints it in the lab and in an exported page, and commit_svg.py as a static picture.
 """
 
-from bisect import bisect_left
-
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.facts import Facts
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
+from widgets.models.commit_history import sampled_steps
+from widgets.models.samples import Sample
 from widgets.models.series import ServerSeries, TimelineSeries
 from widgets.models.timeline import ended
 from widgets.views.commit_plot.state import CommitBarState, CommitLinesState, CommitLineState
@@ -27,33 +28,38 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
         "lines": [
             server_line(name, server, begin_ms, end_ms) for name, server in series.servers.items()
         ],
-        "lanes": [
-            [bar_state(bar) for bar in lane]
-            for bars in commit_bars(series, begin_ms, end_ms)
-            for lane in in_lanes(bars)
-        ],
+        "lanes": lane_states(series, begin_ms, end_ms),
     }
+
+
+def sampled_lines(
+    samples: list[Sample], series: TimelineSeries, view: ClusterView
+) -> CommitLinesState:
+    """The lines and the bars of a whole run up to `view`, from samples of `commit_indexes`."""
+    return {
+        "span_ms": max(view.at_ms, 1.0),
+        "has_commit_indexes": view.known >= Facts.FIGURE_2,
+        "lines": [
+            {"server": name, "commits": steps, "restarts": list(series.servers[name].restarts)}
+            for name, steps in sampled_steps(samples, series).items()
+        ],
+        "lanes": lane_states(series, 0.0, view.at_ms),
+    }
+
+
+def lane_states(
+    series: TimelineSeries, begin_ms: float, end_ms: float
+) -> list[list[CommitBarState]]:
+    kinds = commit_bars(series, begin_ms, end_ms)
+    return [[bar_state(bar) for bar in lane] for bars in kinds for lane in in_lanes(bars)]
 
 
 def server_line(
     name: ServerId, server: ServerSeries, begin_ms: float, end_ms: float
 ) -> CommitLineState:
-    """One server's commit index between two moments.
-
-    A server forgets its commit index in a crash, and learns it again from the leader. Its line
-    has a gap until then, since a spike from 0 would look like a loss of committed entries.
-    """
-    forgotten = set(server.restarts)
-    commits = [
-        (step[0], None) if step in forgotten else step
-        for step in server.commits.between(begin_ms, end_ms)
-    ]
-    known = [(at_ms, index) for at_ms, index in commits if index is not None]
-    # A restart within the window is marked at the first known step after it.
-    places = {
-        bisect_left(known, step) for step in forgotten if commits and step[0] >= commits[0][0]
-    }
-    restarts = [step for place, step in enumerate(known) if place in places]
+    """One server's commit index between two moments."""
+    commits = server.with_restarts(server.commits.between(begin_ms, end_ms), end_ms)
+    restarts = [step for step in server.restarts if begin_ms <= step[0] <= end_ms]
     return {"server": name, "commits": commits, "restarts": restarts}
 
 
@@ -62,6 +68,7 @@ def bar_state(bar: CommitBar) -> CommitBarState:
     return {
         "begin_ms": bar.begin_ms,
         "end_ms": ended(bar.end_ms),
-        "parts": list(bar.parts),
+        "labels": list(bar.labels),
+        "leader": bar.leader,
         "term": bar.term,
     }

@@ -1,5 +1,6 @@
 // The commit plot: a step line for each server's commit index, below bars for leaders and faults.
-// A click goes to that moment. Lengths are pixels at a font size of FONT_PX, and grow with it.
+// The leader's line is dark. Pointing picks out a line, and a click goes to that moment.
+// Lengths are multiples of --rl-px.
 
 import {
   clockText,
@@ -9,14 +10,15 @@ import {
   setChildren,
   svg,
   termClass,
+  unitOf,
 } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { APPLIED, COMMIT_PLOT } from "../../text/views.js";
 import { roomFor, roundNumbers, TimeWindow } from "../timeline/time_window.js";
 import {
-  INSET_PX,
+  DIGIT_PX,
   indexRange,
-  LETTER_PX,
+  laneEdges,
   placeBars,
   placeLabels,
   ROW_PX,
@@ -25,18 +27,17 @@ import {
 } from "./plot_geometry.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
-/** @import { Label } from "./plot_geometry.js" */
+/** @import { Label, Step } from "./plot_geometry.js" */
 
-const FONT_PX = 13;
-const LABELS_PX = 68; // at the right of the lines, plus the width of an index
+const LABELS_PX = 62; // at the right of the lines
 const AXIS_PX = 17; // below them
-const LANE_PX = 15; // above them
-const LEGIBLE_PX = 9; // a lower lane has no labels
 const LANES_SHARE = 0.55; // of the height, at most
 const MARGIN_PX = 7; // between the outermost lines and the edge
-const TICK_PX = 18;
+const TICK_PX = 22;
+const NEAR_PX = 8; // between the pointer and a line that it picks out
 const SHORTEST_MS = 400;
 const FOLLOW_SHARE = 0.7; // of the width: where a moment that left the window appears again
+const withCommas = new Intl.NumberFormat("en");
 
 class CommitPlot {
   /** @type {CommitPlotState} */
@@ -50,6 +51,10 @@ class CommitPlot {
     this.scale = 1;
     this.left = 0; // where time begins, at the right of the indexes
     this.axesKey = ""; // what the axes were drawn for
+    this.y = (/** @type {number} */ index) => index;
+    /** @type {string | undefined} The server whose line or name is under the pointer. */
+    this.pointed = undefined;
+    this.tint = svg("path", { class: "rl-fault-tint" });
     this.bars = svg("g");
     this.axes = svg("g");
     this.lines = svg("g");
@@ -62,6 +67,7 @@ class CommitPlot {
     this.plot = svg(
       "g",
       {},
+      this.tint,
       this.bars,
       this.axes,
       this.lines,
@@ -77,13 +83,17 @@ class CommitPlot {
         role: "img",
         onclick: (/** @type {MouseEvent} */ event) =>
           send({ type: "GoToTime", at_ms: this.momentOf(event) }),
-        onpointermove: (/** @type {MouseEvent} */ event) => this.showTitle(this.momentOf(event)),
+        onpointermove: (/** @type {MouseEvent} */ event) => {
+          this.showTitle(this.momentOf(event));
+          this.point(this.serverAt(event));
+        },
+        onpointerleave: () => this.point(undefined),
       },
       svg("svg", {}, this.plot),
     );
     root.append(html("div", { class: "rl-heading" }, this.title, this.legend), this.track);
     this.resizes = new ResizeObserver(([{ contentRect }]) => {
-      this.scale = Number.parseFloat(getComputedStyle(root).fontSize) / FONT_PX || 1;
+      this.scale = unitOf(root);
       this.size = {
         width: contentRect.width / this.scale,
         height: contentRect.height / this.scale,
@@ -101,6 +111,12 @@ class CommitPlot {
   /** The right edge, measured from where time begins. */
   get right() {
     return this.size.width - this.left;
+  }
+
+  /** The leader with the highest term at the moment shown. */
+  get leader() {
+    const bars = this.lanesBetween(this.state.at_ms, this.state.at_ms).flat();
+    return bars.sort((one, other) => (other.term ?? 0) - (one.term ?? 0))[0]?.leader;
   }
 
   /** @param {CommitPlotState} state */
@@ -128,16 +144,17 @@ class CommitPlot {
     }));
     const [low, high] = indexRange(lines.flatMap((line) => line.commits));
     const bottom = size.height - AXIS_PX;
-    this.left = 6 + LETTER_PX * high.toLocaleString("en").length;
-    time.width = Math.max(1, size.width - 2 * this.left - LABELS_PX);
+    this.left = 6 + DIGIT_PX * Math.max(2, withCommas.format(high).length);
+    time.width = Math.max(1, size.width - this.left - LABELS_PX);
     setAttributes(this.plot, { transform: `scale(${this.scale}) translate(${this.left} 0)` });
-    const top = this.drawBars(end, Math.max(0, LANES_SHARE * bottom));
-    const unit = (bottom - top - 2 * MARGIN_PX) / (high - low);
+    const top = this.drawBars(end, bottom);
+    const unit = Math.max(1, bottom - top - 2 * MARGIN_PX) / (high - low);
     const y = (/** @type {number} */ index) => bottom - MARGIN_PX - (index - low) * unit;
+    this.y = y;
     this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / unit)), y, bottom);
     this.drawLines(lines, end, y);
     this.drawRestarts(lines, y);
-    this.drawMoment(placeLabels(state.commits, y, top + ROW_PX / 2, bottom - ROW_PX / 2), bottom);
+    this.drawMoment(placeLabels(state.commits, y, ROW_PX / 2, bottom - ROW_PX / 2), bottom);
   }
 
   /** @param {number} ms */
@@ -152,12 +169,13 @@ class CommitPlot {
       .filter((lane) => lane.length);
   }
 
-  /** Returns how much of the room the bars take. @param {number} end @param {number} room */
-  drawBars(end, room) {
+  /** Returns where the lanes end. @param {number} end @param {number} bottom */
+  drawBars(end, bottom) {
     const lanes = this.lanesBetween(this.time.begin, end);
-    const height = Math.min(LANE_PX, room / (lanes.length || 1));
+    const count = Math.max(1, lanes.length); // one lane is reserved even without a leader
+    const edges = laneEdges(count, LANES_SHARE * bottom);
     const bars = lanes.flatMap((lane, row) =>
-      placeBars(lane, end, this.x.bind(this), this.right).map((bar, place) => ({
+      placeBars(lane, this.x.bind(this), this.state.at_ms, end).map((bar, place) => ({
         ...bar,
         row,
         place,
@@ -167,19 +185,24 @@ class CommitPlot {
       this.bars,
       bars,
       ({ row, place }) => `${row} ${place}`,
-      () => svg("g", {}, svg("rect"), svg("text")),
-      (node, { left, width, text, term, row }) => {
+      () => svg("g", {}, svg("rect", { rx: 2 }), svg("text")),
+      (node, { left, width, text, textLeft, term, row }) => {
+        const height = edges[row + 1] - edges[row] - 1;
         const [box, label] = node.children;
         setAttributes(node, { class: term === null ? "rl-fault" : `rl-led ${termClass(term)}` });
-        setAttributes(box, { x: left, y: row * height, width, height: 0.92 * height });
+        setAttributes(box, { x: left, y: edges[row], width, height });
         setAttributes(label, {
-          x: left + INSET_PX,
-          y: (row + 0.5) * height + 3.4,
-          text: height < LEGIBLE_PX ? "" : text,
+          x: textLeft,
+          y: edges[row] + 11.5,
+          text: height < ROW_PX ? "" : text,
         });
       },
     );
-    return height * (lanes.length || 1);
+    const tints = bars
+      .filter(({ term }) => term === null)
+      .map(({ left, width }) => `M${left} ${edges[count]}h${width}V${bottom - MARGIN_PX}H${left}z`);
+    setAttributes(this.tint, { d: tints.join("") });
+    return edges[count];
   }
 
   /** @param {number[]} indexes @param {(index: number) => number} y @param {number} bottom */
@@ -188,47 +211,44 @@ class CommitPlot {
     const key = `${indexes} ${y(0)} ${y(1)} ${bottom} ${time.begin} ${time.span} ${time.width}`;
     if (key === this.axesKey) return;
     this.axesKey = key;
-    const moments = roundNumbers(
-      time.begin,
-      time.begin + time.span,
-      (time.span * 2.5 * TICK_PX) / time.width,
+    const last = time.begin + time.span;
+    const labelPx = DIGIT_PX * (secondsText(Math.ceil(last / 1000) * 1000).length + 3);
+    const least = Math.max(100, time.span / 8, (time.span * labelPx) / time.width);
+    // a label is centred, and must not reach beyond the left edge
+    const moments = roundNumbers(time.begin, last, least).filter(
+      (ms) => (DIGIT_PX * secondsText(ms).length) / 2 <= this.left + time.x(ms),
     );
     setChildren(this.axes, [
       ...indexes.flatMap((index) => [
         svg("line", { class: "rl-grid", x1: 0, x2: time.width, y1: y(index), y2: y(index) }),
-        svg("text", { x: -5, y: y(index) + 4, "text-anchor": "end" }, index.toLocaleString("en")),
+        svg("text", { x: -5, y: y(index) + 4, "text-anchor": "end" }, withCommas.format(index)),
       ]),
-      ...moments.flatMap((ms) => [
-        svg("line", {
-          class: "rl-grid",
-          x1: time.x(ms),
-          x2: time.x(ms),
-          y1: bottom - 3,
-          y2: bottom + 2,
-        }),
-        svg(
-          "text",
-          { x: time.x(ms), y: bottom + 12, "text-anchor": "middle" },
-          ms.toLocaleString("en"),
-        ),
-      ]),
-      svg("text", { x: this.right - 4, y: bottom + 12, "text-anchor": "end" }, "ms"),
+      ...moments.map((ms) =>
+        svg("text", { x: time.x(ms), y: bottom + 11, "text-anchor": "middle" }, secondsText(ms)),
+      ),
     ]);
   }
 
   /**
-   * Where lines agree, the first one covers the others.
+   * The line that is pointed at covers the leader's, which covers the others.
    * @param {CommitLineState[]} lines
    * @param {number} end
    * @param {(index: number) => number} y
    */
   drawLines(lines, end, y) {
+    const onTop = [this.leader, this.pointed];
+    const rank = (/** @type {CommitLineState} */ line) => onTop.lastIndexOf(line.server);
     reconcile(
       this.lines,
-      [...lines].reverse(),
+      [...lines].sort((one, other) => rank(one) - rank(other)),
       (line) => line.server,
-      (line) => svg("path", { class: `rl-commit-line rl-s${lines.indexOf(line)}` }),
-      (node, line) => setAttributes(node, { d: stepPath(line.commits, end, this.x.bind(this), y) }),
+      (line) => svg("path", { class: "rl-commit-line", "data-line": line.server }),
+      (node, { server, commits }) =>
+        setAttributes(node, {
+          d: stepPath(commits, end, this.x.bind(this), y),
+          "data-leads": server === onTop[0],
+          "data-pointed": server === this.pointed,
+        }),
     );
   }
 
@@ -241,7 +261,7 @@ class CommitPlot {
       this.restarts,
       marks,
       ({ place, at }) => `${place} ${at}`,
-      ({ place }) => svg("circle", { class: `rl-restart rl-s${place}`, r: 4 }),
+      () => svg("circle", { class: "rl-restart", r: 3 }),
       (node, { at, index }) => setAttributes(node, { cx: this.x(at), cy: y(index) }),
     );
     setAttributes(this.legend, { text: marks.length ? COMMIT_PLOT.restart : "" });
@@ -261,19 +281,39 @@ class CommitPlot {
     });
     setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : 0 });
     setAttributes(this.labels, { transform: `translate(${(x + 5).toFixed(1)} 0)` });
-    const rows = labels.flatMap(({ rows, y }) =>
-      rows.map((words, row) => ({ words, y: y + 4 + row * ROW_PX })),
-    );
-    const servers = this.drawing.lines.map((line) => line.server);
-    const word = (/** @type {string} */ text) =>
-      svg("tspan", { class: servers.includes(text) && `rl-s${servers.indexOf(text)}` }, `${text} `);
+    const leadersIndex = this.state.commits[this.leader ?? ""];
+    const name = (/** @type {string} */ server) =>
+      svg("tspan", { "data-line": server }, `${server} `);
     reconcile(
       this.labels,
-      rows,
-      ({ words }) => words.join(),
-      ({ words }) => svg("text", {}, ...words.map(word)),
-      (node, { y }) => setAttributes(node, { y }),
+      labels,
+      ({ servers }) => servers.join(),
+      ({ servers }) => svg("text", {}, ...servers.map(name)),
+      (node, { index, servers, y }) => {
+        setAttributes(node, { y: y + 4, "data-leads": index === leadersIndex });
+        for (const [place, server] of servers.entries())
+          setAttributes(node.children[place], { "data-pointed": server === this.pointed });
+      },
     );
+  }
+
+  /** @param {string | undefined} server */
+  point(server) {
+    if (server === this.pointed) return;
+    this.pointed = server;
+    this.draw();
+  }
+
+  /** The server whose name or line is under the pointer, or near it. @param {MouseEvent} event */
+  serverAt(event) {
+    const named = /** @type {SVGElement} */ (event.target).dataset.line;
+    if (named) return named;
+    const ms = this.momentOf(event);
+    const y = (event.clientY - this.track.getBoundingClientRect().top) / this.scale;
+    const isNear = (/** @type {Step} */ [, index]) =>
+      index !== null && Math.abs(this.y(index) - y) < NEAR_PX;
+    return this.drawing.lines.find(({ commits }) => stepsBetween(commits, ms, ms).some(isNear))
+      ?.server;
   }
 
   /** @param {MouseEvent} event */
@@ -287,7 +327,7 @@ class CommitPlot {
     const commits = this.drawing.lines.flatMap(({ server, commits }) =>
       stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? COMMIT_PLOT.gap]),
     );
-    const bars = this.lanesBetween(ms, ms).map(([bar]) => bar.parts.join(""));
+    const bars = this.lanesBetween(ms, ms).map(([bar]) => bar.labels[0]);
     setAttributes(this.track, {
       title: [clockText(ms), commitsText(commits), ...bars, COMMIT_PLOT.click].join("\n"),
     });
@@ -296,6 +336,11 @@ class CommitPlot {
   stop() {
     this.resizes.disconnect();
   }
+}
+
+/** @param {number} ms */
+function secondsText(ms) {
+  return `${ms / 1000} s`;
 }
 
 /** @param {(string | number)[][]} commits Servers with their commit indexes. */

@@ -1,12 +1,12 @@
 """The static picture of the commit plot."""
 
 from collections.abc import Iterator, Sequence
-from itertools import accumulate
-from math import ceil, floor, log10
+from math import ceil, floor, inf, log10
 
 from raftcore.trace.view import ClusterView
+from widgets.models.commit_bars import CommitBar, place_labels
 from widgets.models.series import Step
-from widgets.palette import server_colour, term_colours
+from widgets.palette import SERVER_LINE, term_tint
 from widgets.text.labels import commit_title
 from widgets.views.commit_plot.state import CommitBarState, CommitLinesState
 from widgets.views.svg import (
@@ -23,14 +23,14 @@ from widgets.views.svg import (
     text,
 )
 
-WIDTH = 700
-HEIGHT = 380
+WIDTH = 520
 LEFT = 48
-RIGHT = 560
+RIGHT = 450
 TOP = 28
-BOTTOM = 350
+LINES_PX = 160
+AXIS_PX = 24
 LABEL_PX = 14
-LETTER_PX = 6.8
+NAMES_PER_ROW = 3
 LANE_PX = 16
 
 
@@ -50,6 +50,12 @@ def ticks(low: float, high: float) -> range:
     return range(ceil(low / step) * step, floor(high) + 1, step)
 
 
+def _bar(state: CommitBarState) -> CommitBar:
+    end_ms = inf if state["end_ms"] is None else state["end_ms"]
+    labels = tuple(state["labels"])
+    return CommitBar(state["begin_ms"], end_ms, labels, state["term"], state["leader"])
+
+
 class StaticPlot:
     """Paints the lines up to one moment."""
 
@@ -62,9 +68,10 @@ class StaticPlot:
         indexes = [index for at_ms, index in steps if index is not None and at_ms <= view.at_ms]
         self._low = min(indexes, default=0)
         self._high = max([self._low + 3, *indexes])
-        lanes = (list(filter(self._is_shown, lane)) for lane in lines["lanes"])
+        lanes = (list(filter(self._is_shown, map(_bar, lane))) for lane in lines["lanes"])
         self._lanes = [lane for lane in lanes if lane]
         self._top = TOP + LANE_PX * len(self._lanes)
+        self._bottom = self._top + LINES_PX
 
     def svg(self) -> str:
         title = text(
@@ -76,11 +83,11 @@ class StaticPlot:
             anchor="start",
         )
         restarts = list(self._restarts())
-        explained = "○ after a restart" if restarts else ""
+        explained = "○ restart" if restarts else ""
         legend = text(RIGHT, 18, explained, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,
-            HEIGHT,
+            self._bottom + AXIS_PX,
             title,
             legend,
             *self._bars(),
@@ -96,52 +103,48 @@ class StaticPlot:
 
     def _y(self, index: float) -> float:
         share = (index - self._low) / (self._high - self._low)
-        return BOTTOM - 8 - share * (BOTTOM - self._top - 24)
+        return self._bottom - 8 - share * (LINES_PX - 24)
 
-    def _is_shown(self, bar: CommitBarState) -> bool:
-        end_ms = bar["end_ms"]
-        return bar["begin_ms"] <= self._view.at_ms and (end_ms is None or end_ms > self._begin_ms)
+    def _is_shown(self, bar: CommitBar) -> bool:
+        return bar.begin_ms <= self._view.at_ms and bar.end_ms > self._begin_ms
 
     def _bars(self) -> Iterator[str]:
-        """The bars, placed as by placeBars in plot_geometry.js."""
+        """The lanes, and a tint behind the lines during each fault."""
         for row, lane in enumerate(self._lanes):
             y = TOP + row * LANE_PX
-            lefts = [self._x(bar["begin_ms"]) for bar in lane]
-            for bar, left, following in zip(lane, lefts, [*lefts[1:], WIDTH], strict=True):
-                width = max(self._x(bar["end_ms"] or self._end_ms) - left - 1, 2)
-                if bar["term"] is None:
-                    fill = BAD
-                    ink = INK
-                    opacity = 0.22
-                    room = following - left
+            labels = place_labels(lane, lambda at_ms: self._x(at_ms) - LEFT, self._end_ms)
+            for bar, (start, label) in zip(lane, labels, strict=True):
+                left = self._x(bar.begin_ms)
+                width = max(self._x(bar.end_ms) - left - 1, 2)
+                if bar.term is None:
+                    yield box(left, y, width, LANE_PX - 1, fill=BAD, fill_opacity=0.12)
+                    yield box(left, self._top, width, LINES_PX - 8, fill=BAD, fill_opacity=0.06)
                 else:
-                    fill, ink = term_colours(bar["term"])
-                    opacity = 1
-                    room = width
-                yield box(left, y, width, LANE_PX - 1, fill=fill, fill_opacity=opacity)
-                labels = accumulate(bar["parts"], initial="")
-                fitting = [label for label in labels if LETTER_PX * len(label) <= room]
-                yield text(left + 3, y + 11.5, fitting[-1], size=11, fill=ink, anchor="start")
+                    yield box(left, y, width, LANE_PX - 1, fill=term_tint(bar.term), rx=2)
+                ink = INK if bar.leader else BAD
+                yield text(LEFT + start, y + 11.5, label, size=11, fill=ink, anchor="start")
 
     def _restarts(self) -> Iterator[str]:
-        for place, line in enumerate(self._lines["lines"]):
+        for line in self._lines["lines"]:
             for at_ms, index in line["restarts"]:
                 if self._begin_ms <= at_ms <= self._view.at_ms:
                     x = self._x(at_ms)
                     y = self._y(index)
-                    yield circle(x, y, 4, fill=PANEL, stroke=server_colour(place), stroke_width=2)
+                    yield circle(x, y, 3, fill=PANEL, stroke=SOFT, stroke_width=1.5)
 
     def _axes(self) -> Iterator[str]:
         for index in ticks(self._low, self._high):
             yield stroke((LEFT, self._y(index)), (RIGHT, self._y(index)), stroke=LINE)
             yield text(LEFT - 6, self._y(index) + 4, f"{index:,}", size=11, fill=SOFT, anchor="end")
         for at_ms in ticks(self._begin_ms, self._end_ms):
-            yield text(self._x(at_ms), BOTTOM + 16, f"{at_ms:,} ms", size=11, fill=SOFT)
+            yield text(self._x(at_ms), self._bottom + 16, f"{at_ms:,} ms", size=11, fill=SOFT)
 
     def _paths(self) -> Iterator[str]:
-        """Where lines agree, the first one covers the others."""
-        for place, line in reversed(list(enumerate(self._lines["lines"]))):
-            paint = attributes({"fill": "none", "stroke": server_colour(place), "stroke_width": 2})
+        """The leader's line is dark, and covers the others."""
+        leader = self._view.leader
+        for line in sorted(self._lines["lines"], key=lambda line: line["server"] == leader):
+            colour, width = (INK, 2) if line["server"] == leader else (SERVER_LINE, 1.5)
+            paint = attributes({"fill": "none", "stroke": colour, "stroke_width": width})
             yield f'<path d="{self._path(line["commits"])}"{paint}/>'
 
     def _path(self, steps: Sequence[Step]) -> str:
@@ -165,11 +168,15 @@ class StaticPlot:
         """
         running = [server for server in self._view.servers.values() if server.alive]
         indexes = sorted({server.commit_index for server in running}, reverse=True)
-        y = 0.0
-        for place, index in enumerate(indexes):
-            labels_below = len(indexes) - 1 - place
-            y = max(self._y(index) + 4, y + LABEL_PX)
-            y = min(y, BOTTOM - LABEL_PX * labels_below)
+        rows = []
+        for index in indexes:
             names = [server.id for server in running if server.commit_index == index]
-            who = "all" if len(names) == len(self._view.servers) > 1 else " ".join(names)
-            yield text(RIGHT + 6, y, f"{who}: {index:,}", size=11, anchor="start")
+            ink = INK if self._view.leader in names else SOFT
+            for start in range(0, len(names), NAMES_PER_ROW):
+                rows.append((index, " ".join(names[start : start + NAMES_PER_ROW]), ink))
+        y = 0.0
+        for place, (index, words, ink) in enumerate(rows):
+            rows_below = len(rows) - 1 - place
+            y = max(self._y(index) + 4, y + LABEL_PX)
+            y = min(y, self._bottom - LABEL_PX * rows_below)
+            yield text(RIGHT + 6, y, words, size=11, fill=ink, bold=True, anchor="start")

@@ -5,16 +5,15 @@
  * @typedef {[at_ms: number, index: number | null]} Step From this moment on, an index; null while
  *   the line has a gap.
  */
-/**
- * @typedef {{ index: number, rows: string[][], y: number }} Label rows: the words of each line of
- *   text. y: of the first one's middle.
- */
+/** @typedef {{ index: number, servers: string[], y: number }} Label One line of text. */
 
-export const ROW_PX = 12;
-export const LETTER_PX = 6.6;
-const BAR_LETTER_PX = 6.1;
-export const INSET_PX = 3; // of a label in its bar
-const WORDS_PER_ROW = 3;
+export const ROW_PX = 13;
+export const DIGIT_PX = 7;
+const LETTER_PX = 6.4; // on average, in a wide font
+const INSET_PX = 3; // of a label in its bar
+const LANE_PX = 16;
+const THIN_LANE_PX = 3;
+const NAMES_PER_ROW = 3;
 const FEWEST_INDEXES = 3;
 
 /**
@@ -53,8 +52,8 @@ export function stepPath(steps, end, x, y) {
 }
 
 /**
- * One label for the servers with the same commit index: their names, then the index. Labels keep
- * clear of each other between `top` and `bottom`.
+ * The names of the servers, side by side if they have the same commit index. Labels keep clear of
+ * each other, with their middles between `top` and `bottom`.
  * @param {Record<string, number>} commits
  * @param {(index: number) => number} y
  * @param {number} top
@@ -63,44 +62,58 @@ export function stepPath(steps, end, x, y) {
  */
 export function placeLabels(commits, y, top, bottom) {
   const indexes = [...new Set(Object.values(commits))].sort((one, other) => other - one);
-  const labels = indexes.map((index) => {
-    const words = [
-      ...Object.keys(commits).filter((server) => commits[server] === index),
-      `at ${index.toLocaleString("en")}`,
-    ];
-    const count = Math.ceil(words.length / WORDS_PER_ROW);
-    const length = Math.ceil(words.length / count);
-    const rows = Array.from({ length: count }, (_, row) =>
-      words.slice(row * length, (row + 1) * length),
-    );
-    return { index, rows, y: y(index) - ((count - 1) * ROW_PX) / 2 };
+  const labels = indexes.flatMap((index) => {
+    const names = Object.keys(commits).filter((server) => commits[server] === index);
+    const count = Math.ceil(names.length / NAMES_PER_ROW);
+    const length = Math.ceil(names.length / count);
+    return Array.from({ length: count }, (_, row) => ({
+      index,
+      servers: names.slice(row * length, (row + 1) * length),
+      y: y(index) + (row - (count - 1) / 2) * ROW_PX,
+    }));
   });
   let free = top;
-  let needed = labels.reduce((sum, { rows }) => sum + rows.length * ROW_PX, 0);
-  for (const label of labels) {
-    label.y = Math.min(Math.max(label.y, free), bottom - needed + ROW_PX);
-    free = label.y + label.rows.length * ROW_PX;
-    needed -= label.rows.length * ROW_PX;
-  }
+  labels.forEach((label, place) => {
+    const below = labels.length - 1 - place;
+    label.y = Math.min(Math.max(label.y, free), bottom - below * ROW_PX);
+    free = label.y + ROW_PX;
+  });
   return labels;
 }
 
 /**
- * The bars of a lane, each with as much of its label as fits. A leader's label stays inside its
- * bar. A fault's may extend to the next bar, so that a short fault has a name too.
- * @param {CommitBarState[]} lane
- * @param {number} end The last moment that is drawn.
- * @param {(ms: number) => number} x
- * @param {number} right Where the room ends.
+ * The top of each lane, and the bottom of the last. Those that don't fit are too thin for labels.
+ * @param {number} count @param {number} room
  */
-export function placeBars(lane, end, x, right) {
-  return lane.map(({ begin_ms, end_ms, parts, term }, place) => {
+export function laneEdges(count, room) {
+  const full = Math.max(0, Math.floor((room - count * THIN_LANE_PX) / (LANE_PX - THIN_LANE_PX)));
+  return Array.from(
+    { length: count + 1 },
+    (_, above) => Math.min(above, full) * LANE_PX + Math.max(0, above - full) * THIN_LANE_PX,
+  );
+}
+
+/**
+ * The bars of a lane, each with the longest label that fits, as in commit_bars.py. A leader's label
+ * stays inside its bar. A fault's may use the free space on both sides, so that a short fault has a
+ * name too.
+ * @param {CommitBarState[]} lane
+ * @param {(ms: number) => number} x
+ * @param {number} now The moment shown. Labels end there, since the servers' names follow.
+ * @param {number} end The last moment that is drawn.
+ */
+export function placeBars(lane, x, now, end) {
+  const widthOf = (/** @type {string} */ label) => LETTER_PX * label.length + 2 * INSET_PX;
+  let free = 0;
+  return lane.map(({ begin_ms, end_ms, labels, term }, place) => {
     const left = x(begin_ms);
-    const width = Math.max(2, x(Math.min(end_ms ?? end, end)) - left - 1);
-    const next = lane[place + 1];
-    const room = term === null ? (next ? x(next.begin_ms) : right) - left : width;
-    const labels = parts.map((_, last) => parts.slice(0, last + 1).join(""));
-    const text = labels.findLast((label) => INSET_PX + label.length * BAR_LETTER_PX <= room) ?? "";
-    return { left, width, text, term };
+    const right = x(Math.min(end_ms ?? end, end));
+    const first = term === null ? free : left;
+    const last = Math.min(x(now), term === null ? x(lane[place + 1]?.begin_ms ?? now) : right);
+    const room = begin_ms <= now ? last - first : 0;
+    const text = labels.find((label) => widthOf(label) <= room) ?? "";
+    const start = Math.min(left, last - widthOf(text));
+    free = Math.max(right, start + widthOf(text));
+    return { left, width: Math.max(2, right - left - 1), text, textLeft: start + INSET_PX, term };
   });
 }

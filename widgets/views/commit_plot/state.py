@@ -8,10 +8,8 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term
 class CommitLineState(TypedDict):
     """A server's commit index, as steps: (from this moment on, the index or None while it is down).
 
-    After a restart, it is None until the server learns a commit index.
-
     Attributes:
-        restarts: The steps with which the line then continues.
+        restarts: When it started again, and with which index: 0, or that of its snapshot.
     """
 
     server: ServerId
@@ -28,8 +26,9 @@ class CommitBarState(TypedDict):
 
     begin_ms: float
     end_ms: float | None
-    parts: list[str]
+    labels: list[str]
     term: Term | None
+    leader: ServerId | None
 
 
 class CommitLinesState(TypedDict):

@@ -1,14 +1,13 @@
-// Draws a whole run as a strip: a band for each term, a dark stripe while a server leads, and marks
-// for faults and violations.
+// Draws a whole run as a strip: a band for each term, pale while it has no leader, and marks for
+// faults and violations.
 
 import { clockText, svg, termClass } from "../../js/nodes.js";
 
 /** @import { TimeWindow } from "../timeline/time_window.js" */
 
 export const HEIGHT = 26;
-const BAND = { y: 8, height: 12 };
-const STRIPE = { y: 16, height: 4 };
-const MARKS = { fault: "M-4 0h8l-4 7z", violation: "M0 1l5 6.5-5 6.5-5-6.5z" };
+export const BAND = { y: 8, height: 10 };
+const MARKS = { fault: "M-3 2h6l-3 5z", violation: "M0 1l5 6.5-5 6.5-5-6.5z" };
 
 /**
  * @param {TimeWindow} time
@@ -30,17 +29,13 @@ function drawSpan(time, begin, end, attributes) {
  */
 export function drawOverview(time, { terms, marks }) {
   return [
-    ...terms.flatMap(([begin, term], place) =>
-      drawSpan(time, begin, terms[place + 1]?.[0] ?? Infinity, {
-        ...BAND,
-        class: `rl-term ${termClass(term)}`,
-      }),
-    ),
-    ...terms.flatMap(([, , , led, until]) =>
-      led === null
-        ? []
-        : drawSpan(time, led, until ?? Infinity, { ...STRIPE, class: "rl-leader-stripe" }),
-    ),
+    ...terms.flatMap(([begin, term, , led, until], place) => {
+      const end = terms[place + 1]?.[0] ?? Infinity;
+      const band = drawSpan(time, begin, end, { ...BAND, class: `rl-term ${termClass(term)}` });
+      if (led === null) return band;
+      const look = { ...BAND, class: `rl-led ${termClass(term)}` };
+      return [...band, ...drawSpan(time, led, Math.min(until ?? end, end), look)];
+    }),
     ...marks
       .filter(([at]) => time.shows(at))
       .map(([at, kind]) =>

@@ -4,7 +4,7 @@
 import { button, clockText, html, setAttributes, setChildren, svg } from "../../js/nodes.js";
 import { SCRUBBER } from "../../text/views.js";
 import { roomFor, TimeWindow } from "../timeline/time_window.js";
-import { drawOverview, HEIGHT, momentText, nearestMark } from "./overview.js";
+import { BAND, drawOverview, HEIGHT, momentText, nearestMark } from "./overview.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
 
@@ -43,7 +43,7 @@ export class Scrubber {
     });
     this.seed = html("small", { class: "rl-seed" });
     this.shapes = svg("g");
-    this.future = svg("rect", { class: "rl-future", y: 0, height: HEIGHT });
+    this.future = svg("rect", { class: "rl-future", ...BAND });
     const picture = svg("svg", { "aria-hidden": "true", height: HEIGHT }, this.shapes, this.future);
     this.track = html(
       "div",

@@ -1,5 +1,5 @@
 // Draws the lanes, messages and events of the space-time diagram, and marks causes and effects in
-// it.
+// it. Lengths are multiples of --rl-px.
 
 import { clockText, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { SPACE_TIME } from "../../text/space_time.js";
@@ -7,15 +7,14 @@ import { roundNumbers } from "../timeline/time_window.js";
 
 /** @import { Cone } from "./causality.js" */
 /**
- * @typedef {{ x(at_ms: number): number, y(lane: string): number, width: number, height: number }}
- *   Scale
+ * @typedef {{ x(at_ms: number): number, y(lane: string): number, width: number, height: number,
+ *   names: string[] }} Scale
  */
 
-const LEFT = 34;
-const FOOT = 17;
-const ALL_LANES_PX = 150;
-const LANE_PX = { least: 12, most: 30 };
-const TICK_PX = { width: 70, margin: 28 }; // for a label, and between one and the ends
+const LEFT = 46;
+const FOOT = 15;
+const LANE_PX = { least: 12, clear: 15, most: 40 };
+const TICK_PX = { width: 84, margin: 38 }; // for a label, and between one and the ends
 const ARROW = "M-8 -3.5 0 0 -8 3.5z";
 const CROSS = "M-4 -4 4 4M4 -4-4 4";
 const HOLD = "M-2 -4v8M2 -4v8";
@@ -45,19 +44,24 @@ export class Drawing {
       this.window,
     );
     this.listen = listen;
+    this.unit = 1;
   }
 
-  /** @param {SpaceTimeState} state */
-  update(state) {
-    const scale = scaleOf(state, this.root.clientWidth - LEFT);
+  /** @param {SpaceTimeState} state @param {{ width: number, height: number, unit: number }} box */
+  update(state, { width, height, unit }) {
+    const scale = scaleOf(state, Math.max(1, width / unit - LEFT), height / unit - FOOT);
+    this.unit = unit;
     this.state = state;
     this.scale = scale;
     const now = scale.x(state.now_ms);
-    setAttributes(this.root, { height: scale.height + FOOT });
+    setAttributes(this.root, {
+      height: (scale.height + FOOT) * unit,
+      viewBox: `0 0 ${LEFT + scale.width} ${scale.height + FOOT}`,
+    });
     setAttributes(this.window, { width: scale.width, height: scale.height + FOOT });
     setAttributes(this.future, { x: now, width: scale.width, height: scale.height });
     setAttributes(this.now, { x1: now, x2: now, y2: scale.height });
-    updateLanes(this.lanes, state.lanes, scale);
+    updateLanes(this.lanes, scale.names, scale);
     updateTicks(this.ticks, state, scale);
     reconcile(
       this.messages,
@@ -114,19 +118,26 @@ export class Drawing {
     const { left } = this.root.getBoundingClientRect();
     return (
       this.state.from_ms +
-      ((clientX - left - LEFT) / this.scale.width) * (this.state.to_ms - this.state.from_ms)
+      (((clientX - left) / this.unit - LEFT) / this.scale.width) *
+        (this.state.to_ms - this.state.from_ms)
     );
   }
 }
 
-/** @param {SpaceTimeState} state @param {number} width @returns {Scale} */
-function scaleOf({ from_ms, to_ms, lanes }, width) {
-  const pitch = Math.max(LANE_PX.least, Math.min(LANE_PX.most, ALL_LANES_PX / lanes.length));
+/**
+ * The clients share the last lane if there is no room for one each.
+ * @param {SpaceTimeState} state @param {number} width @param {number} height @returns {Scale}
+ */
+function scaleOf({ from_ms, to_ms, lanes, servers }, width, height) {
+  const isShared = lanes.length > servers + 1 && lanes.length * LANE_PX.clear > height;
+  const names = isShared ? [...lanes.slice(0, servers), SPACE_TIME.clients] : lanes;
+  const pitch = Math.max(LANE_PX.least, Math.min(LANE_PX.most, Math.floor(height) / names.length));
   return {
     x: (at_ms) => Math.round(((at_ms - from_ms) / (to_ms - from_ms)) * width * 10) / 10,
-    y: (lane) => (lanes.indexOf(lane) + 0.5) * pitch,
+    y: (lane) => ((names.includes(lane) ? names.indexOf(lane) : servers) + 0.5) * pitch,
     width,
-    height: pitch * lanes.length,
+    height: pitch * names.length,
+    names,
   };
 }
 

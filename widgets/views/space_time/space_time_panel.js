@@ -1,7 +1,7 @@
 // The space-time diagram: time to the right, a lane for each server. What is pointed at shows its
 // causes and its effects.
 
-import { html, setAttributes } from "../../js/nodes.js";
+import { html, setAttributes, unitOf } from "../../js/nodes.js";
 import { defineView, onActivate, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { SPACE_TIME } from "../../text/space_time.js";
@@ -28,7 +28,8 @@ class SpaceTimePanel {
     this.drawing = new Drawing((node) => onActivate(node, () => this.go(itemAt(node), null)));
     this.info = html("p", { class: "rl-soft rl-info" });
     const diagram = this.drawing.root;
-    root.append(diagram, this.info);
+    const area = html("div", { class: "rl-diagram" }, diagram);
+    root.append(area, this.info);
     this.refreshTabStop = shareTabStop(diagram, "[role=button]");
     for (const name of ["pointerover", "focusin"])
       diagram.addEventListener(name, ({ target }) => this.point(itemAt(target)));
@@ -43,8 +44,12 @@ class SpaceTimePanel {
       this.highlighted = event.detail.message;
       this.highlight();
     });
-    this.observer = new ResizeObserver(() => this.draw());
-    this.observer.observe(root);
+    this.box = { width: 0, height: 0, unit: 1 };
+    this.observer = new ResizeObserver(([{ contentRect }]) => {
+      this.box = { width: contentRect.width, height: contentRect.height, unit: unitOf(root) };
+      this.draw();
+    });
+    this.observer.observe(area);
   }
 
   /** @param {SpaceTimeState} state */
@@ -54,8 +59,8 @@ class SpaceTimePanel {
   }
 
   draw() {
-    if (!this.state || !this.root.clientWidth) return;
-    this.drawing.update(this.state);
+    if (!this.state || !this.box.width) return;
+    this.drawing.update(this.state, this.box);
     this.refreshTabStop();
     this.highlight();
   }

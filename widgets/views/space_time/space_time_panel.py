@@ -41,6 +41,7 @@ class SpaceTimePanel(View):
             "from_ms": from_ms,
             "to_ms": to_ms,
             "lanes": list(scene.lanes),
+            "servers": len(frame.view.servers),
             "messages": [message_state(flight, frame.view) for flight in scene.flights],
             "points": point_states(scene.points),
         }

@@ -44,6 +44,7 @@ class SpaceTimeState(TypedDict):
 
     Attributes:
         lanes: Servers, then clients.
+        servers: How many of the lanes are servers.
     """
 
     now_ms: float
@@ -51,5 +52,6 @@ class SpaceTimeState(TypedDict):
     from_ms: float
     to_ms: float
     lanes: list[Address]
+    servers: int
     messages: list[SentMessageState]
     points: list[EventPointState]

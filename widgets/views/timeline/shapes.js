@@ -1,4 +1,4 @@
-// Draws the shapes of drawing.py as SVG.
+// Draws the shapes of models/timeline.py as SVG.
 
 import { svg, termClass } from "../../js/nodes.js";
 
@@ -16,46 +16,57 @@ import { svg, termClass } from "../../js/nodes.js";
  * }} Drawing The looks: a shape's attributes, and the colour of its text.
  */
 
+/** @typedef {{ unit: number, stretch: number }} Fit The factors for text, and for heights. */
+
 const LETTER_PX = 6.8;
 
 /**
  * @param {TimeWindow} time
  * @param {Drawing} drawing
+ * @param {Fit} fit
  * @param {number} now Where the run ends, in pixels.
  * @param {Bar} bar
  */
-function drawBar(time, drawing, now, [look, begin, end, top, height, title, labels, term]) {
+function drawBar(time, drawing, { unit, stretch }, now, bar) {
+  const [look, begin, end, top, height, title, labels, term] = bar;
   const left = Math.max(time.x(begin), -2);
   const right = end === null ? time.width + 2 : Math.min(time.x(end), time.width + 2);
   if (right < 0 || left > time.width) return [];
   const [shape, ink] = drawing.looks[look];
   const width = Math.max(right - left, 1);
-  const bar = svg("rect", {
+  const box = svg("rect", {
     ...shape,
     class: termClass(term),
     x: left,
-    y: top,
+    y: top * stretch,
     width,
-    height,
+    height: height * stretch,
+    rx: 2,
     "data-title": title,
   });
-  const x = Math.max(left, 0) + 6; // beside the mark of a crash
-  const label = labels.find((text) => x + text.length * LETTER_PX + 4 < Math.min(right, now));
-  if (label === undefined) return [bar];
+  const x = Math.max(left, 0) + 6 * unit; // beside the mark of a crash
+  const label = labels.find(
+    (text) => x + (text.length * LETTER_PX + 4) * unit < Math.min(right, now),
+  );
+  if (label === undefined) return [box];
   return [
-    bar,
-    svg("text", { x, y: top + height / 2 + 4, class: termClass(term), fill: ink }, label),
+    box,
+    svg(
+      "text",
+      { x, y: (top + height / 2) * stretch + 4 * unit, class: termClass(term), fill: ink },
+      label,
+    ),
   ];
 }
 
-/** @param {TimeWindow} time @param {Drawing} drawing @param {Point} point */
-function drawPoint(time, { looks, glyphs }, [look, glyph, at, y, title]) {
+/** @param {TimeWindow} time @param {Drawing} drawing @param {Fit} fit @param {Point} point */
+function drawPoint(time, { looks, glyphs }, fit, [look, glyph, at, y, title]) {
   if (!time.shows(at)) return [];
   return [
     svg("path", {
       ...looks[look][0],
       d: glyphs[glyph],
-      transform: `translate(${time.x(at)} ${y})`,
+      transform: `translate(${time.x(at)} ${y * fit.stretch}) scale(${fit.unit})`,
       "data-title": title,
     }),
   ];
@@ -64,24 +75,26 @@ function drawPoint(time, { looks, glyphs }, [look, glyph, at, y, title]) {
 /**
  * @param {TimeWindow} time
  * @param {Drawing} drawing
+ * @param {Fit} fit
  * @param {number} now Where the run ends, in pixels.
  */
-export function drawShapes(time, drawing, now) {
+export function drawShapes(time, drawing, fit, now) {
   return [
-    ...drawing.bars.flatMap((bar) => drawBar(time, drawing, now, bar)),
-    ...drawing.points.flatMap((point) => drawPoint(time, drawing, point)),
+    ...drawing.bars.flatMap((bar) => drawBar(time, drawing, fit, now, bar)),
+    ...drawing.points.flatMap((point) => drawPoint(time, drawing, fit, point)),
   ];
 }
 
-/** The labels of the time axis. @param {TimeWindow} time @param {number} y */
-export function drawTicks(time, y) {
-  return time.ticks().map((ms) => {
-    const x = time.x(ms);
-    const anchor = x < 30 ? "start" : x > time.width - 30 ? "end" : "middle";
-    return svg(
-      "text",
-      { x, y, "text-anchor": anchor, class: "rl-timeline-tick" },
-      `${ms.toLocaleString("en")} ms`,
-    );
+/**
+ * The labels of the time axis, except those that would reach beyond its ends.
+ * @param {TimeWindow} time @param {number} y @param {number} unit
+ */
+export function drawTicks(time, y, unit) {
+  return time.ticks(unit).flatMap((ms) => {
+    const text = `${ms.toLocaleString("en")} ms`;
+    const half = (text.length * LETTER_PX * unit) / 2;
+    const x = ms === 0 ? half + unit : time.x(ms);
+    if (x < half || x > time.width - half) return [];
+    return [svg("text", { x, y, "text-anchor": "middle", class: "rl-timeline-tick" }, text)];
   });
 }

@@ -69,9 +69,13 @@ export class TimeWindow {
     this.moveTo(ms - (x / this.width) * this.span, earliest, latest);
   }
 
-  /** The moments to be labelled: round ones, far enough from each other. */
-  ticks() {
-    return roundNumbers(this.begin, this.begin + this.span, (this.span * LABEL_PX) / this.width);
+  /** The moments to be labelled: round ones, far enough apart. @param {number} unit Of text. */
+  ticks(unit) {
+    return roundNumbers(
+      this.begin,
+      this.begin + this.span,
+      (this.span * LABEL_PX * unit) / this.width,
+    );
   }
 }
 

@@ -8,6 +8,7 @@ import {
   setAttributes,
   setChildren,
   svg,
+  unitOf,
 } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
@@ -18,6 +19,7 @@ import { TimeWindow } from "./time_window.js";
 /** @import { Drawing } from "./shapes.js" */
 
 const AXIS_PX = 14;
+const MAX_STRETCH = 2.2;
 const ZOOM_STEP = 1.6;
 const FOLLOW_SHARE = 0.6; // of the width: where a moment that left the window appears again
 const REDRAW_SHARE = 0.02; // of the width: when the run has grown by this, more labels may fit
@@ -35,6 +37,8 @@ class Timeline {
     this.send = send;
     this.model = model;
     this.time = new TimeWindow();
+    this.unit = 1;
+    this.trackHeight = 0;
     this.fitted = true; // until somebody zooms or pans
     /** @type {unknown[]} */
     this.drawn = [];
@@ -43,7 +47,7 @@ class Timeline {
     this.future = svg("rect", { class: "rl-timeline-future", y: 0 });
     this.cursor = svg("line", { class: "rl-timeline-cursor", y1: 0 });
     this.ticks = svg("g");
-    this.svg = svg("svg", { width: "100%" }, this.shapes, this.future, this.cursor, this.ticks);
+    this.svg = svg("svg", {}, this.shapes, this.future, this.cursor, this.ticks);
     this.tip = html("div", { class: "rl-timeline-tip", hidden: true });
     const slider = { role: "slider", tabindex: "0", "aria-label": "timeline", "aria-valuemin": 0 };
     this.track = html(
@@ -54,7 +58,20 @@ class Timeline {
     );
     root.append(this.names, this.track, this.makeButtons());
     this.listen();
-    this.resizes = this.time.measure(this.track, () => this.draw());
+    this.resizes = this.time.measure(this.track, () => {
+      this.unit = unitOf(root);
+      this.trackHeight = this.track.clientHeight;
+      this.draw();
+    });
+  }
+
+  /** The height of the lanes on the screen. */
+  get height() {
+    const { drawing, unit } = this;
+    return Math.min(
+      Math.max(0, this.trackHeight - AXIS_PX * unit),
+      MAX_STRETCH * drawing.height * unit,
+    );
   }
 
   makeButtons() {
@@ -64,7 +81,7 @@ class Timeline {
       /** @type {string} */ title,
       /** @type {() => void} */ onclick,
     ) => button(text, { "data-do": name, "aria-label": title, title, onclick });
-    this.figure = make("figure", "⤢", "Open a live plotly figure in the notebook", () =>
+    this.figure = make("figure", "↗", "Open a live plotly figure in the notebook", () =>
       this.send({ type: "OpenFigure" }),
     );
     const buttons = html(
@@ -88,6 +105,7 @@ class Timeline {
     this.state = state;
     setAttributes(this.figure, { hidden: !state.has_figure });
     this.drawing = drawing;
+    setAttributes(this.track, { style: `--least-height: ${drawing.height + AXIS_PX}` });
     if (this.fitted) this.time.span = state.span_ms;
     if (followed) this.time.follow(state.at_ms, replaced ? 0.5 : FOLLOW_SHARE, drawing.begin_ms);
     this.draw();
@@ -104,6 +122,7 @@ class Timeline {
       time.begin,
       time.span,
       time.width,
+      this.height,
       Math.round(now / (REDRAW_SHARE * time.width)),
     ];
     if (inputs.some((input, place) => input !== this.drawn[place])) this.drawShapes(now);
@@ -113,15 +132,19 @@ class Timeline {
 
   /** @param {number} now Where the run ends, in pixels. */
   drawShapes(now) {
-    const { drawing, time } = this;
-    setChildren(this.shapes, drawShapes(time, drawing, now));
-    setChildren(this.ticks, drawTicks(time, drawing.height + 11));
-    setAttributes(this.svg, { height: drawing.height + AXIS_PX });
-    setAttributes(this.future, { height: drawing.height });
-    setAttributes(this.cursor, { y2: drawing.height });
-    const make = (/** @type {[string, number]} */ [name, y]) =>
-      html("span", { style: `top: ${y}px` }, name);
-    reconcile(this.names, drawing.lanes, (lane) => lane.join(), make);
+    const { drawing, time, height, unit } = this;
+    const stretch = height / drawing.height;
+    setChildren(this.shapes, drawShapes(time, drawing, { unit, stretch }, now));
+    setChildren(this.ticks, drawTicks(time, height + 11 * unit, unit));
+    setAttributes(this.future, { height });
+    setAttributes(this.cursor, { y2: height });
+    reconcile(
+      this.names,
+      drawing.lanes,
+      ([name]) => name,
+      ([name]) => html("span", {}, name),
+      (node, [, y]) => setAttributes(node, { style: `top: ${y * stretch}px` }),
+    );
   }
 
   /**
@@ -187,7 +210,7 @@ class Timeline {
       if (event.button !== 0) return;
       track.setPointerCapture(event.pointerId);
       const { x, y } = this.place(event);
-      panned = y > this.drawing.height ? { x, begin: time.begin } : null;
+      panned = y > this.height ? { x, begin: time.begin } : null;
       if (!panned) this.go(x);
     });
     track.addEventListener("pointermove", (event) => {
@@ -248,10 +271,12 @@ class Timeline {
     const { x, y } = this.place(event);
     const side =
       x > this.time.width / 2 ? `right: ${this.time.width - x + 12}px` : `left: ${x + 12}px`;
+    const level =
+      y > this.trackHeight / 2 ? `bottom: ${this.trackHeight - y + 8}px` : `top: ${y + 14}px`;
     setAttributes(this.tip, {
       text: text ?? "",
       hidden: !text,
-      style: `${side}; top: ${y + 14}px`,
+      style: `${side}; ${level}`,
     });
   }
 

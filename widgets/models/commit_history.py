@@ -1,0 +1,49 @@
+"""The commit indexes of a whole run, with its leaders and faults, for live plots and figures."""
+
+from collections.abc import Sequence
+from itertools import pairwise
+from math import inf, isnan, nan
+
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.basic_types import ServerId
+from widgets.models.samples import Sample
+from widgets.models.series import BAND_EVENTS, FULL_BANDS, Retention, Step, TimelineSeries
+
+ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
+
+
+class BandReader:
+    """Finds the leaders, faults and restarts of a run. Each event is read once."""
+
+    def __init__(self) -> None:
+        self._folded: tuple[Trace, int, TimelineSeries] | None = None
+        """The trace, the position up to which it was read, and the bands found in it so far."""
+
+    def up_to(self, trace: Trace, at_ms: float) -> TimelineSeries:
+        """The bands of the run, at least up to this moment."""
+        folded = self._folded
+        if folded is None or folded[0] is not trace:
+            first = trace.view_after(0)
+            folded = trace, 0, TimelineSeries(first.servers, first.config, ONLY_BANDS)
+        _, position, series = folded
+        end = max(position, trace.position_at(at_ms))
+        series.absorb(*trace.select(BAND_EVENTS, position, end))
+        self._folded = trace, end, series
+        return series
+
+    def forget(self) -> None:
+        """Release the run's events."""
+        self._folded = None
+
+
+def sampled_steps(samples: Sequence[Sample], series: TimelineSeries) -> dict[ServerId, list[Step]]:
+    """Each server's steps, from samples of `commit_indexes` and the restarts between them."""
+    latest = samples[-1]
+    lines = {}
+    for name in latest.numbers:
+        values = ((sample.at_ms, sample.numbers.get(name, nan)) for sample in samples)
+        sampled = [(at_ms, None if isnan(value) else int(value)) for at_ms, value in values]
+        steps = series.servers[name].with_restarts(sampled, latest.at_ms)
+        changes = [step for before, step in pairwise(steps) if step[1] != before[1]]
+        lines[name] = [steps[0], *changes]
+    return lines

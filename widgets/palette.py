@@ -10,9 +10,7 @@ from widgets.assets import read_assets
 
 STYLE = read_assets("js/runtime.css")
 
-NO_TERM, *TERMS = re.findall(
-    r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*--term-ink: (#\w{6});\s*\}", STYLE
-)
+NO_TERM, *TERMS = re.findall(r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*\}", STYLE)
 TINT_PERCENT = int(re.findall(r"--term-tint: .* (\d+)%", STYLE)[0])
 
 SERVER_LINE = "#8a949e"
@@ -32,14 +30,14 @@ LINE_COLOURS = (
 """For plots without terms, such as those of a user's function. They suit both themes."""
 
 
-def term_colours(term: Term) -> tuple[str, str]:
-    """The colours of a term's area and of the text on it.
+def term_colour(term: Term) -> str:
+    """The full colour of a term, for outlines and thin bars.
 
-    >>> term_colours(1) == term_colours(1 + len(TERMS)), term_colours(0) == NO_TERM
+    >>> term_colour(1) == term_colour(1 + len(TERMS)), term_colour(0) == NO_TERM
     (True, True)
     """
-    fill, ink = TERMS[(term - 1) % len(TERMS)] if term else NO_TERM
-    return fill, ink
+    colour: str = TERMS[(term - 1) % len(TERMS)] if term else NO_TERM
+    return colour
 
 
 def term_tint(term: Term) -> str:
@@ -48,6 +46,6 @@ def term_tint(term: Term) -> str:
     >>> term_tint(1)
     'rgba(86,180,233,0.26)'
     """
-    colour, _ = term_colours(term)
+    colour = term_colour(term)
     red, green, blue = bytes.fromhex(colour.removeprefix("#"))
     return f"rgba({red},{green},{blue},{TINT_PERCENT / 100})"

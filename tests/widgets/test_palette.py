@@ -8,7 +8,7 @@ import pytest
 
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets
-from widgets.palette import LINE_COLOURS, NO_TERM, TERMS, term_colours
+from widgets.palette import LINE_COLOURS, NO_TERM, TERMS, TINT_PERCENT, term_colour
 
 MIN_DISTANCE = 40.0  # in CIELAB
 MIN_CONTRAST = 4.5  # WCAG 2, level AA
@@ -48,13 +48,16 @@ def contrast(one: str, other: str) -> float:
 
 
 def test_neighbouring_terms_have_clearly_different_colours():
-    cycle = [fill for fill, _ in [*TERMS, TERMS[0]]]
+    cycle = [*TERMS, TERMS[0]]
     assert [pair for pair in pairwise(cycle) if distance(*pair) < MIN_DISTANCE] == []
 
 
-@pytest.mark.parametrize("fill,ink", [NO_TERM, *TERMS])
-def test_the_text_on_each_colour_has_enough_contrast(fill, ink):
-    assert contrast(fill, ink) >= MIN_CONTRAST
+@pytest.mark.parametrize("background,ink", [("#ffffff", "#1f2933"), ("#111111", "#e4e7eb")])
+def test_ordinary_text_on_each_tint_has_enough_contrast(background, ink):
+    for colour in (NO_TERM, *TERMS):
+        channels = zip(bytes.fromhex(colour[1:]), bytes.fromhex(background[1:]), strict=True)
+        tint = bytes(back + (own - back) * TINT_PERCENT // 100 for own, back in channels)
+        assert contrast(f"#{tint.hex()}", ink) >= MIN_CONTRAST
 
 
 def test_the_browser_takes_as_many_colours_in_turn():
@@ -62,13 +65,13 @@ def test_the_browser_takes_as_many_colours_in_turn():
 
 
 def test_twelve_terms_in_a_row_have_different_colours():
-    fills = [term_colours(term)[0] for term in range(1, 13)]
+    fills = [term_colour(term) for term in range(1, 13)]
     assert [pair for pair in combinations(fills, 2) if distance(*pair) < MIN_DISTANCE / 2] == []
 
 
 def test_each_server_has_a_colour_that_no_other_server_and_no_term_has():
     assert len(LINE_COLOURS) == MAX_SERVERS
-    pairs = [*combinations(LINE_COLOURS, 2), *product(LINE_COLOURS, [fill for fill, _ in TERMS])]
+    pairs = [*combinations(LINE_COLOURS, 2), *product(LINE_COLOURS, TERMS)]
     assert [pair for pair in pairs if distance(*pair) < MIN_DISTANCE / 2] == []
 
 

@@ -37,7 +37,7 @@ from widgets.figures.canvas import (
     plain,
 )
 from widgets.models.timeline import period
-from widgets.palette import term_colours
+from widgets.palette import term_tint
 from widgets.text.commands import command_text
 from widgets.text.format import clip, shorten
 
@@ -200,7 +200,6 @@ class _HistoryPlot:
             for lane, periods in enumerate(self._background.lanes)
             for leadership in periods
         ]
-        colours = [term_colours(leadership.term) for _, leadership in shown]
         hovers = []
         for _, leadership in shown:
             when = period(leadership.begin_ms, leadership.end_ms)
@@ -208,10 +207,13 @@ class _HistoryPlot:
         texts = {
             "text": [f"{leadership.server} · term {leadership.term}" for _, leadership in shown],
             "hovertext": hovers,
-            "insidetextfont": {"color": [ink for _, ink in colours], "size": 11},
+            "insidetextfont": {"color": GREY, "size": 11},
         }
         place = self._spans((leadership.begin_ms, leadership.end_ms) for _, leadership in shown)
-        marker = {"color": [fill for fill, _ in colours], "line": {"width": 0}}
+        marker = {
+            "color": [term_tint(leadership.term) for _, leadership in shown],
+            "line": {"width": 0},
+        }
         y = [lane + 0.5 for lane, _ in shown]
         return [
             go.Bar(

@@ -12,7 +12,6 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import CLEAR, GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
-    CELL_FONT,
     HEADINGS,
     SHADE,
     STILL,
@@ -29,7 +28,7 @@ from widgets.models.store_rows import remarks
 from widgets.models.stores import StoreKeys
 from widgets.play.frame import Frame
 
-CENTRED: Props = {"constraintext": "none", "textfont": CELL_FONT}
+CENTRED: Props = {"constraintext": "none"}
 FROM_LEFT: Props = {**CENTRED, "insidetextanchor": "start"}
 MAX_LINES = 16
 MAX_COMPACT_LINES = 9

@@ -14,7 +14,6 @@ from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import GREEN, GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
-    CELL_FONT,
     HEADINGS,
     SHADE,
     Panel,
@@ -40,7 +39,7 @@ from widgets.models.logs import (
     ranked_indexes,
     with_saved_logs,
 )
-from widgets.palette import term_colours, term_tint
+from widgets.palette import term_colour, term_tint
 from widgets.play.frame import Frame
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
@@ -219,7 +218,7 @@ def _entry(placed: Placed) -> Rectangle:
     index = placed.cell.last
     [(left, right, term)] = placed.cell.stripes
     is_hollow = placed.is_dashed or placed.fate is Fate.SKIPPED
-    fill = pale(term_colours(term)[0], 0.08) if is_hollow else term_tint(term)
+    fill = pale(term_colour(term), 0.08) if is_hollow else term_tint(term)
     hover = (
         f"{server.id}, index {index:,}, term {term or 'unknown'}<br>"
         f"{plain(command_text(server.log[index].command, LONGEST))}<br>{STATES[placed.committed]}"
@@ -263,7 +262,7 @@ def _label(placed: Placed) -> Rectangle:
 
 def _texts(name: str, shown: list[Rectangle], size: float) -> PlotlyTrace:
     """The labels as a separate trace, since plotly hides a bar's text near its edge."""
-    style = {"type": "scatter", "mode": "text", "hoverinfo": "skip", "textfont": CELL_FONT}
+    style = {"type": "scatter", "mode": "text", "hoverinfo": "skip"}
     data = {
         "x": [(box.left + box.right) / 2 for box in shown],
         "y": [box.y for box in shown],

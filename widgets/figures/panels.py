@@ -37,9 +37,8 @@ SMALLEST_TEXT_PX = 11
 LARGER_TEXT_FROM_PX = 520, 800, 1_100
 """The widths of a figure at which its text grows by a pixel."""
 
-CELL_FONT: Props = {"family": "Menlo, Consolas, DejaVu Sans Mono, Liberation Mono, monospace"}
-CHARACTER_EM = 0.605
-"""Python can't measure text, so cells use a font whose characters are at most this wide."""
+CHARACTER_EM = 0.64
+"""Python can't measure text. This is a digit's width in a wide font; most letters take less."""
 
 SHADE = "rgba(119, 131, 143, 0.16)"
 OWN = "panel"
@@ -63,7 +62,7 @@ CAPTION: Props = {
     "text": "",
 }
 STILL: Props = {"fixedrange": True, "showgrid": False, "tickangle": 0}
-HEADINGS: Props = {**STILL, "side": "top", "ticklabelstandoff": 0, "tickfont": CELL_FONT}
+HEADINGS: Props = {**STILL, "side": "top", "ticklabelstandoff": 0}
 
 
 class Room(Struct, frozen=True):

@@ -28,13 +28,13 @@ from widgets.figures.lines import LABEL_PX, SERVERS_PX
 from widgets.figures.panels import pale
 from widgets.models.series import OperationSpan, TimelineSeries, series_of
 from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
-from widgets.palette import term_colours, term_tint
+from widgets.palette import term_colour, term_tint
 from widgets.text.labels import commit_title
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
 MARKERS = {
     "answered": {"size": 4, "color": GREY},
-    "failed": {"size": 7, "color": RED, "symbol": "x"},
+    "failed": {"size": 7, "color": RED, "symbol": "square-open"},
     "given up": {"size": 7, "color": RED, "symbol": "diamond-open"},
     "waiting": {"size": 7, "color": GREY, "symbol": "triangle-up-open"},
 }
@@ -160,7 +160,7 @@ def label_of(bar: Bar, wide: bool) -> str:
 def point_trace(points: Iterable[Point]) -> go.Scatter:
     """Crashes, snapshots and transfers."""
     shown = list(points)
-    colours = [RED if point.look == "cross" else GREY for point in shown]
+    colours = [RED if point.look == "failure" else GREY for point in shown]
     return go.Scatter(
         name="points",
         showlegend=False,
@@ -237,6 +237,6 @@ def colour(name: str, term: Term, opacity: float = 1.0) -> str:
     """A colour of LOOKS that reads on light and on dark."""
     if name == "tint":
         return term_tint(term)
-    fill, _ = term_colours(term)
+    fill = term_colour(term)
     value = {"none": CLEAR, "term": fill, "bad": RED}.get(name, GREY)
     return value if opacity == 1 or value == CLEAR else pale(value, opacity)

@@ -118,11 +118,13 @@ interface PredictionState {
 Attributes:
     figure: Plotly's JSON, or an SVG where there is no plotly.
     moment: The time shown, in words.
-    problem: What went wrong in the user's function, or "". */
+    problem: What went wrong in the user's function, or "".
+    width_px: The width that the figure is laid out for; None until a browser reports one. */
 interface LivePlotState {
   figure: string;
   moment: string;
   problem: string;
+  width_px: number | null;
 }
 
 /** A step (play/story_steps.py).
@@ -284,10 +286,8 @@ interface CommandBarState {
 
 /** A server's commit index, as steps: (from this moment on, the index or None while it is down).
 
-After a restart, it is None until the server learns a commit index.
-
 Attributes:
-    restarts: The steps with which the line then continues. */
+    restarts: When it started again, and with which index: 0, or that of its snapshot. */
 interface CommitLineState {
   server: string;
   commits: ([number, number | null])[];
@@ -301,8 +301,9 @@ Attributes:
 interface CommitBarState {
   begin_ms: number;
   end_ms: number | null;
-  parts: string[];
+  labels: string[];
   term: number | null;
+  leader: string | null;
 }
 
 /** The lines and the lanes of bars for a part of the run.
@@ -877,13 +878,15 @@ interface EventPointState {
 /** A window of the run around the moment shown.
 
 Attributes:
-    lanes: Servers, then clients. */
+    lanes: Servers, then clients.
+    servers: How many of the lanes are servers. */
 interface SpaceTimeState {
   now_ms: number;
   end_ms: number;
   from_ms: number;
   to_ms: number;
   lanes: string[];
+  servers: number;
   messages: SentMessageState[];
   points: EventPointState[];
 }

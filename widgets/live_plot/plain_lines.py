@@ -112,9 +112,8 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
             is_gap = isnan(value)
         # earlier lines are wider, so that equal ones do not hide each other
         width = 1.8 + 0.8 * (len(lines) - 1 - place)
-        shapes.append(
-            f'<path d="{path}" fill="none" stroke="{LINE_COLOURS[place]}" stroke-width="{width:g}"/>'
-        )
+        colour = LINE_COLOURS[place]
+        shapes.append(f'<path d="{path}" fill="none" stroke="{colour}" stroke-width="{width:g}"/>')
     legend, last_row = _legend(names)
     return svg.picture(WIDTH, last_row + 9, *shapes, *legend)
 

@@ -48,7 +48,7 @@ LOOKS: dict[str, tuple[Attributes, str]] = {
     "violation": ({"fill": "bad"}, "bad"),
     "mark": ({"fill": "soft"}, "soft"),
     "ring": ({"fill": "none", "stroke": "soft", "stroke-width": "1.5"}, "soft"),
-    "cross": ({"fill": "none", "stroke": "bad", "stroke-width": "2"}, "bad"),
+    "failure": ({"fill": "none", "stroke": "bad", "stroke-width": "2"}, "bad"),
 }
 """The SVG attributes of a shape and its text's colour.
 
@@ -72,7 +72,7 @@ BROWSER_COLOURS = {
     "tint": "var(--term-tint)",
 }
 
-OUTCOMES = {True: ("mark", "disc"), False: ("cross", "cross"), None: ("cross", "diamond")}
+OUTCOMES = {True: ("mark", "disc"), False: ("failure", "square"), None: ("failure", "diamond")}
 """The look and the glyph of an operation that succeeded, failed, or has an unknown outcome."""
 
 
@@ -132,7 +132,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
     if operations:
         lanes.append(("clients", clients_top + CLIENTS / 2))
 
-    bars = list(fault_bars(series, servers_height, height))
+    bars = list(fault_bars(series, height))
     points: list[Point] = []
     for name, server in series.servers.items():
         bars += [role_bar(name, band, middles[name], series.known) for band in server.bands]
@@ -182,23 +182,23 @@ def browser_colour(name: str) -> str:
 # ---- faults and servers
 
 
-def fault_bars(series: TimelineSeries, servers_height: float, height: float) -> Iterator[Bar]:
+def fault_bars(series: TimelineSeries, height: float) -> Iterator[Bar]:
     """A bar over the whole height while something is wrong with the network, a clock or a disk.
 
     Its label may be longer than the bar.
     """
     if series.since_ms > series.begin_ms:
         words = "earlier changes are not shown"
-        yield Bar(
-            "forgotten", series.begin_ms, series.since_ms, FAULTS, servers_height, words, (words,)
-        )
+        yield Bar("forgotten", series.begin_ms, series.since_ms, 0, FAULTS, words, (words,))
     faults = list(series.faults.bands)
     label_ends = [*(fault.begin_ms for fault in faults[1:]), None]
     for fault, label_end_ms in zip(faults, label_ends, strict=False):
         title = f"{fault.label}\n{period(fault.begin_ms, fault.end_ms)}"
         yield Bar("fault", fault.begin_ms, ended(fault.end_ms), 0, height, title)
         labels = fault.label, fault.summary
-        yield Bar("fault label", fault.begin_ms, label_end_ms, 0, FAULTS, title, labels)
+        begin_ms = max(fault.begin_ms, series.since_ms)
+        if fault.end_ms > begin_ms:
+            yield Bar("fault label", begin_ms, label_end_ms, 0, FAULTS, title, labels)
 
 
 def violation_bar(violation: Violation, height: float) -> Bar:
@@ -240,7 +240,7 @@ def crashes(server: ServerSeries) -> Iterator[Band]:
 
 def crash_point(server: ServerId, band: Band, middle: float) -> Point:
     return Point(
-        "cross",
+        "failure",
         "cross",
         band.begin_ms,
         middle,

@@ -211,7 +211,7 @@ export const HELP = {
   shapes: [
     { label: "colour", about: "the term, the same everywhere" },
     { label: "dashed", about: "log entry: not committed" },
-    { label: "▬", about: "on the scrubber: a server leads" },
+    { label: "▬", about: "on the scrubber: a term, pale while it has no leader" },
     { label: "▼", about: "on the scrubber: a fault" },
     { label: "◆", about: "on the scrubber: an invariant is violated" },
   ],

@@ -29,7 +29,7 @@ from widgets.figures import (
 from widgets.figures.kv_store import Stores
 from widgets.figures.panels import PanelFigure
 from widgets.models.series import FULL_BANDS, STEP_MS, Retention, TimelineSeries
-from widgets.palette import term_colours, term_tint
+from widgets.palette import term_tint
 from widgets.play.frame import Frame
 
 OF_CAMPAIGNS = {"distributions", "sweep"}
@@ -139,7 +139,7 @@ def test_the_timeline_has_a_bar_for_each_leadership():
     elected = [event for event in of(RoleChanged) if event.role is Role.LEADER]
     assert len(elected) >= 3
     for event in elected:
-        assert drawn[event.at_ms, term_colours(event.term)[0]].startswith(
+        assert drawn[event.at_ms, term_tint(event.term)].startswith(
             f"{event.server} leader · term {event.term}"
         )
 

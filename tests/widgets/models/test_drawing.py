@@ -49,7 +49,7 @@ def test_a_bar_has_the_colour_of_its_term_and_the_height_of_its_role():
     ]
     assert (follower.look, candidate.look, leader.look) == ("follower", "candidate", "leader")
     assert follower.height < leader.height
-    assert leader.labels == ("leader · term 1", "1")
+    assert leader.labels == ("leader · term 1", "term 1", "1")
 
 
 def test_a_paused_and_a_crashed_server_say_so():

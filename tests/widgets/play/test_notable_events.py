@@ -118,9 +118,9 @@ def test_a_selection_is_even_and_bounded():
         cluster.run_for(1)
         cluster.restart("S1")
     notable = Branch(1, cluster).notable_events
-    assert len(notable.between(0, 60, "fault", 1_000)) == 100
+    assert len(notable.between(0, 60, "fault", 1_000)) == 50
     assert [event.at_ms for event in notable.between(0, 60, "fault", 10)] == list(range(0, 50, 5))
-    assert [event.at_ms for event in notable.between(5, 7, "fault", 10)] == [5, 5, 6, 6]
+    assert [event.at_ms for event in notable.between(5, 7, "fault", 10)] == [5, 6]
 
 
 def test_steps_go_through_the_notable_events_in_both_directions():
@@ -164,6 +164,8 @@ def test_each_event_is_read_once_and_look_ups_read_none():
     reads: list[int] = []
 
     class CountingTrace:
+        view_after = cluster.trace.view_after
+
         def __getitem__(self, place: slice) -> object:
             events = cluster.trace[place]
             reads.append(len(events))

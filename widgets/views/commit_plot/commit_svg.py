@@ -173,7 +173,8 @@ class StaticPlot:
             names = [server.id for server in running if server.commit_index == index]
             ink = INK if self._view.leader in names else SOFT
             for start in range(0, len(names), NAMES_PER_ROW):
-                rows.append((index, " ".join(names[start : start + NAMES_PER_ROW]), ink))
+                words = " ".join(names[start : start + NAMES_PER_ROW])
+                rows.append((index, words, ink))
         y = 0.0
         for place, (index, words, ink) in enumerate(rows):
             rows_below = len(rows) - 1 - place

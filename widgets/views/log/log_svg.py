@@ -12,7 +12,7 @@ from widgets.models.logs import (
     overwritten_from,
     with_saved_logs,
 )
-from widgets.palette import term_colours, term_tint
+from widgets.palette import term_colour, term_tint
 from widgets.text.labels import role_name
 from widgets.views.svg import BAD, GOOD, INK, LINE, SOFT, box, faded, picture, text
 
@@ -87,7 +87,7 @@ def _cell(cell: Cell, server: ServerView, y: float, fate: Fate | None) -> Iterat
 def _border(cell: Cell, fate: Fate | None, *, is_committed: bool) -> dict[str, str]:
     """The attributes of a cell's border; none for an ordinary committed entry."""
     _, _, term = cell.stripes[-1]
-    colour = BAD if fate is Fate.WILL_BE_OVERWRITTEN else term_colours(term)[0]
+    colour = BAD if fate is Fate.WILL_BE_OVERWRITTEN else term_colour(term)
     if fate is Fate.SAFE:
         return {"stroke": GOOD}
     if not is_committed:

@@ -10,7 +10,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from widgets.palette import term_colours, term_tint
+from widgets.palette import term_colour, term_tint
 from widgets.text.cluster_status import chances
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.quorums import current_quorums
@@ -178,7 +178,7 @@ def disc(
     If the cluster `is_mixed` from several Rafts, a note names this server's. Another says whether
     it `can_win` an election, unless that is None.
     """
-    colour, _ = term_colours(server.current_term)
+    colour = term_colour(server.current_term)
     is_voter = place(server.id, configuration) == "voter"
     notes = ["paused"] if server.alive and server.paused else []
     notes += MEMBER_NOTES[place(server.id, configuration)]

@@ -15,8 +15,8 @@ const LEFT = 46;
 const FOOT = 15;
 const LANE_PX = { least: 12, clear: 15, most: 40 };
 const TICK_PX = { width: 84, margin: 38 }; // for a label, and between one and the ends
-const ARROW = "M-8 -3.5 0 0 -8 3.5z";
-const CROSS = "M-4 -4 4 4M4 -4-4 4";
+const ARROW = "M-6 -2.5 0 0 -6 2.5z";
+const LOST = "M-3 0a3 3 0 1 0 6 0a3 3 0 1 0-6 0M-4 4 4 -4"; // as in the ring
 const HOLD = "M-2 -4v8M2 -4v8";
 
 export class Drawing {
@@ -199,7 +199,7 @@ function updateMessage(node, { source, target, sent_ms, end_ms, way, lost }, sca
       ? ""
       : ` rotate(${Math.round((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI)})`;
   const shape = lost
-    ? { d: CROSS, class: "end lost" }
+    ? { d: LOST, class: "end lost" }
     : way < 1
       ? { d: HOLD, class: "end held" }
       : { d: ARROW, class: "end" };

@@ -113,7 +113,7 @@ def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue,
     differing = [effect for effect in differences(expected, actual) if effect in actual]
     right = expected.get("returned")
     wrong = actual.get("returned")
-    if isinstance(right, _REPLIES) and type(wrong) is type(right):
+    if type(wrong) is type(right) and isinstance(right, _REPLIES):
         compared = {name: getattr(wrong, name) for name in _compared_fields(right)}
         actual = {**actual, "returned": replace(right, **compared)}
     return tuple(compared_values(expected, actual, differing))

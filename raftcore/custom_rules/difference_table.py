@@ -23,9 +23,9 @@ from raftcore.custom_rules.difference_text import (
 from raftcore.custom_rules.errors import safe_repr
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientRequest, Entry, Envelope
 from raftcore.vocabulary.persistent_state import Snapshot
-from raftcore.vocabulary.quorum import Configuration
 
 _ROW_NAMES = {
     "returned": "answer",

@@ -206,5 +206,5 @@ def test_a_mistake_in_an_exercise_opens_as_a_table_until_the_next_try(notebook: 
     expect(row.get_by_role("cell")).to_have_text(["False", "True"], timeout=LIMIT_MS)
     expect(notebook.locator(".rl-notice")).to_be_hidden()
 
-    notebook.evaluate(EXECUTE, ["lab.show(cluster.fork(0))", LIMIT_MS])
+    notebook.evaluate(EXECUTE, ["lab.show(cluster.fork(0), 0, playing=False)", LIMIT_MS])
     expect(strip(notebook)).to_be_hidden(timeout=LIMIT_MS)

@@ -16,11 +16,13 @@ from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.course.grading.solution import Solution
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
-from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
+from raftcore.vocabulary.events import AppendRefused
+from raftcore.vocabulary.messages import AppendEntriesReply, RequestVote, RequestVoteReply
 from widgets import Lab, Step, Story
 from widgets.course import try_it
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.dock_pane import dock_pane
+from widgets.text.narration import narrate
 
 RIGHT = next(function for _, function in solutions("01", "RIGHT"))
 
@@ -121,6 +123,16 @@ def test_a_right_function_is_shown_no_other_run(number: str) -> None:
     assert (
         run_before_difference(EXERCISES[number], Rules(**{EXERCISES[number].rule: right})) is None
     )
+
+
+def test_a_wrong_refusal_is_not_explained_by_a_conflict_that_does_not_exist() -> None:
+    def refuse(me, request):
+        return AppendEntriesReply(me.current_term, me.id, False)
+
+    cluster = Cluster(3, config=FIGURE_2, rules=Rules(answer_append_entries=refuse))
+    cluster.run_for(400)
+    refusal = next(event for event in cluster.trace if isinstance(event, AppendRefused))
+    assert "matches" in narrate(cluster.trace, cluster.trace.position_at(refusal.at_ms)).text
 
 
 def test_a_report_shows_its_run_beside_the_notebook() -> None:

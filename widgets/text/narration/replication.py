@@ -149,10 +149,25 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
     why = reasons.get(event.reason, f"{event.reason.value}.")
     if event.reason is Reason.UNKNOWN:
         text = why_node_refused(context.moment.trace, context.position)
+    elif event.reason is Reason.LOG_CONFLICT and _matches_request(name, context):
+        text = f"{name} refuses {event.leader}'s AppendEntries, although its log matches. §5.3"
     else:
         text = f"{name} refuses {event.leader}'s AppendEntries: {why}"
     cause = context.delivery(name)
     return Narration(text, (name, event.leader), cause.id if cause else 0)
+
+
+def _matches_request(server: ServerId, context: EventContext) -> bool:
+    """Whether the log has the entry before the delivered ones. A user's rule may refuse anyway."""
+    cause = context.delivery(server)
+    if cause is None or not isinstance(cause.message, AppendEntries):
+        return False
+    log = context.server(server).log
+    prev = cause.message.prev_log_index
+    return (
+        log.base_index <= prev <= log.last_index
+        and log.term_at(prev) == cause.message.prev_log_term
+    )
 
 
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration:

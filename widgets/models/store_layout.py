@@ -10,7 +10,7 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 
 from raftcore.checks.format import counted
-from widgets.models.store_rows import KeyRow, StoreValue, key_row, server_labels
+from widgets.models.store_rows import SHORT_ABSENT, KeyRow, StoreValue, key_row, server_labels
 from widgets.models.stores import StoreKeys
 from widgets.text.format import fit, shorten, text_width
 
@@ -19,7 +19,7 @@ LACKS = "\N{WHITE CIRCLE}"
 NO_STORE = "\N{MULTIPLICATION SIGN}"
 
 NARROWEST_KEY = 9
-NARROWEST_CELL = 10
+NARROWEST_CELL = 5
 """The least width of a server's column that has values instead of dots."""
 WIDEST_CELL = 20
 KEY_AND_VALUE = 26
@@ -58,6 +58,7 @@ class StoreLayout:
         ranked = [key_row(key, keys) for key in islice(keys.ranked(), height)]
         self._names = [row["key"] for row in ranked]
         self._width = width
+        self._standings = keys.standings
         self._set_columns(ranked, len(keys.standings))
         self.headings = list(self._headings(keys))
         rows = self._fitting(ranked, height)
@@ -70,7 +71,7 @@ class StoreLayout:
 
     def _set_columns(self, rows: list[KeyRow], servers: int) -> None:
         key = max([NARROWEST_KEY, *(text_width(name) + 2 for name in self._names)])
-        labels = [value["label"] for row in rows for value in row["values"]]
+        labels = [it["label"] for row in rows for it in row["values"] if it["detail"] is not None]
         value = max([NARROWEST_CELL, *(text_width(label) + 1 for label in labels)])
         self._is_wide = key + servers * value <= self._width
         if self._is_wide:
@@ -139,8 +140,11 @@ class StoreLayout:
             own = row["values"][number]
             hover = f"{name}: {shorten(own['label'], LONGEST_HOVER, labels)}"
             if self._is_wide:
-                mark = MARKS[own["condition"]] if len(labels) > 1 else "plain"
-                yield StoreText(left, right, own["label"], mark, name, hover)
+                condition = self._standings[name].condition if number else "current"
+                mark = MARKS[condition] if len(labels) > 1 else "plain"
+                is_too_wide = own["detail"] is None and len(own["label"]) >= self._cell
+                label = SHORT_ABSENT if is_too_wide else own["label"]
+                yield StoreText(left, right, label, mark, name, hover)
             else:
                 mark = "plain" if own is value and len(labels) > 1 else "soft"
                 yield StoreText(left, right, HAS if own is value else LACKS, mark, name, hover)

@@ -18,6 +18,7 @@ from widgets.text.commands import value_text
 from widgets.text.format import LONGEST_DETAIL, shorten
 
 ABSENT = "not set"
+SHORT_ABSENT = "–"
 MAX_ITEMS = 10
 LONGEST_ITEM = 100
 
@@ -87,7 +88,7 @@ def _worst(conditions: Iterable[Condition]) -> Condition:
 def _label(value: str | None, others: list[str | None]) -> str:
     if value is None:
         return ABSENT
-    return f'"{value}"' if value == ABSENT else value_text(value, others)
+    return f'"{value}"' if value in (ABSENT, SHORT_ABSENT) else value_text(value, others)
 
 
 def _detail(value: str | None, others: list[str | None], *, is_searched: bool) -> str | None:

@@ -78,7 +78,8 @@ export const ENTRY = {
 export const STORES = {
   title: "kvStore",
   about: "Each server's key–value store. Click a key to read its values in full.",
-  legend: ["● has this value   ○ not yet", "● has this value"],
+  legend: ["● has this value   ○ does not", "● has this value"],
+  absent: "–",
   find: "Find",
   aboutFind: "Find a key",
   back: "Back",

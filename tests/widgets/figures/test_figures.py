@@ -289,7 +289,7 @@ def test_stale_and_diverged_stores_look_different_and_say_so():
     inks = dict(zip(values.text, values.textfont.color, strict=True))
     assert inks["<b>green</b>"] == inks["red (stale)"] != inks["? (diverged)"]
     note = drawn.figure.layout.annotations[1].text.replace("<br>", " ")
-    assert note == Mentions("S5 diverged", "S1 and S2", "6 entries")
+    assert all(fact in note for fact in ("S5 diverged", "S1 and S2", "6 entries"))
 
 
 def test_long_keys_and_values_that_differ_in_the_middle_look_different():
@@ -303,9 +303,8 @@ def test_long_keys_and_values_that_differ_in_the_middle_look_different():
     for key in keys:
         cluster.client("C1").set(key, job % "running")
     figure = kv_store(cluster)
-    assert " ".join(trace(figure, "values").text) == Mentions(
-        "endpoints", "specs", "waiting", "running"
-    )
+    texts = " ".join(trace(figure, "values").text)
+    assert all(word in texts for word in ("endpoints", "specs", "waiting", "running"))
 
 
 # ---- arguments

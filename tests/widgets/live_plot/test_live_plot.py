@@ -151,7 +151,7 @@ def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster
     plot = resized(LivePlot(cluster), 650)
     (notes,) = plot.figure.select_traces({"name": "commands"})
     assert {"snapshot", "x<br>1", "k11<br>1"} <= set(notes.text)
-    assert "5 more, 4 different" in plot.figure.layout.annotations[4].text
+    assert "4 more, 3 different" in plot.figure.layout.annotations[4].text
 
 
 def test_it_follows_the_scrubber_and_a_fork_of_a_lab(cluster: Cluster):

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from raftcore import Cluster, Config
 from raftcore._support.persistent_map import Map
 from widgets.models.store_layout import HAS, NO_STORE, StoreLayout
-from widgets.models.store_rows import ABSENT, key_row, remarks
+from widgets.models.store_rows import ABSENT, SHORT_ABSENT, key_row, remarks
 from widgets.models.stores import Standing, StoreKeys, most_advanced
 
 
@@ -189,7 +189,7 @@ def read_back(lines, name):
         cells = [it.text for it in line if it.server == name]
         written_once = [it.text for it in line if it.left and not it.server]
         if not written_once or cells == [NO_STORE]:
-            found += cells
+            found += [ABSENT if it == SHORT_ABSENT else it for it in cells]
         elif cells == [HAS]:
             found.append(written_once[0].removesuffix(" (stale)"))
     return found
@@ -207,6 +207,8 @@ def test_the_table_shows_what_each_store_holds(seed, width):
         assert sum(map(len, blocks.values())) <= 9
         for key, lines in blocks.items():
             for line in lines:
+                stale = {it.server for it in line if it.server and it.mark == "stale"}
+                assert stale <= set(keys.servers_in("stale"))
                 spans = sorted((it.left, it.left + len(it.text)) for it in line)
                 assert all(one[1] < other[0] for one, other in pairwise([*spans, (width + 1,)]))
             for name, one in view.servers.items():

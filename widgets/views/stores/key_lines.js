@@ -2,14 +2,14 @@
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { STORES } from "../../text/views.js";
-import { BOLD, GAP_PX } from "./store_layout.js";
+import { BOLD, CELL_GAP_PX, GAP_PX } from "./store_layout.js";
 
 /** @import { TextFitter } from "../../js/text_fitter.js" */
 /** @import { Block, Columns } from "./store_layout.js" */
 /**
  * What all keys share. `names` are the keys from which a shortened one must look different.
- * @typedef {{ columns: Columns, width: number, servers: string[], names: string[],
- *   text: TextFitter }} Table
+ * @typedef {{ columns: Columns, width: number, servers: string[], conditions: string[],
+ *   names: string[], text: TextFitter }} Table
  */
 
 const INDENT_PX = 10;
@@ -78,14 +78,21 @@ function drawLine(line, block, number, table) {
   setAttributes(head.children[0], { text: name });
   row.cells.forEach((held, place) => {
     const own = held === null ? null : row.values[held];
+    const condition = held === 0 ? "current" : table.conditions[place];
     setAttributes(cells[place], {
-      text: columns.isWide && own ? own.label : "",
-      class: own ? columns.isWide && `rl-${own.condition}` : "rl-crashed",
+      text: columns.isWide && own ? cellText(own, table) : "",
+      class: (columns.isWide || !own) && `rl-${condition}`,
       title: STORES.cell(servers[place], own),
       "data-has": held === number,
       "data-absent": own?.detail === null,
     });
   });
+}
+
+/** @param {StoreValue} value @param {Table} table */
+function cellText({ label, detail }, { columns, text }) {
+  const isTooWide = detail === null && text.measure(label, BOLD) + CELL_GAP_PX > columns.cell;
+  return isTooWide ? STORES.absent : label;
 }
 
 /**

@@ -117,13 +117,15 @@ class KvTable {
     this.shown.sort((one, other) => state.keys.indexOf(one.row) - state.keys.indexOf(other.row));
     const isFull = this.shown.length < state.total;
     const lines = isFull ? capacity : Math.min(capacity, countLines(this.shown));
+    const line = Math.min(HIGHEST_LINE_PX, Math.floor(this.height / lines));
     setAttributes(this.table, {
       class: columns.isWide ? "rl-values" : "rl-dots",
-      style: `--line: ${Math.min(HIGHEST_LINE_PX, Math.floor(this.height / lines))}`,
+      style: `--line: ${line}; --cell: ${columns.cell}`,
     });
     const servers = state.servers.map(({ id }) => id);
+    const conditions = state.servers.map(({ condition }) => condition);
     const names = this.shown.map(({ row }) => row.key);
-    this.drawKeys({ columns, width, servers, names, text }, changed);
+    this.drawKeys({ columns, width, servers, conditions, names, text }, changed);
     this.drawHead(columns);
     this.drawFoot();
     this.refreshTabStop();
@@ -139,7 +141,8 @@ class KvTable {
       (block) => (block ? this.makeBody(block.row.key) : html("thead", {}, this.head)),
       (body, block) => {
         if (!block) return;
-        const source = shared + JSON.stringify(block);
+        const conditions = block.row.values.length > 1 ? table.conditions : [];
+        const source = shared + JSON.stringify([block, conditions]);
         if (this.drawn.get(body) !== source) drawKey(body, block, table);
         this.drawn.set(body, source);
         if (changed.includes(block.row.key)) highlight(body);
@@ -200,7 +203,7 @@ class KvTable {
     let room = this.width;
     if (!this.more.hidden) room -= this.small.measure(STORES.more(more)) + 2 * GAP_PX;
     if (!this.back.hidden) room -= LINK_PX;
-    if (!this.filter.hidden) room -= isSearching ? SEARCH_PX : LINK_PX;
+    if (!this.filter.hidden) room -= isSearching ? SEARCH_PX + GAP_PX : LINK_PX;
     setAttributes(this.remark, {
       text: this.longestFitting(this.remarks(), room) ?? "",
       class: servers.some(({ condition }) => condition === "diverged") && "rl-diverged",

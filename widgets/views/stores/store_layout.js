@@ -14,10 +14,12 @@
 
 export const BOLD = 600;
 export const GAP_PX = 6;
+export const CELL_GAP_PX = 4;
+const NARROWEST_VALUE_PX = 60;
 const NARROWEST_KEY_PX = 60;
-const NARROWEST_CELL_PX = 72;
+const NARROWEST_CELL_PX = 30;
 const WIDEST_CELL_PX = 150;
-const KEY_AND_VALUE_PX = 150;
+const KEY_AND_VALUE_PX = 140;
 const NOTE_PX = 80; // for "(diverged)" after a value
 /** The widths that a column of dots may have. The first two hold a server's whole name. */
 const DOT_PX = [20, 18, 13, 11];
@@ -27,11 +29,13 @@ const DOT_PX = [20, 18, 13, 11];
  * @returns {Columns}
  */
 export function chooseColumns(rows, servers, width, measure) {
-  const labels = rows.flatMap(({ values }) => values.map(({ label }) => label));
+  // An absent value does not count, or the table would change its form while a new key spreads.
+  const values = rows.flatMap((row) => row.values).filter(({ detail }) => detail !== null);
   const key = Math.max(NARROWEST_KEY_PX, ...rows.map((row) => measure(row.key) + GAP_PX));
-  const value = Math.max(0, ...labels.map((label) => measure(label, BOLD))) + GAP_PX;
+  const widest = Math.max(0, ...values.map(({ label }) => measure(label, BOLD)));
+  const value = Math.max(widest + GAP_PX, NARROWEST_VALUE_PX);
   const share = Math.floor((width - key) / servers);
-  if (share >= Math.max(value, NARROWEST_CELL_PX))
+  if (share >= Math.max(widest + CELL_GAP_PX, NARROWEST_CELL_PX))
     return { isWide: true, key, value: 0, cell: Math.min(share, Math.max(value, WIDEST_CELL_PX)) };
 
   const cell = DOT_PX.find((px) => width - servers * px >= KEY_AND_VALUE_PX) ?? Math.min(...DOT_PX);

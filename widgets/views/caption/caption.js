@@ -26,9 +26,6 @@ class Caption {
   /** @type {CaptionState} */
   state;
 
-  /** @type {string[]} */
-  classes = [];
-
   /** @param {HTMLElement} root @param {Send} send @param {Model} model */
   constructor(root, send, model) {
     this.root = root;
@@ -135,7 +132,8 @@ class Caption {
     const { steps, index, mode, arrived } = state;
     const hadFocus = this.root.contains(document.activeElement); // perhaps on a button that goes
     setAttributes(this.root, { hidden: !mode, "data-arrived": arrived });
-    this.setClasses();
+    for (const name of ["story", "lab", "introduction"])
+      this.root.classList.toggle(`rl-mode-${name}`, name === mode);
     this.directLab();
     if (!mode) return;
     const step = steps[index];
@@ -152,22 +150,6 @@ class Caption {
     setAttributes(this.spoken, { text: `${place} ${text}` });
     this.drawSteps();
     if (mode !== before?.mode && hadFocus) this.root.focus({ preventScroll: true });
-  }
-
-  /**
-   * Tells the style sheets the mode, and which parts the step shows. These must be classes: once any
-   * `:has()` tests an attribute, Chromium evaluates all of them for each element that is inserted.
-   */
-  setClasses() {
-    const { steps, index, mode } = this.state;
-    const parts = mode ? steps[index].show : [];
-    const wanted = parts.map((part) => `rl-shows-${part}`);
-    if (parts.length > 1) wanted.push("rl-shows-several");
-    if (mode) wanted.push(`rl-mode-${mode}`);
-    for (const name of [...this.classes, ...wanted]) {
-      this.root.classList.toggle(name, wanted.includes(name));
-    }
-    this.classes = wanted;
   }
 
   drawSteps() {

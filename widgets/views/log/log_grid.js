@@ -19,7 +19,7 @@ const MARGIN_PX = 10;
 const TWO_LINES_PX = 28;
 /** What a line break can waste. */
 const LONGEST_WORD_PX = 75;
-const STORY = ".rl-caption.rl-mode-story";
+
 const WORDING = { reported: LOG, saved: SAVED_LOG, applied: APPLIED };
 
 class LogGrid {
@@ -123,16 +123,16 @@ class LogGrid {
     this.draw();
   }
 
-  /** The caption of the story that the lab is telling, if any. */
+  /** The lab, if it is telling a story. */
   get story() {
-    return this.root.closest(".rl-lab")?.querySelector(STORY);
+    return this.root.closest("[data-story=story]");
   }
 
   /** Whether a column shows the leader's nextIndex and matchIndex for each follower. */
   get showsProgress() {
     if (this.state.source !== "reported") return false;
     const labAsks = this.root.closest(".rl-lab")?.matches(".rl-show-match-index");
-    const storyAsks = this.story?.matches(".rl-shows-match_index");
+    const storyAsks = this.story?.matches("[data-shows~=match_index]");
     return labAsks || storyAsks || this.selected.includes(this.state.leader);
   }
 

@@ -39,7 +39,7 @@ from widgets.text.narration import narrate
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import checks_note
-from widgets.views.event_feed.event_feed import EventFeed
+from widgets.views.event_feed.event_feed import LONGEST_LINE, EventFeed
 from widgets.views.lab_svg import lab_svg
 from widgets.views.links.links_panel import LinksPanel
 from widgets.views.log.log_grid import log_state
@@ -314,7 +314,7 @@ def test_printed_lines_are_in_the_event_list_and_in_a_table(tmp_path):
     line = [it["text"] for it in state["lines"] if it["kind"] == "printed"][-1]
     assert "printed" in state["kinds"]
     assert line.startswith("S1 prints: <b>I lead</b>  xxx")
-    assert len(line) <= 120
+    assert len(line) <= LONGEST_LINE
 
     cluster.recording.save(tmp_path / "run.parquet")
     first = Recording.load(tmp_path / "run.parquet").printed.iloc[0]

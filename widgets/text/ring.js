@@ -44,6 +44,7 @@ export const SHAPES = {
   client: "of a client",
   reply: "reply: + yes, − no",
   onHold: "held on this link",
+  onHoldCramped: "held; no room for the number",
   bundle: "several in one place",
   lost: "lost",
   lossy: "loses, copies or reorders",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { curveTo } from "../../../widgets/views/ring/clients.js";
+import { curveTo, onCurve } from "../../../widgets/views/ring/clients.js";
 
 test("a client's line does not run behind another server", () => {
   for (const x of [20, 50]) {
@@ -16,10 +16,13 @@ test("a client's line does not run behind another server", () => {
       positions,
       clients: new Map([["C1", { x: 20, y: 280 }]]),
     };
-    const [from, , bend, , to] = curveTo(ring, "C1", "S1")
-      .match(/[\d.]+/g)
+    const numbers = curveTo(ring, "C1", "S1")
+      .match(/-?[\d.]+/g)
       .map(Number);
-    const middle = (from + 2 * bend + to) / 4;
-    assert.ok(Math.abs(middle - x) > ring.edge);
+    const corners = [0, 2, 4].map((place) => ({ x: numbers[place], y: numbers[place + 1] }));
+    for (let share = 0; share < 1; share += 0.05) {
+      const point = onCurve(corners, share);
+      assert.ok(Math.hypot(point.x - x, point.y - 180) > ring.edge);
+    }
   }
 });

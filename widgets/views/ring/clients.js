@@ -1,10 +1,22 @@
 // The clients. A dotted line joins each to the server that has its request, or that answered it.
 
 import { reconcile, setAttributes, svg } from "../../js/nodes.js";
-import { CLIENT, pathBetween, pointOn, positionOf, textWidth, translateTo } from "./geometry.js";
+import {
+  apart,
+  CLIENT,
+  pathBetween,
+  pointOn,
+  positionOf,
+  textWidth,
+  translateTo,
+} from "./geometry.js";
 import { isAvailable } from "./server_controls.js";
 
+/** @import { Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
+
+const BENDS = [0, 1, -1, 2, -2, 3, -3, 4, -4]; // in radii of a server
+const SAMPLES = Array.from({ length: 19 }, (_, step) => (step + 1) / 20);
 
 /** Those that have sent a command or are cut off, and C1 if a person can use it. @param {RingState} state */
 export function shownClients(state) {
@@ -50,19 +62,32 @@ function makeClient({ id }) {
 }
 
 /**
- * It bends towards the middle if that passes a server in between. Behind one, it looks like a link.
+ * The straightest curve that passes the other servers. Behind one, it would seem to end there.
  * @param {Layout} ring @param {string} client @param {string} server
  */
 export function curveTo(ring, client, server) {
   const path = pathBetween(ring, client, server);
-  const { from, unit, end } = path;
-  const side = Math.sign(unit.x * (ring.height / 2 - from.y) - unit.y * (ring.width / 2 - from.x));
-  const isBlocked = [...ring.positions].some(([id, at]) => {
-    const along = (at.x - from.x) * unit.x + (at.y - from.y) * unit.y;
-    const across = (at.y - from.y) * unit.x - (at.x - from.x) * unit.y;
-    return id !== server && along > 0 && along < end && Math.abs(across) < ring.edge;
-  });
-  const bend = pointOn(path, 0.3, isBlocked ? side * Math.min(0.9 * end, 3 * ring.edge) : 0);
-  const to = pointOn({ ...path, end: end + ring.edge }, 1);
+  const [from, to] = [path.from, positionOf(ring, server)];
+  const others = [...ring.positions.values()].filter((one) => one !== to);
+  const isHidden = (/** @type {Point} */ point) =>
+    point.x < 0 ||
+    point.x > ring.width ||
+    point.y < 0 ||
+    point.y > ring.height ||
+    others.some((one) => apart(one, point) <= ring.edge);
+  const bends = BENDS.flatMap((aside) =>
+    [0.5, 0.1, 1].map((share) => pointOn(path, share, aside * ring.edge)),
+  );
+  const costs = bends.map(
+    (one) => SAMPLES.filter((share) => isHidden(onCurve([from, one, to], share))).length,
+  );
+  const bend = bends[costs.indexOf(Math.min(...costs))];
   return `M${from.x} ${from.y}Q${bend.x} ${bend.y} ${to.x} ${to.y}`;
+}
+
+/** A point of a quadratic Bézier curve. @param {Point[]} corners @param {number} share */
+export function onCurve([from, bend, to], share) {
+  const along = (/** @type {"x" | "y"} */ axis) =>
+    (1 - share) ** 2 * from[axis] + 2 * share * (1 - share) * bend[axis] + share ** 2 * to[axis];
+  return { x: along("x"), y: along("y") };
 }

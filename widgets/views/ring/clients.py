@@ -1,8 +1,8 @@
 """The states of the clients beside the ring."""
 
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, RouteView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
-from raftcore.vocabulary.events import MessageDelivered
+from raftcore.vocabulary.events import Completed, MessageDelivered
 from widgets.text.commands import command_text, outcome_text
 from widgets.views.ring.state import ClientState
 
@@ -53,14 +53,20 @@ def client_state(view: ClusterView, client: ClientId) -> ClientState:
         if isinstance(latest, MessageDelivered) and latest.target in view.servers:
             state["server"] = latest.target
     elif done := next((done for done in reversed(view.completed) if done.client == client), None):
-        outcome = f"{client} {OUTCOME_MARKS[done.ok]}"
         state["status"] = "done"
-        state["labels"].insert(0, outcome)
         state["about"] = outcome_text(done)
-        if route := view.routes.get(client):
-            state["server"] = route.answered_by
-            state["labels"].insert(0, f"{outcome} {route.answered_by}")
-            state["about"] += f", answered by {route.answered_by}"
+        # An answer from before a partition would seem to come from one of its sides.
+        if all(cut_ms < done.at_ms for cut_ms in view.cut_ms.values()):
+            show_answer(state, done, view.routes.get(client))
     if cut_off := [server for server in view.servers if server not in state["reaches"]]:
         state["about"] += f"; cut off from {', '.join(cut_off)}"
     return state
+
+
+def show_answer(state: ClientState, done: Completed, route: RouteView | None) -> None:
+    outcome = f"{done.client} {OUTCOME_MARKS[done.ok]}"
+    state["labels"].insert(0, outcome)
+    if route:
+        state["server"] = route.answered_by
+        state["labels"].insert(0, f"{outcome} {route.answered_by}")
+        state["about"] += f", answered by {route.answered_by}"

@@ -36,7 +36,7 @@ const TIMER_PX = 5;
 const MARGIN_PX = 3;
 const PADDING_SHARE = 0.09; // of a side's width, at its left and at its right
 const MAX_FLATNESS = 2.2;
-const CURVE_POINTS = 120;
+const CURVE_POINTS = 40;
 const SEPARATION_ROUNDS = 30;
 const AT_REST_PX = 0.3;
 const LEGEND = { width: 50, height: 20 };
@@ -124,16 +124,18 @@ function arrange(room, { disc, link }) {
  */
 function seatsIn(box, count, isSide) {
   if (count < 2) return count ? [middleOf(box)] : [];
+  // The client on the line stands below the sides.
+  const above = { ...box, height: box.height * (isSide && count > 2 ? 0.86 : 1) };
   const isPair = count === 2; // it leaves room for notes above and below
-  const padded = shrunk(box, PADDING_SHARE * box.width, isPair ? 0.15 * box.height : MARGIN_PX);
+  const padded = shrunk(above, PADDING_SHARE * box.width, isPair ? 0.15 * box.height : MARGIN_PX);
   const size = {
     width: Math.min(padded.width, padded.height * MAX_FLATNESS),
     height: padded.height,
   };
-  const at = curveOf(size);
+  const at = curveOf({ width: size.width || 1, height: size.height || 1 });
   const first = isSide ? 0.75 + 0.5 / count : 0;
   const points = Array.from({ length: count }, (_, place) => at(first + place / count));
-  const middle = middleOf(box);
+  const middle = middleOf(padded);
   return points
     .map(stretchTo(points, size))
     .map(({ x, y }) => ({ x: middle.x + x, y: middle.y + y }));
@@ -192,18 +194,20 @@ function pushOutOf(point, box, distance, room) {
  * @param {Size} size
  */
 function curveOf({ width, height }) {
-  const points = Array.from({ length: CURVE_POINTS + 1 }, (_, step) => {
+  const pointAt = (/** @type {number} */ step) => {
     const angle = (2 * Math.PI * step) / CURVE_POINTS;
     return { x: (width / 2) * Math.sin(angle), y: (-height / 2) * Math.cos(angle) };
-  });
+  };
+  const points = Array.from({ length: CURVE_POINTS + 1 }, (_, step) => pointAt(step));
   let length = 0;
   const lengths = points.map((point, step) => {
     length += step && apart(point, points[step - 1]);
     return length;
   });
   return (/** @type {number} */ share) => {
-    const goal = (share % 1) * length - 1e-6;
-    return points[lengths.findIndex((one) => one >= goal)];
+    const goal = (share % 1) * length;
+    const next = lengths.findIndex((one) => one > goal);
+    return pointAt(next - (lengths[next] - goal) / (lengths[next] - lengths[next - 1]));
   };
 }
 
@@ -264,7 +268,11 @@ export function middleOf({ left, top, width, height }) {
 export function freeBoxBeside(ring, id, size, distance, taken) {
   const server = /** @type {Point} */ (ring.positions.get(id));
   const room = shrunk(/** @type {Side} */ (sideOf(ring, id)).box, 1, 1);
-  const obstacles = [...reservedBoxes(ring), ...taken];
+  // A note right beside a client would seem to be about it.
+  const obstacles = [
+    ...reservedBoxes(ring).map((box) => shrunk(box, -2 * CLEARLY_FARTHER_PX, 0)),
+    ...taken,
+  ];
   const others = [...ring.positions.values()].filter((other) => other !== server);
   const isFree = (/** @type {Box} */ box) =>
     box.width <= room.width &&

@@ -130,6 +130,7 @@ const MESSAGES = [
   { name: "client", draw: () => message({ kind: "client" }) },
   { name: "reply", draw: () => message({ reply: true }), canOccur: hasFigure2 },
   { name: "onHold", draw: () => [makeHeldMark({ held: 2, heading: null })] },
+  { name: "onHoldCramped", draw: () => [makeHeldMark({ heading: null, isCramped: true })] },
   { name: "bundle", draw: () => message({}, true) },
   { name: "lost", draw: () => [makeLostMark()] },
 ];

@@ -39,8 +39,8 @@ export function makeMark(mark, heading, isSeveral = false) {
  * @param {{ held?: number, heading: number | null, isCramped?: boolean }} place
  */
 export function makeHeldMark({ held = 1, heading, isCramped }) {
-  const { width, height } = isCramped ? { width: 7, height: 7 } : heldSize(held);
-  const box = { x: -width / 2, y: -height / 2, width, height, rx: height / 2 };
+  const { width, height } = isCramped ? { width: 4, height: 10 } : heldSize(held);
+  const box = { x: -width / 2, y: -height / 2, width, height, rx: isCramped ? 0 : height / 2 };
   const node = svg("g", { class: "flight" }, svg("rect", { class: "shape hold", ...box }));
   if (heading !== null) node.prepend(makeHead(heading, width / 2 + 1));
   if (!isCramped) node.append(svg("text", { class: "count", y: 4 }, String(held)));

@@ -12,7 +12,6 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from widgets.palette import term_colour, term_tint
 from widgets.text.cluster_status import chances
-from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.quorums import current_quorums
 from widgets.views.ring.servers import groups_of, place, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
@@ -41,7 +40,7 @@ def ring_svg(view: ClusterView) -> str:
     healthy = view.config.healthy_link
     for side in groups_apart:
         for source, target in permutations(side, 2):
-            link = view.links.get((source, target))
+            link = view.links.get((source, target), healthy)
             lines.append(half_link(link, healthy, seats[source], seats[target]))
     flights = message_marks(view, seats, borders)
     configuration, verb, groups = current_quorums(view)
@@ -152,17 +151,17 @@ def between(start: Point, end: Point, share: float) -> Point:
     return start[0] + (end[0] - start[0]) * share, start[1] + (end[1] - start[1]) * share
 
 
-def half_link(link: Link | None, healthy: Link, start: Point, end: Point) -> str:
-    """The half of a link's line at `start`: the direction that leaves it."""
-    if link is None:
-        return stroke(start, between(start, end, 0.5), stroke="#c9d0d8")
-    faults = [fault for fault in link_fault_texts(link, healthy) if fault != CUT]
-    label = (
-        text(*between(start, end, 0.35), ", ".join(faults), size=11, fill=SOFT) if faults else ""
-    )
-    if link.up:
-        return stroke(start, between(start, end, 0.5), stroke="#c9d0d8") + label
-    return stroke(start, between(start, end, 0.46), stroke=BAD, stroke_dasharray="3 5") + label
+def half_link(link: Link, healthy: Link, start: Point, end: Point) -> str:
+    """The half of a link's line at `start`: the direction that leaves it.
+
+    As in the lab, it is red if it loses messages, heavy if it is slow, and dotted if it is cut.
+    """
+    if not link.up:
+        return stroke(start, between(start, end, 0.46), stroke=BAD, stroke_dasharray="3 5")
+    is_lossy = link.loss > healthy.loss or link.duplication + link.reordering > 0
+    colour = BAD if is_lossy else "#c9d0d8"
+    width = 2.5 if link.delay_ms[1] > healthy.delay_ms[1] else 1
+    return stroke(start, between(start, end, 0.5), stroke=colour, stroke_width=width)
 
 
 def disc(

@@ -1,12 +1,13 @@
 // The legend, behind a button: everything that the ring draws, except what this cluster can't
 // produce.
 
-import { button, html, reconcile, svg, termClass, viewOf } from "../../js/nodes.js";
+import { button, html, reconcile, setAttributes, svg, termClass, viewOf } from "../../js/nodes.js";
 import { LEGEND, SHAPES } from "../../text/ring.js";
 import { showBeside } from "./geometry.js";
 import { makeHeldMark, makeLostMark, makeMark } from "./marks.js";
 import { isAvailable } from "./server_controls.js";
 import { CROSS_MARK, makeVote, PAUSE_MARK } from "./servers.js";
+import { ARC } from "./timer_arcs.js";
 
 /** @import { Mark } from "./marks.js" */
 /**
@@ -21,7 +22,13 @@ const path = (/** @type {string} */ name, /** @type {string} */ d) =>
   svg("path", { class: name, d });
 const line = (x1 = -15, x2 = 15) => svg("line", { x1, x2 });
 const disc = (/** @type {string} */ name) => group(`${name} ${termClass(1)}`, circle("disc"));
-const arc = () => path("timer", "M0 -7A7 7 0 1 1 -7 0");
+const arc = (/** @type {number} */ width) =>
+  svg("path", {
+    d: "M0 -7A7 7 0 1 1 -7 0",
+    fill: "none",
+    stroke: ARC.colour,
+    "stroke-width": width,
+  });
 
 /** A disc with this border, and its badge. @param {string} name @param {Element} sign */
 function withBadge(name, sign) {
@@ -87,10 +94,10 @@ const SERVERS = [
     draw: () => [disc("outsider")],
     canOccur: (state) => hasPlace(state, "outsider"),
   },
-  { name: "timer", draw: () => [arc()] },
+  { name: "timer", draw: () => [arc(ARC.timerWidth)] },
   {
     name: "lease",
-    draw: () => [group(`leader ${termClass(1)}`, arc())],
+    draw: () => [arc(ARC.leaseWidth)],
     canOccur: (state) => state.leader_guard,
   },
   { name: "lacksMajority", draw: () => withBadge("leader lacks-majority", letter("L")) },
@@ -201,7 +208,7 @@ export function makeLegend() {
   /** A closed legend has no nodes. @param {RingState} state */
   function update(state) {
     latest = state;
-    hint.hidden = !isAvailable(state);
+    setAttributes(hint, { hidden: !isAvailable(state) });
     reconcile(
       sections,
       isOpen ? legendOf(state) : [],

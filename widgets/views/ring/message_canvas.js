@@ -4,8 +4,21 @@
 
 /** @import { Point, Size } from "./geometry.js" */
 
-const BORDER = 3; // for strokes
+const BORDER = 2; // for strokes
 const THEME_INTERVAL_MS = 500; // reading a style is too slow for each frame
+
+/**
+ * Empties a canvas, and gives it this size in the ring's pixels.
+ * @param {CanvasRenderingContext2D} context @param {{ size: Size, density: number }} screen
+ * @param {boolean} isEmpty Clearing an empty canvas would cost as much as a frame.
+ */
+export function beginFrame(context, { size, density }, isEmpty = false) {
+  const { canvas } = context;
+  const [width, height] = [Math.round(size.width * density), Math.round(size.height * density)];
+  if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
+  else if (!isEmpty) context.clearRect(0, 0, width / density, height / density);
+  context.setTransform(density, 0, 0, density, 0, 0);
+}
 
 export class MessageCanvas {
   /** @param {Element} layer Its styles apply to the messages. */
@@ -39,18 +52,14 @@ export class MessageCanvas {
     this.pictures.clear();
   }
 
-  /** Begins a frame. @param {number} now */
-  clear(now) {
+  /** Begins a frame. @param {number} now @param {boolean} isSmooth Whether to draw between pixels. */
+  clear(now, isSmooth) {
     if (now - this.refreshed > THEME_INTERVAL_MS) {
       this.refreshed = now;
       this.refresh();
     }
-    const { width, height } = this.size;
-    const [right, down] = [Math.round(width * this.density), Math.round(height * this.density)];
-    if (this.node.width !== right || this.node.height !== down)
-      Object.assign(this.node, { width: right, height: down });
-    else if (!this.isEmpty) this.context.clearRect(0, 0, width, height);
-    this.context.setTransform(this.density, 0, 0, this.density, 0, 0);
+    beginFrame(this.context, this, this.isEmpty);
+    this.context.imageSmoothingEnabled = isSmooth;
     this.isEmpty = true;
   }
 

@@ -14,13 +14,13 @@ import { Routes } from "./routes.js";
 import { Selection } from "./selection.js";
 import { SelectionMenu } from "./selection_menu.js";
 import { isAvailable } from "./server_controls.js";
-import { makeServer, updateServer, updateTimerArc } from "./servers.js";
+import { makeServer, updateServer } from "./servers.js";
 import { dividersOf } from "./sides.js";
+import { TimerArcs } from "./timer_arcs.js";
 import { Tip } from "./tip.js";
 import { Traffic } from "./traffic.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @import { Box } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
 
 /**
@@ -28,10 +28,7 @@ import { Traffic } from "./traffic.js";
  */
 const REACHABLE = ".server, .link-target, .still .flight";
 
-/**
- * The arcs of the timers shrink slowly, and drawing one costs as much as drawing the whole ring. So
- * they are drawn with each state, and in between only after this time.
- */
+/** The arcs of the timers shrink slowly. Between two states, they are drawn only after this time. */
 const ARCS_INTERVAL_MS = 150;
 
 /**
@@ -64,8 +61,6 @@ class Ring {
     this.size = { width: 0, height: 0 };
     /** @type {Map<string, string>} What each part of the picture was last drawn from. */
     this.drawnFrom = new Map();
-    /** @type {Box[]} */
-    this.noteBoxes = [];
     /** @type {string[]} */
     this.highlightedServers = []; // those that the narration is about
     /** @type {number | null} */
@@ -99,6 +94,7 @@ class Ring {
       ...layers,
     );
     this.refreshTabStop = shareTabStop(this.svg, REACHABLE);
+    this.arcs = new TimerArcs();
     this.legend = makeLegend();
     this.quorums = html("div", {
       class: "rl-quorums",
@@ -111,6 +107,7 @@ class Ring {
       { class: "rl-ring-box" },
       this.svg,
       this.traffic.canvas.node,
+      this.arcs.node,
       html("div", { class: "rl-corners" }, this.legend.opener, this.legend.panel),
     );
     root.append(box, this.quorums);
@@ -213,10 +210,10 @@ class Ring {
     const notes = notesOf(state);
     this.redraw("notes", notes, () => {
       const placed = placeNotes(this.ring, notes);
-      this.noteBoxes = placed.flatMap(({ box }) => box ?? []);
+      this.traffic.noteBoxes = placed.flatMap(({ box }) => box ?? []);
       updateNotes(this.notes, placed);
     });
-    this.traffic.heldPlaces = this.routes.heldPlaces(state.flights, this.noteBoxes);
+    this.traffic.heldPlaces = this.routes.heldPlaces(state.flights, this.traffic.noteBoxes);
     const leaders = state.servers.filter((server) => server.alive && server.role === "leader");
     updateTransfers(this.transfers, leaders, this.ring);
     this.menu.update(state, this.traffic);
@@ -251,7 +248,8 @@ class Ring {
           highlighted: this.highlightedServers.includes(server.id),
           canWin: state.chances.find(([id]) => id === server.id)?.[1],
         };
-        this.redraw(server.id, [server, marks], () => updateServer(node, server, ring, marks));
+        const drawn = { ...server, timer: null, lease: null, followed: null };
+        this.redraw(server.id, [drawn, marks], () => updateServer(node, server, ring, marks));
       },
     );
   }
@@ -311,9 +309,7 @@ class Ring {
   /** @param {number} now */
   drawArcs(now) {
     this.arcsDrawn = now;
-    this.state.servers.forEach((server, place) =>
-      updateTimerArc(this.servers.children[place], server, this.clock.shown()),
-    );
+    this.arcs.draw(this.state.servers, this.ring, this.clock.shown(), this.traffic.canvas);
   }
 
   /** @param {string} name */

@@ -41,15 +41,16 @@ export class Routes {
     this.cut = new Set(
       links.filter(({ up }) => !up).map((one) => linkName(one.source, one.target)),
     );
-    /** @type {Map<string, { path: Path, heading: number, isCut: boolean }>} */
-    this.known = new Map();
+    /** @type {WeakMap<FlightState, { path: Path, heading: number, isCut: boolean }>} */
+    this.known = new WeakMap();
   }
 
   /** @param {FlightState} flight */
-  routeOf({ source, target }) {
-    const name = linkName(source, target);
-    const known = this.known.get(name);
+  routeOf(flight) {
+    const known = this.known.get(flight);
     if (known) return known;
+    const { source, target } = flight;
+    const name = linkName(source, target);
     const path = pathBetween(this.ring, source, target);
     const [from, to] = [sideOf(this.ring, source), sideOf(this.ring, target)];
     const isAcross = from !== undefined && to !== undefined && from !== to;
@@ -60,7 +61,7 @@ export class Routes {
     path.start = Math.min(path.start + inset, path.end);
     const heading = HEADING_STEP * Math.round(degrees(path) / HEADING_STEP);
     const route = { path, heading, isCut: isAcross || this.cut.has(name) };
-    this.known.set(name, route);
+    this.known.set(flight, route);
     return route;
   }
 

@@ -12,7 +12,7 @@ export const CROSS_MARK = "M-3 -3 3 3M3 -3-3 3";
 export const PAUSE_MARK = "M-3.2 -4h2v8h-2zM1.2 -4h2v8h-2z";
 
 /** The circles of a server, and by how much each is larger than its disc. */
-const CIRCLES = { halo: 7, focus: 7, timer: 3.5, disc: 0 };
+const CIRCLES = { halo: 7, focus: 7, disc: 0 };
 const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5, none: 2.5 };
 const TERM_BASELINE = 10.5;
 const SMALL_DISC = 20; // below this radius, names are smaller
@@ -24,7 +24,6 @@ export function makeServer(server, select) {
     { class: "server", tabindex: "-1", role: "button", "data-server": server.id },
     svg("circle", { class: "halo" }),
     svg("circle", { class: "focus" }),
-    svg("circle", { class: "timer", pathLength: 100, transform: "rotate(-90)" }),
     svg("circle", { class: "disc" }),
     svg("text", { class: "name" }, server.id),
     svg("text", { class: "term", y: TERM_BASELINE }),
@@ -95,7 +94,6 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   const term = termLabel(server, ring.disc);
   setAttributes(inner("name"), { y: term ? -3 : 4, "font-size": ring.disc < SMALL_DISC ? 11 : 13 });
   setAttributes(inner("term"), { text: term });
-  setAttributes(inner("timer"), { display: server.timer || server.lease ? null : "none" });
   const letter = roleLetter(server);
   const corner = Math.max(12.5, 0.72 * (ring.disc + 3));
   setAttributes(inner("role"), {
@@ -157,17 +155,4 @@ function updateVotes(node, server, ring) {
 export function makeVote(state) {
   const minus = state === "refused" ? [svg("path", { d: "M-2.5 0h5" })] : [];
   return svg("g", { class: `ballot ${state}` }, svg("circle", { r: VOTE_RADII[state] }), ...minus);
-}
-
-/**
- * The arc is as long as what remains of the election timeout, or of a leader's lease.
- * @param {Element} node @param {ServerState} server @param {number} now_ms
- */
-export function updateTimerArc(node, server, now_ms) {
-  const span = server.timer ?? server.lease;
-  if (!span) return;
-  const [begin, end] = span;
-  const left = Math.max(0, Math.min(1, (end - now_ms) / (end - begin || 1)));
-  const arc = /** @type {Element} */ (node.querySelector(".timer"));
-  setAttributes(arc, { "stroke-dasharray": `${Math.round(left * 100)} 200` });
 }

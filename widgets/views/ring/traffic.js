@@ -3,12 +3,12 @@
 
 import { setAttributes, setChildren, svg, viewOf } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { apart, translateTo } from "./geometry.js";
+import { apart, distanceTo, translateTo } from "./geometry.js";
 import { makeHeldMark, makeLostMark, makeMark } from "./marks.js";
 import { MessageCanvas } from "./message_canvas.js";
 import { isHeld, linkOf } from "./routes.js";
 
-/** @import { Point } from "./geometry.js" */
+/** @import { Box, Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
 /** @import { Place, Routes } from "./routes.js" */
 /**
@@ -20,7 +20,7 @@ import { isHeld, linkOf } from "./routes.js";
 
 const FADE_MS = 700;
 const NEAR_PX = 9;
-const CROWD = 30; // More messages move without arrowheads.
+const CROWD = 30; // More messages move without arrowheads, and by whole pixels.
 const HIT_PX = 12;
 
 /**
@@ -51,11 +51,11 @@ export function bundle(flying) {
 
 /**
  * The canvas lies above the servers, so it leaves out a message that would cover a label.
- * @param {Point} point @param {Layout} ring
+ * @param {Point} point @param {Layout} ring @param {Box[]} notes
  */
-function isBehindServer(point, ring) {
-  for (const server of ring.positions.values()) if (apart(server, point) < ring.disc) return true;
-  return false;
+function coversLabel(point, ring, notes) {
+  for (const server of ring.positions.values()) if (apart(server, point) < ring.edge) return true;
+  return notes.some((box) => distanceTo(point, box) < NEAR_PX / 2);
 }
 
 /**
@@ -78,6 +78,8 @@ export class Traffic {
     this.current = new Set();
     /** @type {Map<string, Place>} */
     this.heldPlaces = new Map();
+    /** @type {Box[]} */
+    this.noteBoxes = [];
     this.playing = true;
     this.selected = 0; // ids start at 1
     this.highlighted = 0; // what the narration is about
@@ -172,7 +174,7 @@ export class Traffic {
       if (point) this.fading.set(id, { point, since: now });
     }
     bundle(this.flying.values());
-    this.canvas.clear(now);
+    this.canvas.clear(now, this.flying.size <= CROWD);
     this.paintLosses(routes.ring, now);
     for (const entry of this.flying.values()) {
       if (!entry.point) continue;
@@ -191,7 +193,7 @@ export class Traffic {
   paint(entry, point, ring) {
     const { flight, hides } = entry;
     removeNode(entry);
-    if (!hides || isBehindServer(point, ring)) return;
+    if (!hides || coversLabel(point, ring, this.noteBoxes)) return;
     const place = this.flying.size > CROWD ? { ...point, heading: null } : point;
     const look = this.lookOf(flight, hides);
     this.canvas.draw(markName(flight, place, look), () => markOf(flight, place, look), place);
@@ -210,7 +212,7 @@ export class Traffic {
     const name = markName(flight, point, look);
     if (entry.look === name) return;
     entry.look = name;
-    const mark = markOf(flight, point, look);
+    const mark = markOf(flight, point, look, true);
     setAttributes(entry.node, { class: mark.getAttribute("class") });
     setChildren(entry.node, [...mark.children]);
   }
@@ -230,7 +232,7 @@ export class Traffic {
     for (const [id, { point, since }] of this.fading) {
       const share = (now - since) / FADE_MS;
       if (share >= 1) this.fading.delete(id);
-      else if (!isBehindServer(point, ring))
+      else if (!coversLabel(point, ring, this.noteBoxes))
         this.canvas.draw("lost", makeLostMark, point, 1 - share * share);
     }
   }
@@ -243,9 +245,11 @@ function removeNode(entry) {
 }
 
 /** @param {FlightState} flight @param {Place} place @param {Look} look */
-function markOf(flight, place, { isSeveral, chosen, highlighted }) {
+function markOf(flight, place, { isSeveral, chosen, highlighted }, isSelectable = false) {
   const node = place.held ? makeHeldMark(place) : makeMark(flight, place.heading, isSeveral);
-  node.prepend(svg("circle", { class: "hit", r: HIT_PX }));
+  // It more than doubles the pixels that the canvas copies.
+  if (isSelectable || chosen || highlighted)
+    node.prepend(svg("circle", { class: "hit", r: HIT_PX }));
   node.classList.toggle("chosen", chosen);
   node.classList.toggle("highlighted", highlighted);
   return node;

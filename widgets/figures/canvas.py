@@ -15,12 +15,11 @@ Props: TypeAlias = dict[str, Any]
 Numbers: TypeAlias = NDArray[np.float64]
 Span: TypeAlias = tuple[float, float]
 
-# These colours are readable on light and dark backgrounds. The last two are Okabe and Ito's.
+# These colours are readable on light and dark backgrounds. The last is Okabe and Ito's.
 GREY = "#77838f"
 RED = "#d0453b"
 GREEN = "#23964d"
 BLUE = "#56b4e9"
-ORANGE = "#e69f00"
 
 FAINT = "rgba(119, 131, 143, 0.35)"
 CLEAR = "rgba(0, 0, 0, 0)"

@@ -394,6 +394,22 @@ interface ForkTreeState {
   first_difference: DifferenceState | null;
 }
 
+/** One direction of a link.
+
+Attributes:
+    loss, duplication, reordering: The share of messages affected, from 0 to 1.
+    delay_ms: [shortest, longest]. */
+interface LinkState {
+  source: string;
+  target: string;
+  up: boolean;
+  loss: number;
+  delay_ms: number[];
+  duplication: number;
+  reordering: number;
+  faults: string[];
+}
+
 /** What the dials show.
 
 Attributes:
@@ -679,22 +695,6 @@ interface MembershipState {
   changing: boolean;
 }
 
-/** One direction of a link.
-
-Attributes:
-    loss, duplication, reordering: The share of messages affected, from 0 to 1.
-    delay_ms: [shortest, longest]. */
-interface LinkState {
-  source: string;
-  target: string;
-  up: boolean;
-  loss: number;
-  delay_ms: number[];
-  duplication: number;
-  reordering: number;
-  faults: string[];
-}
-
 /** A message in flight.
 
 Attributes:
@@ -912,6 +912,33 @@ interface StatusState {
   text: string;
   tone: "calm" | "notable" | "alarm";
   unclear: boolean;
+}
+
+/** A value that a key has in at least one store.
+
+Attributes:
+    detail: What a click shows, or None if the key is absent.
+    condition: "current" for the reference's value, or else the worst of the stores that have
+        it. A value that is only "behind" gets no line of its own. */
+interface StoreValue {
+  label: string;
+  detail: string | null;
+  condition: "current" | "behind" | "stale" | "diverged" | "crashed";
+}
+
+/** A key in all stores.
+
+Attributes:
+    values: Each distinct value once, that of the reference first.
+    cells: For each server, a position in `values`, or None if it is down and has no store.
+    items: The first items of the first value, if that is a list or a dict.
+    length: The number of all its items. */
+interface KeyRow {
+  key: string;
+  values: StoreValue[];
+  cells: (number | null)[];
+  items: string[];
+  length: number;
 }
 
 /** The heading of a server's column.

@@ -4,6 +4,7 @@ These are the types of the views' states and of the browser's commands.
 """
 
 import inspect
+from collections.abc import Iterator
 from importlib import import_module
 from pathlib import Path
 from types import NoneType, UnionType
@@ -97,6 +98,15 @@ def command_text(kind: type[Struct]) -> str:
     return f"{{ {'; '.join(texts)} }}"
 
 
+def typed_dicts_in(hint: Any) -> Iterator[type]:
+    """The TypedDicts in a type, also nested ones, which a model may define."""
+    parts = get_type_hints(hint).values() if is_typeddict(hint) else get_args(hint)
+    for part in parts:
+        yield from typed_dicts_in(part)
+    if is_typeddict(hint):
+        yield hint
+
+
 def types_text() -> str:
     """The whole file."""
     root = Path(__file__).parents[2]
@@ -104,12 +114,8 @@ def types_text() -> str:
     modules = [
         import_module(".".join(file.relative_to(root).with_suffix("").parts)) for file in files
     ]
-    kinds = [
-        kind
-        for module in modules
-        for kind in vars(module).values()
-        if is_typeddict(kind) and kind.__module__ == module.__name__
-    ]
+    states = [kind for module in modules for kind in vars(module).values()]
+    kinds = dict.fromkeys(kind for state in states for kind in typed_dicts_in(state))
     aliases = [
         f"type {name} = {type_text(vars(module)[name])};"
         for module in modules

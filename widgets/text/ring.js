@@ -53,7 +53,7 @@ export const SHAPES = {
   oneWay: "open in one direction",
   partition: "partition",
   bothSides: "client that reaches both sides",
-  asked: "a client's request is there, or its answer came from there",
+  asked: "client's request or answer",
   transfer: "transfer of leadership",
 };
 

@@ -134,7 +134,7 @@ class PlaybackBar {
     return true;
   }
 
-  /** Its button is in the menu. */
+  /** Its button may be in the menu. */
   toggleHelp() {
     if (!this.help.opener.checkVisibility()) this.more.showPopover();
     this.help.opener.click();

@@ -57,7 +57,7 @@ class KvTable {
     this.table = html("table");
     this.refreshTabStop = shareTabStop(this.table, "[role=button]");
     this.detail = makeDetail();
-    const foot = html("footer", {}, this.remark, this.back, this.more, this.filter);
+    const foot = html("footer", { role: "none" }, this.remark, this.back, this.more, this.filter);
     const attributes = { role: "region", "aria-label": STORES.title };
     const region = html("div", attributes, html("div", {}, this.table), foot);
     root.append(region, this.detail);

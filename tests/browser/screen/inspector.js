@@ -1,0 +1,247 @@
+// Finds what can't be read in a lab, and reads its contents back. Text on a canvas is not seen.
+
+const SMALLEST_FONT_PX = 11;
+const TOLERANCE_PX = 1;
+/** The share of the font size that letters fill. The box of a line is higher. */
+const INK = 0.85;
+/** These lie above the lab on purpose, with a background of their own. */
+const OVERLAYS = ":popover-open, .rl-notice";
+
+function isVisible(node) {
+  return node.checkVisibility({ visibilityProperty: true, opacityProperty: true });
+}
+
+function visible(root, selector) {
+  return [...root.querySelectorAll(selector)].filter(isVisible);
+}
+
+function* pairs(items) {
+  for (const [place, one] of items.entries()) {
+    for (const other of items.slice(place + 1)) yield [one, other];
+  }
+}
+
+// ---- boxes
+
+function intersect(one, other) {
+  return {
+    left: Math.max(one.left, other.left),
+    right: Math.min(one.right, other.right),
+    top: Math.max(one.top, other.top),
+    bottom: Math.min(one.bottom, other.bottom),
+  };
+}
+
+function hasArea({ left, right, top, bottom }) {
+  return right - left > TOLERANCE_PX && bottom - top > TOLERANCE_PX;
+}
+
+function exceedsWidth(box, frame) {
+  return Math.max(frame.left - box.left, box.right - frame.right) > TOLERANCE_PX;
+}
+
+function exceedsHeight(box, frame) {
+  return Math.max(frame.top - box.top, box.bottom - frame.bottom) > TOLERANCE_PX;
+}
+
+// ---- text
+
+/** The size on the screen, which in an SVG depends on its scale. */
+function fontPx(element) {
+  const { a, b } = element.getScreenCTM?.() ?? { a: 1, b: 0 };
+  return Number.parseFloat(getComputedStyle(element).fontSize) * Math.hypot(a, b);
+}
+
+/** The boxes that an element's text must stay within, from the inside out. */
+function framesOf(element, known) {
+  if (known.has(element)) return known.get(element);
+  const { overflowY, display } = getComputedStyle(element);
+  const isOutermost = element.matches(".rl-lab, :popover-open");
+  const frames = isOutermost
+    ? [{ box: new DOMRect(0, 0, innerWidth, innerHeight) }]
+    : [...framesOf(element.parentElement, known)];
+  const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab");
+  if (confines && display !== "contents") {
+    const mayScroll = element.closest(".rl-panel") !== null;
+    const scrolls = mayScroll && ["auto", "scroll"].includes(overflowY);
+    frames.unshift({ box: element.getBoundingClientRect(), scrolls });
+  }
+  known.set(element, frames);
+  return frames;
+}
+
+/** The part of a line that is in sight, and whether the rest can't be reached by scrolling down. */
+function clip(line, frames) {
+  let box = line;
+  let isClipped = false;
+  for (const frame of frames) {
+    if (!hasArea(box)) break;
+    isClipped ||= exceedsWidth(box, frame.box) || (!frame.scrolls && exceedsHeight(box, frame.box));
+    box = intersect(box, frame.box);
+  }
+  return { box, isClipped };
+}
+
+function* inkBoxes(node, size) {
+  const range = new Range();
+  range.setStart(node, node.data.search(/\S/));
+  range.setEnd(node, node.data.trimEnd().length);
+  for (const { left, right, top, bottom, height } of range.getClientRects()) {
+    const margin = (height - INK * size) / 2;
+    yield { left, right, top: top + margin, bottom: bottom - margin };
+  }
+}
+
+function describe(element, text) {
+  return `"${text.trim().slice(0, 50)}" in ${element.closest(".rl-view")?.classList[1]}`;
+}
+
+function* linesOf(lab) {
+  const known = new Map();
+  const walker = document.createTreeWalker(lab, NodeFilter.SHOW_TEXT);
+  for (let node = walker.nextNode(); node; node = walker.nextNode()) {
+    const element = node.parentElement;
+    if (!node.data.trim() || !isVisible(element)) continue;
+    const frames = framesOf(element, known);
+    const isForScreenReaders = frames.some(({ box }) => box.width === 1 && box.height === 1);
+    if (isForScreenReaders) continue;
+    const size = fontPx(element);
+    const text = {
+      node,
+      size,
+      name: describe(element, node.data),
+      layer: element.closest(OVERLAYS),
+    };
+    for (const box of inkBoxes(node, size)) yield { ...text, ...clip(box, frames) };
+  }
+}
+
+function* textDefects(lab) {
+  const lines = [...linesOf(lab)];
+  const fields = visible(
+    lab,
+    "select, input[type=text], input[type=number], input[placeholder]",
+  ).map((field) => ({ name: describe(field, field.value), size: fontPx(field) }));
+  for (const { name, size, isClipped } of [...lines, ...fields]) {
+    if (size < SMALLEST_FONT_PX - 0.05) yield `small: ${name} has ${size.toFixed(1)} px`;
+    if (isClipped) yield `clipped: ${name}`;
+  }
+  for (const [one, other] of pairs(lines.filter(({ box }) => hasArea(box)))) {
+    if (one.node === other.node || one.layer !== other.layer) continue;
+    if (hasArea(intersect(one.box, other.box))) yield `overlap: ${one.name} and ${other.name}`;
+  }
+}
+
+// ---- the ring
+
+function* touchingServers(lab) {
+  const discs = visible(lab, ".rl-ring [data-server]").map((server) => {
+    const { x, y, width } = server.querySelector(".disc").getBoundingClientRect();
+    const radius = width / 2;
+    return { name: server.dataset.server, x: x + radius, y: y + radius, radius };
+  });
+  for (const [one, other] of pairs(discs)) {
+    const gap = Math.hypot(one.x - other.x, one.y - other.y) - one.radius - other.radius;
+    if (gap < 2 * TOLERANCE_PX) yield `touch: ${one.name} and ${other.name}`;
+  }
+}
+
+/** The box of the ring, which in a fork is the left one. */
+function ringBox(lab) {
+  const { x, y, width, height } = lab.querySelector(".rl-ring").getBoundingClientRect();
+  return [x, y, width, height].map(Math.round);
+}
+
+// ---- reading back
+
+/** What `read` finds in each visible element with this data attribute, by the attribute's value. */
+function readEach(root, attribute, read) {
+  const nodes = visible(root, `[data-${attribute}]`);
+  return Object.fromEntries(nodes.map((node) => [node.dataset[attribute], read(node)]));
+}
+
+/** The last index of a cell in a log. */
+function lastIndex({ dataset, firstChild }) {
+  return Number(dataset.index ?? dataset.last ?? firstChild.dataset.snapshot);
+}
+
+/** A snapshot, a fold or an entry. */
+function readLogCell(box) {
+  const { index, first = 1 } = box.parentElement.dataset;
+  const last = lastIndex(box.parentElement);
+  if (!index) return { first: Number(first), last };
+  const [term, key, value] = [...box.children].map((part) => part.textContent);
+  const isUncommitted = box.matches(".rl-open");
+  return { first: last, last, term, key, value, isUncommitted };
+}
+
+function readLog(row) {
+  return {
+    cells: visible(row, "td > [role=button]").map(readLogCell),
+    bars: visible(row, "[data-commit]").map(lastIndex),
+  };
+}
+
+function readStoreLine(line) {
+  const readCell = (cell) => ({ text: cell.textContent, has: "has" in cell.dataset });
+  return {
+    key: line.dataset.key,
+    value: line.querySelector("[data-value]")?.textContent ?? null,
+    cells: readEach(line, "server", readCell),
+  };
+}
+
+function readRun(run) {
+  const [ring] = visible(run, ".rl-ring");
+  const [logs] = visible(run, "[aria-label=logs]");
+  const [plot] = visible(run, "[aria-label='commit index']");
+  const [stores] = visible(run, "[aria-label=kvStore]");
+  return {
+    servers: ring ? visible(ring, "[data-server]").map((it) => it.dataset.server) : null,
+    isCompared: visible(run, ".rl-run-title").length > 0,
+    logs: logs ? readEach(logs, "log", readLog) : null,
+    commits: plot ? (plot.getAttribute("aria-description") ?? "") : null,
+    stores: stores ? visible(stores, "tr[data-key]").map(readStoreLine) : null,
+  };
+}
+
+// ---- what screen.py calls
+
+/** Whether the page has what `Stage.flush` has announced. */
+function hasCaughtUp(lab, { views, panels, atMs }) {
+  if (lab?.querySelectorAll(".lm-Widget > .rl-view").length !== views) return false;
+  const clockMs = Number(lab.querySelector("[data-clock]").textContent.replace(/\D/g, ""));
+  const arePanelsDrawn = [...lab.querySelectorAll(".rl-panel")].every(
+    (panel, place) => panels[place] || !isVisible(panel),
+  );
+  return isVisible(lab) && Math.abs(clockMs - atMs) <= 1 && arePanelsDrawn;
+}
+
+/** Lets the views draw their new states, and fit them into their boxes. */
+async function nextPaint() {
+  await new Promise(requestAnimationFrame);
+  await new Promise((resolve) => setTimeout(resolve));
+}
+
+/** Returns null while the page is behind the kernel. */
+async function inspect(announced) {
+  await nextPaint();
+  const lab = document.querySelector(announced.selector);
+  if (!hasCaughtUp(lab, announced)) return null;
+  for (const animation of lab.getAnimations({ subtree: true })) animation.finish();
+  return {
+    defects: [...new Set([...textDefects(lab), ...touchingServers(lab)])],
+    ring: ringBox(lab),
+    runs: [...lab.querySelectorAll(".rl-lab-run")].map(readRun),
+  };
+}
+
+/** Clicks the first match, if there is one. Playwright's click takes several frames. */
+async function click(selector) {
+  const node = document.querySelector(selector);
+  if (!node) return;
+  node.click();
+  await nextPaint();
+}
+
+window.inspector = { inspect, click };

@@ -1,0 +1,85 @@
+"""The runs with which the screen was designed."""
+
+from raftcore import PRODUCTION, RECIPES, Cluster, by_hand
+
+SIX_KEYS = ("mykey myvalue", "name alice", "city Paris", "color red", "balance 1275", "cart tea")
+
+
+def six_keys(size: int = 5) -> Cluster:
+    cluster = Cluster(size=size, seed=2)
+    for pair in SIX_KEYS:
+        cluster.client("C1").run(f"SET {pair}")
+    cluster.run_for(200)
+    return cluster
+
+
+def majority_commits() -> Cluster:
+    """Step 3 of the README. The old leader is S2."""
+    cluster = six_keys()
+    cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
+    cluster.run_for(600)
+    cluster.submit("SET color green", client="C1", through=cluster.leader)
+    cluster.run_for(200)
+    return cluster
+
+
+def minority_is_asked() -> Cluster:
+    """Step 4 of the README, once the client has found the majority."""
+    cluster = majority_commits()
+    write = cluster.submit("SET city Berlin", client="C1", through="S2")
+    cluster.run_until(write.done)
+    cluster.run_for(100)
+    return cluster
+
+
+def figure_7() -> Cluster:
+    """S1 has won the election, and its first AppendEntries are held."""
+    servers = RECIPES["Figure 7"].cluster().view.servers
+    logs = {name: " ".join(str(entry.term) for entry in it.log) for name, it in servers.items()}
+    cluster = by_hand(logs, senders=["S1"])
+    cluster.time_out("S1")
+    cluster.run_for(1)
+    for message in sorted(cluster.view.messages):
+        cluster.release_message(message)
+    cluster.run_for(50)
+    return cluster
+
+
+def nine_under_load() -> Cluster:
+    cluster = Cluster(size=9, seed=2, config=PRODUCTION)
+    leader = cluster.run_until_elected()
+    cluster.start_workload()
+    cluster.run_for(1_000)
+    cluster.isolate(next(name for name in cluster.server_ids if name != leader))
+    cluster.run_for(1_000)
+    for name in cluster.server_ids:
+        cluster.take_snapshot(name)
+    cluster.run_for(500)
+    return cluster
+
+
+def transfer(store, source: str, target: str, amount: int):
+    store[source] -= amount
+    store[target] += amount
+
+
+def bank() -> Cluster:
+    cluster = Cluster(seed=2, commands=[transfer])
+    for name in ("alice", "bob", "carol", "dave", "erin"):
+        cluster.client().set(name, 1_000)
+    for arguments in ("alice bob 250", "carol erin 75", "bob dave 120"):
+        cluster.client().run(f"TRANSFER {arguments}")
+    return cluster
+
+
+def enqueue(store, task: str, owner: str):
+    store.setdefault("queue", []).append({"task": task, "owner": owner, "tries": 0})
+
+
+def job_queue() -> Cluster:
+    cluster = Cluster(seed=2, commands=[enqueue])
+    cluster.client().set("limit", 10)
+    for arguments in ("mail alice", "backup bob", "invoice carol"):
+        cluster.client().run(f"ENQUEUE {arguments}")
+    cluster.run_for(200)
+    return cluster

@@ -1,0 +1,104 @@
+"""Whatever a docked lab shows can be read, stays in its place, and agrees with the run.
+
+To keep this fast, the scenes take turns: each of the labs' clusters, the recipes and the challenges
+is seen in one of three sizes of page, as it opens, later with one of the panels, and in a fork. The
+moments with which the screen was designed are seen in all sizes, and in one of them with every
+panel and maximised.
+"""
+
+import pytest
+from playwright.sync_api import Page
+
+from browser.screen.scenes import GROUPS, MOMENTS
+from browser.screen.screen import SIZES, Screen, Size
+
+each_size = pytest.mark.parametrize("size", SIZES, ids=lambda it: f"{it.width}x{it.height}")
+
+
+def whose_turn(names: list[str], size: Size) -> list[str]:
+    chosen = names[SIZES.index(size) :: len(SIZES)]
+    assert chosen
+    return chosen
+
+
+def check_panels(screen: Screen, titles: list[str]) -> None:
+    for title in titles:
+        screen.open_panel(title)
+        screen.check(title)
+    screen.close_panel()
+
+
+def check_fork(screen: Screen) -> None:
+    screen.fork()
+    for part in ("logs", "stores"):
+        screen.compare(part)
+        screen.check(f"{part} of a fork")
+
+
+@each_size
+def test_the_moments_of_the_design(notebook: Page, size: Size):
+    screen = Screen(notebook, size)
+    for name in MOMENTS:
+        screen.open(name)
+        screen.check("as it opens")
+        if name in whose_turn(list(MOMENTS), size):
+            screen.toggle_maximised()
+            screen.check("maximised")
+            screen.toggle_maximised()
+            check_panels(screen, screen.panels())
+        check_fork(screen)
+    assert not screen.defects, screen.report()
+
+
+@each_size
+@pytest.mark.parametrize("group", GROUPS)
+def test_every_scene(notebook: Page, group: str, size: Size):
+    screen = Screen(notebook, size)
+    for turn, name in enumerate(whose_turn(list(GROUPS[group]), size)):
+        screen.open(name)
+        screen.check("as it opens")
+        screen.play(600)
+        titles = screen.panels()
+        check_panels(screen, [titles[turn % len(titles)]])
+        check_fork(screen)
+    assert not screen.defects, screen.report()
+
+
+ENTRY = "[data-log=S1] [data-index='8']"
+PLANTED = [
+    ("small", "[data-tab=Links] span", "node.style.fontSize = '10px'"),
+    ("small", ".rl-ring [data-server] .name", "node.style.transform = 'scale(0.7)'"),
+    ("overlap", "[data-tab=Links]", "node.style.translate = '-50px'"),
+    ("clipped", "[data-tab=Links] span", "node.style = 'display:block;width:9px;overflow:hidden'"),
+    ("clipped", "[data-tab=Links]", "node.style.translate = '0 14px'"),
+    ("touch", ".rl-ring [data-server] .disc", "node.setAttribute('r', 150)"),
+    ("moved", ".rl-ring", "node.style.translate = '2px'"),
+    ("low", ".rl-ring", "node.style.scale = '1 0.8'"),
+    ("keys", "tr[data-key=city]", "node.style.display = 'none'"),
+    ("store", "tr[data-key=city] [data-value]", "node.textContent = 'Rome'"),
+    ("store", "tr[data-key=city] [data-has]", "delete node.dataset.has"),
+    ("log", f"{ENTRY} i", "node.textContent = '7'"),
+    ("log", f"{ENTRY} b", "node.textContent = 'ale'"),
+    ("log", ENTRY, "node.style.visibility = 'hidden'"),
+    ("commit", ENTRY, "delete node.dataset.commit"),
+    ("commit", f"{ENTRY} > div", "node.classList.add('rl-open')"),
+    ("commit", "[aria-label='commit index']", "node.ariaDescription = 'S1: 0'"),
+]
+RESTORE = """(node, saved) => {
+    for (const name of node.getAttributeNames()) node.removeAttribute(name);
+    for (const { name, value } of saved.attributes) node.setAttribute(name, value);
+    if (!saved.children.length) node.textContent = saved.textContent;
+}"""
+
+
+def test_each_planted_defect_is_found(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("5 servers")
+    for kind, selector, change in PLANTED:
+        screen.check(f"before {change}")
+        assert not screen.defects, screen.report()
+        node = notebook.locator(f".rl-lab {selector}").first.element_handle()
+        saved = node.evaluate_handle("(node) => node.cloneNode(true)")
+        node.evaluate(f"(node) => {{ {change} }}")
+        assert kind in [defect.partition(":")[0] for defect in screen.find_defects()], change
+        node.evaluate(RESTORE, saved)

@@ -44,8 +44,8 @@ and **Another one** asks the same question about a new situation, for practice."
 
 CHALLENGE = """## Challenge: {name}
 
-Reach the goal above the lab with as few actions as possible. There are hints, and **Undo** takes \
-back a mistake."""
+Reach the goal above the servers with as few actions as possible. **Goal** has hints, and \
+**Undo** takes back a mistake."""
 
 
 def write_handout(course: Course, folder: Path, only: str | None = None) -> None:

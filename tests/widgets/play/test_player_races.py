@@ -142,7 +142,8 @@ def test_moving_the_playhead_while_violations_are_read_is_no_error():
             handle_command(player, {"type": "GoToTime", "at_ms": 0})
             player._known_violations.accept(player.playhead.moments[0])
             handle_command(player, {"type": "GoToEnd"})
-            with at_line(line, lambda: player.playhead.go_to(0)):
+            # `go_to` may run inside the cluster's lock, and the pacer takes the playhead's first.
+            with player.playhead.lock, at_line(line, lambda: player.playhead.go_to(0)):
                 player._known_violations.accept(player.playhead.moments[0])
     finally:
         player.close()

@@ -210,6 +210,7 @@ function readRun(run) {
 /** Whether the page has what `Stage.flush` has announced. */
 function hasCaughtUp(lab, { views, panels, atMs }) {
   if (lab?.querySelectorAll(".lm-Widget > .rl-view").length !== views) return false;
+  if (lab.querySelector(".rl-stopped")) return false; // a busy kernel has missed its heartbeats
   const clockMs = Number(lab.querySelector("[data-clock]").textContent.replace(/\D/g, ""));
   const arePanelsDrawn = [...lab.querySelectorAll(".rl-panel")].every(
     (panel, place) => panels[place] || !isVisible(panel),

@@ -21,6 +21,8 @@ from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.views.base import View
 
+SLICE_MS = 10
+
 
 class Stage:
     """Shows one scene after the other, in the same lab where possible: a new one takes a second."""
@@ -70,7 +72,7 @@ class Stage:
         with self._player.playhead.lock:
             self._player.set_visible(True)
             while not any(it.encoded_store for it in self.lab.cluster.view.servers.values()):
-                self._player.advance(5)
+                self._player.advance(SLICE_MS)
             self.lab.pause()
 
     def show_wrong_answer(self) -> None:
@@ -83,12 +85,13 @@ class Stage:
         exec("\n".join(cells), names)
         self._replace_lab(names["lab"])
 
-    def play(self, span_ms: float) -> None:
+    def play(self, span_ms: int) -> None:
         """Play this span at once, or until the lab pauses by itself."""
         self._player.end_introduction()
         with self._player.playhead.lock:  # so that no real time passes
             self.lab.play()
-            self._player.advance(span_ms)
+            for _ in range(0, span_ms, SLICE_MS):
+                self._player.advance(SLICE_MS)
             self.lab.pause()
 
     def fork(self) -> None:

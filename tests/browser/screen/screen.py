@@ -72,7 +72,7 @@ class Screen:
         if panel := SCENES[name].panel:
             self.open_panel(panel)
 
-    def play(self, span_ms: float) -> None:
+    def play(self, span_ms: int) -> None:
         self._ask("play", span_ms)
 
     def fork(self) -> None:

@@ -7,6 +7,7 @@ from typing import Any
 import pandas as pd
 from msgspec import UNSET
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.spreadsheet import ENCODING, escape_formula
 from raftcore.checks.linearizability.client_history import (
     EARLIER_CLIENTS,
@@ -15,7 +16,6 @@ from raftcore.checks.linearizability.client_history import (
 )
 from raftcore.checks.reference_kv import observed_value
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.table_schemas import natural_sort_key
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import (

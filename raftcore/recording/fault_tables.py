@@ -13,9 +13,10 @@ import pandas as pd
 from msgspec import Struct
 from msgspec.structs import asdict
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore.recording.event_rows import Array, EventRows
 from raftcore.recording.outage_tables import find_outages
-from raftcore.recording.table_schemas import FAULTS, OUTAGES, intervals_to_frame, natural_sort_key
+from raftcore.recording.table_schemas import FAULTS, OUTAGES, intervals_to_frame
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, Address, ServerId, is_client_name

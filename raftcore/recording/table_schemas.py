@@ -4,7 +4,6 @@ them.
 All times are simulated milliseconds since the start of the run.
 """
 
-import re
 from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum
 from typing import Any, NamedTuple, TypeAlias, get_args
@@ -578,9 +577,3 @@ def _text(column: CategoryValues) -> Any:
     codes = masked_array(np.maximum(column.codes, 0), column.codes < 0)
     # this pool reuses the memory that NumPy has freed
     return pd.array(pc.take(words, codes, memory_pool=pa.system_memory_pool()), dtype=TEXT)
-
-
-def natural_sort_key(word: str) -> tuple[str, int, str]:
-    """A key that sorts S2 before S10."""
-    number = re.fullmatch(r"(\D*)(\d{1,9})", word)
-    return (number[1], int(number[2]), word) if number else (word, 0, word)

@@ -9,6 +9,7 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore.checks.format import counted
 from widgets.models.store_rows import SHORT_ABSENT, KeyRow, StoreValue, key_row, server_labels
 from widgets.models.stores import StoreKeys
@@ -67,7 +68,7 @@ class StoreLayout:
         for row in rows:
             free = height - sum(map(len, blocks.values()))
             blocks[row["key"]][1:1] = self._item_lines(row, free)
-        self.blocks = dict(sorted(blocks.items()))
+        self.blocks = {key: blocks[key] for key in sorted(blocks, key=natural_sort_key)}
 
     def _set_columns(self, rows: list[KeyRow], servers: int) -> None:
         key = max([NARROWEST_KEY, *(text_width(name) + 2 for name in self._names)])

@@ -12,6 +12,7 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -82,7 +83,7 @@ class _Differences:
             for group, keys in self._groups.items()
             if all(group[own] != group[place] for place in places)
         ]
-        return iter(merge(*lists))
+        return iter(merge(*lists, key=natural_sort_key))
 
 
 class StoreKeys:
@@ -134,7 +135,7 @@ class StoreKeys:
             self.all = self._matching(*stores)
             self.differing = []
             self._differences = _Differences(self._stores)
-        for key in sorted(changed):
+        for key in sorted(changed, key=natural_sort_key):
             values = [store.get(key) for store in stores]
             self._differences.update(key, values)
             if self.text.casefold() in key.casefold():
@@ -183,7 +184,8 @@ class StoreKeys:
 
     def _matching(self, *groups: Iterable[str]) -> list[str]:
         text = self.text.casefold()
-        return sorted(key for key in set[str]().union(*groups) if text in key.casefold())
+        matching = (key for key in set[str]().union(*groups) if text in key.casefold())
+        return sorted(matching, key=natural_sort_key)
 
     def differs(self, key: str) -> bool:
         return _in_sorted(self.differing, key)
@@ -276,13 +278,13 @@ def _unique(keys: Iterator[str]) -> Iterator[str]:
 
 
 def _in_sorted(keys: list[str], key: str) -> bool:
-    place = bisect_left(keys, key)
+    place = bisect_left(keys, natural_sort_key(key), key=natural_sort_key)
     return place < len(keys) and keys[place] == key
 
 
 def _update_sorted(keys: list[str], key: str, *, belongs: bool) -> None:
     """Insert the key into the sorted list if it belongs there, and remove it otherwise."""
-    place = bisect_left(keys, key)
+    place = bisect_left(keys, natural_sort_key(key), key=natural_sort_key)
     is_present = place < len(keys) and keys[place] == key
     if belongs and not is_present:
         keys.insert(place, key)

@@ -10,6 +10,7 @@ from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
 from raftcore import Cluster, Config
+from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.models.store_layout import HAS, NO_STORE, StoreLayout
 from widgets.models.store_rows import ABSENT, SHORT_ABSENT, key_row, remarks
@@ -24,6 +25,11 @@ def test_the_keys_written_last_come_first():
     assert keys.rest_text(["mykey", "city"]) == "18 more, 2 different."
 
 
+def test_numbers_in_keys_sort_by_their_value():
+    keys = ["2", "10", "a", "a:02", "a:2", "a:2:9", "a:2:10", "a:10", "b"]
+    assert sorted(set(keys), key=natural_sort_key) == keys
+
+
 def test_the_keys_are_right_after_any_jump_in_time():
     cluster, keys, random = long_run(120, 80), StoreKeys(), Random(1)
     cluster.crash("S2")
@@ -34,7 +40,8 @@ def test_the_keys_are_right_after_any_jump_in_time():
         view = cluster.trace.view_at(random.uniform(0, cluster.now_ms))
         keys.follow(view)
         stores = [it.encoded_store for it in view.servers.values() if it.alive]
-        assert keys.all == sorted(set().union(*stores)) == sorted(keys.ranked())
+        assert keys.all == sorted(set().union(*stores), key=natural_sort_key)
+        assert sorted(keys.all) == sorted(keys.ranked())
         assert keys.differing == [
             key for key in keys.all if len({it.get(key) for it in stores}) > 1
         ]
@@ -203,7 +210,7 @@ def test_the_table_shows_what_each_store_holds(seed, width):
         keys.follow(view)
         blocks = StoreLayout(keys, width, 9).blocks
         assert blocks == StoreLayout(followed(view), width, 9).blocks
-        assert list(blocks) == sorted(list(keys.ranked())[: len(blocks)])
+        assert list(blocks) == sorted(list(keys.ranked())[: len(blocks)], key=natural_sort_key)
         assert sum(map(len, blocks.values())) <= 9
         for key, lines in blocks.items():
             for line in lines:

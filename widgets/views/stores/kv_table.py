@@ -2,6 +2,7 @@
 
 from itertools import islice
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import MAX_KEY_BYTES
@@ -61,7 +62,7 @@ def stores_state(
     """Bring `keys` up to date, and describe `count` of them after the first `skip`."""
     keys.follow(view)
     ranked = list(islice(keys.ranked(), skip, skip + count))
-    shown = sorted(ranked)
+    shown = sorted(ranked, key=natural_sort_key)
     return {
         "servers": [store_heading(it, keys) for it in view.servers.values()],
         "keys": [key_row(key, keys) for key in shown],

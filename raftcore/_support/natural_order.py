@@ -1,0 +1,14 @@
+"""The order in which people expect names that contain numbers."""
+
+import re
+from functools import lru_cache
+
+_NUMBER = re.compile("[0-9]+")
+_DIGITS = 20
+"""Enough for any number of 64 bits."""
+
+
+@lru_cache(maxsize=4096)  # binary searches ask for the same words in every frame
+def natural_sort_key(word: str) -> tuple[str, str]:
+    """A key that sorts S2 before S10. Different words have different keys."""
+    return _NUMBER.sub(lambda number: number[0].zfill(_DIGITS), word), word

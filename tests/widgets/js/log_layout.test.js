@@ -45,3 +45,15 @@ test("the twelve indexes of Figure 7 fit beside matchIndex in a docked lab", () 
   const { columns } = layoutOf({ entry, ranked, size: 7, width: 330, showsProgress: true });
   assert.equal(columns.filter((column) => column.isFold === false).length, 12);
 });
+
+test("entries on which the logs agree are folded before any is shortened", () => {
+  const ranked = [10, 9, 8, 7, 6, 5];
+  for (const value of ["bob", "arrived-44", "alice carol 250"])
+    for (let size = 1; size <= 9; size++)
+      for (let width = 260; width < 900; width += 37) {
+        const entry = [1, "TRANSFER", value, "", "command"];
+        const layout = layoutOf({ entry, ranked, size, width });
+        for (const column of layout.columns.filter(({ isFold }) => isFold === false))
+          assert.deepEqual(layout.lines(entry, column.width), ["TRANSFER", value]);
+      }
+});

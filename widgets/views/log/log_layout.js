@@ -25,7 +25,7 @@ const FOLD_PX = 36;
 const NARROWEST_TERM_PX = 17;
 const ROOMY_PX = 54;
 const CRAMPED_PX = 66;
-const SHORTEST_PAIR_PX = 70;
+const SHORTEST_VALUE_PX = 56;
 const SHORTEST_TEXT_PX = 28;
 const READABLE_PX = 96;
 const WIDEST_PX = 190;
@@ -53,8 +53,8 @@ export class LogLayout {
     this.isNarrow = box.width < NARROW_BOX_PX;
     this.fixed = this.fixedWidths(title, showsProgress);
     this.room = Object.values(this.fixed).reduce((rest, width) => rest - width, box.width);
-    const share = (this.room - this.foldWidth(state.begin, state.end)) / FEWEST_ENTRIES;
-    this.widest = Math.min(WIDEST_PX, Math.max(READABLE_PX, Math.floor(share)));
+    /** Whether a command gets only the width of its key. */
+    this.isCramped = false;
     this.allTexts = state.entries.flatMap(([, key, value]) => [key, value]);
     /** Whether a cell has its key above its value. */
     this.isStacked = false;
@@ -62,15 +62,15 @@ export class LogLayout {
     this.columns = [...Object.keys(this.fixed), ...this.arrange(ranked)];
   }
 
-  /** Tries cells of one line, then of two, and then narrower ones. @param {number[]} ranked */
+  /** Tries cells of one line, then of two, and narrower ones only to show a conflict. @param {number[]} ranked */
   arrange(ranked) {
     let columns = this.fit(ranked);
     if (this.isTall && !columns.every((column) => this.showsAll(column))) {
       this.isStacked = true;
       columns = this.fit(ranked);
     }
-    if (columns.filter(({ isFold }) => !isFold).length < FEWEST_ENTRIES) {
-      this.widest = CRAMPED_PX;
+    if (this.hidesConflict(columns, ranked)) {
+      this.isCramped = true;
       columns = this.fit(ranked);
     }
     this.widen(columns);
@@ -99,13 +99,13 @@ export class LogLayout {
   nameWidth(server) {
     const note = this.text.measure(this.note(server));
     // a crash must not move the columns
-    if (this.isTall) return Math.max(note, this.text.measure("crashed")) + GAP_PX;
+    if (this.isTall) return Math.max(note, this.text.measure("halted")) + GAP_PX;
     return note && note + GAP_PX + (server.role === "leader" ? NAME_PX : NAME_BEFORE_NOTE_PX);
   }
 
   /** What is special about a server, if there is room to say it. @param {LogRowState} server */
   note({ alive, halted, paused, place }) {
-    if (!alive && this.isTall) return halted ? "halted" : "crashed";
+    if (!alive && this.isTall) return halted ? "halted" : "down";
     if (!alive || this.isNarrow) return "";
     return paused ? "paused" : PLACES[place];
   }
@@ -119,6 +119,17 @@ export class LogLayout {
       (first, last) => this.foldWidth(first, last),
       this.room,
     );
+  }
+
+  /**
+   * Whether the logs differ at an important index, and no column shows such a difference.
+   * @param {Column[]} columns @param {number[]} ranked
+   */
+  hidesConflict(columns, ranked) {
+    const differs = (/** @type {number} */ index) =>
+      new Set(this.entriesAt(index).map(([term]) => term)).size > 1;
+    const isShown = columns.some(({ isFold, first }) => !isFold && differs(first));
+    return !isShown && ranked.slice(0, FEWEST_ENTRIES).some(differs);
   }
 
   /** @param {Column} column */
@@ -155,9 +166,16 @@ export class LogLayout {
   /** @param {number} index */
   columnWidth(index) {
     const widths = this.entriesAt(index).map((entry) =>
-      Math.min(this.entryWidth(entry), entry[4] === "command" ? this.widest : WIDEST_PX),
+      Math.min(this.entryWidth(entry), this.widthLimit(entry)),
     );
     return Math.max(this.text.measure(`${index}`) + GAP_PX, ...widths);
+  }
+
+  /** @param {EntryState} entry */
+  widthLimit(entry) {
+    const [term, key, , about, kind] = entry;
+    if (kind !== "command" || !this.isCramped) return WIDEST_PX;
+    return Math.min(READABLE_PX, this.entryWidth([term, key, "", about, kind]));
   }
 
   /** The width in which all of an entry can be read. @param {EntryState} entry */
@@ -188,14 +206,9 @@ export class LogLayout {
     if (kind !== "command") return [this.choose([LOG.shortLabels[kind] ?? ""], room), ""];
     if (this.isStacked || !value)
       return [text.fit(key, room, allTexts), text.fit(value, room, allTexts, 600)];
-    if (room < SHORTEST_PAIR_PX) return [text.fit(key, room, allTexts), ""];
-    const shared = room - GAP_PX;
-    const short = text.fit(
-      key,
-      shared - Math.min(SHORTEST_TEXT_PX, text.measure(value, 600)),
-      allTexts,
-    );
-    return [short, text.fit(value, shared - text.measure(short), allTexts, 600)];
+    const rest = room - GAP_PX - text.measure(key);
+    if (rest < SHORTEST_VALUE_PX) return [text.fit(key, room, allTexts), ""];
+    return [key, text.fit(value, rest, allTexts, 600)];
   }
 
   /** The first wording that fits, or "". @param {string[]} wordings @param {number} width */

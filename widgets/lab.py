@@ -78,8 +78,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
         playing: Start playing at once. A run that already has a violation opens paused. So does the
             run of a failed test or hunt, at the likely cause or else at the failure.
         introduction: Slowly play the first election and a write with captions, and then invite the
-            reader to crash the leader. Any click or action ends the introduction. It is skipped if
-            the cluster would not commit the write.
+            reader to crash the leader. Any action or click, except on Maximise, ends it. It is
+            skipped if the cluster would not commit the write.
         show_match_index: Always show the leader's matchIndex and nextIndex in the logs, not only
             while the leader is selected.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.

@@ -37,6 +37,8 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
     opened(notebook, READ_FAST, code_cells("00_tour.ipynb")[0])
     caption = notebook.locator(".rl-caption p[data-current]")
+    button(notebook, "maximise").click()  # does not end the introduction
+    notebook.keyboard.press("Escape")
     expect(caption).to_contain_text("Your turn", timeout=4 * LIMIT_MS)
     expect_in_sight(notebook, [*RUN, ".rl-caption"])
     expect_no_scrolling(notebook)
@@ -82,9 +84,11 @@ def test_maximise_fills_the_window_until_escape(notebook: Page, cell: str):
     opened(notebook, f"{imports}\nlab = Lab(Cluster(), playing=False)\n{cell}")
     lab = notebook.locator(".rl-lab")
     window = {"x": 0, "y": 0, **notebook.viewport_size}
-    small = button(notebook, "undo").bounding_box()["height"]
+    heading = notebook.locator(".rl-log thead .rl-name")
+    type_size = "node => parseFloat(getComputedStyle(node).fontSize)"
+    small = heading.evaluate(type_size)
     button(notebook, "maximise").click()
-    assert button(notebook, "undo").bounding_box()["height"] > 1.2 * small
+    assert heading.evaluate(type_size) >= 1.4 * small
     expect_in_sight(notebook, [*RUN, *CONTROLS])
 
     button(notebook, "more-controls").click()

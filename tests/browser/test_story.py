@@ -87,7 +87,7 @@ def test_a_story_in_a_notebook_leads_into_the_live_lab(notebook: Page):
     button(page, "story-leave").click()
     server(page, "S2").click()
     button(page, "crash").click()
-    expect(server(page, "S2")).to_contain_text("crashed", timeout=LIMIT_MS)
+    expect(server(page, "S2")).to_contain_text("down", timeout=LIMIT_MS)
     button(page, "story-resume").click()
     expect_step(page, "S2 leads.", "ring", "log")
     expect(server(page, "S2")).to_contain_text("term 1")

@@ -205,7 +205,7 @@ def _cells(view: ClusterView, columns: list[LogColumn]) -> list[LogCell]:
 
 def _heading(server: ServerView) -> str:
     if not server.alive:
-        state = "halted" if server.halted else "crashed"
+        state = "halted" if server.halted else "down"
     elif server.role is Role.LEADER:
         state = "leader"
     else:

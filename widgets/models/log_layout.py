@@ -159,12 +159,11 @@ def _fold_lines(
     server: ServerView, column: LogColumn, first: Index, last: Index
 ) -> tuple[str, str]:
     """The text of a fold in which the server holds the entries from `first` to `last`."""
-    more = f"{last - first + 1} more"
     if first <= server.known_committed < last:
-        return more, f"commit {server.known_committed}"
+        return "…", f"commit {server.known_committed}"
     if first > column.first:
-        return "snapshot", more
-    return more, ""
+        return "snapshot", "…"
+    return "…", ""
 
 
 def _entry_cell(column: LogColumn, entry: Entry) -> Cell:

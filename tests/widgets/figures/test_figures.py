@@ -224,7 +224,7 @@ def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
         server, index = list(view.servers.values())[row], int(headings[round(left + width / 2, 1)])
         solid = colour == term_tint(server.log[index].term)
         assert solid == (index <= server.known_committed)
-    assert "crashed" in " ".join(figure.layout.yaxis.ticktext)
+    assert "down" in " ".join(figure.layout.yaxis.ticktext)
 
 
 def test_the_log_grid_escapes_text():

@@ -19,7 +19,7 @@ def test_views_display_a_static_picture(monkeypatch):
     cluster.crash("S2")
     cluster.run_for(100)
     for screen, words in (
-        (Ring(cluster), "crashed"),
+        (Ring(cluster), "down"),
         (ModelExplorer(ModelPath(Bounds())), "All 3 servers run"),
     ):
         laid.clear()

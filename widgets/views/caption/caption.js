@@ -82,8 +82,9 @@ class Caption {
     let touch = null;
     const press = (/** @type {PointerEvent} */ event) => {
       const mode = modeFor(event);
-      // even a click that only selects something
-      if (mode === "introduction") this.send({ type: "Dismiss" });
+      // Any other click ends an introduction, even one that only selects something.
+      const maximises = /** @type {Element} */ (event.target).closest("[data-do=maximise]");
+      if (mode === "introduction" && !maximises) this.send({ type: "Dismiss" });
       touch = mode === "story" && event.pointerType !== "mouse" && event.isPrimary ? event : null;
     };
     const release = (/** @type {PointerEvent} */ event) => {

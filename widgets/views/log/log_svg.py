@@ -56,7 +56,7 @@ def _x(characters: float) -> float:
 
 def _name(server: ServerView, y: float) -> Iterator[str]:
     if server.role is None:
-        role = "crashed"
+        role = "down"
     elif role_name(server.role, server.known) == "non-leader":
         role = "–"
     else:

@@ -22,10 +22,13 @@ import { divideRoom } from "./sides.js";
  * @typedef {Room & { positions: Map<string, Point>, disc: number, edge: number }} Layout
  */
 
-/** The radii of discs, each with the shortest link that it must leave for messages. */
+/**
+ * The radii of discs, each with the shortest link that it must leave for messages. Large discs also
+ * need a height, or they would lie on their neighbours' links.
+ */
 const DISCS = [
-  { disc: 30, link: 90 },
-  { disc: 26, link: 50 },
+  { disc: 30, link: 90, height: 260 },
+  { disc: 26, link: 50, height: 215 },
   { disc: 23, link: 12 },
   { disc: 20, link: 10 },
   { disc: 16, link: 4 },
@@ -35,7 +38,7 @@ const DISCS = [
 const TIMER_PX = 5;
 const MARGIN_PX = 3;
 const PADDING_SHARE = 0.09; // of a side's width, at its left and at its right
-const MAX_FLATNESS = 2.2;
+const MAX_FLATNESS = 1.8;
 const CURVE_POINTS = 40;
 const SEPARATION_ROUNDS = 30;
 const AT_REST_PX = 0.3;
@@ -50,6 +53,7 @@ export function ringLayout(groups, clients, size) {
   const sides = divideRoom(groups, clients, size);
   const room = { ...size, sides, clients: placeClients(clients, sides, size) };
   for (const choice of DISCS.slice(0, -1)) {
+    if (size.height < (choice.height ?? 0)) continue;
     const ring = arrange(room, choice);
     if (hasRoom(ring, choice.link)) return ring;
   }

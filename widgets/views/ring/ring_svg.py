@@ -192,7 +192,7 @@ def disc(
         return (
             body
             + text(x, y - 1, server.id, size=13, bold=True, fill=SOFT)
-            + text(x, y + 14, "crashed", size=11, fill=SOFT)
+            + text(x, y + 14, "down", size=11, fill=SOFT)
             + circle(x - 25, y - 25, 10, fill=BAD)
             + text(x - 25, y - 21, "×", bold=True, fill=PANEL)
             + below

@@ -118,7 +118,7 @@ export function updateServer(node, server, ring, { selected, violated, highlight
 export function termLabel(server, disc) {
   const wordings = server.alive
     ? [`term ${server.term}`, `t${server.term}`]
-    : [server.halted ? "halted" : "crashed", "down"];
+    : [...(server.halted ? ["halted"] : []), "down"];
   return (
     wordings.find((text) => Math.hypot(textWidth(text) / 2, TERM_BASELINE) <= disc - 1.5) ?? ""
   );

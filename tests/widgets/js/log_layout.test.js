@@ -8,9 +8,11 @@ const text = {
   fit: (words, width) => (6 * words.length <= width ? words : `${words.slice(0, width / 6 - 1)}…`),
 };
 
+/** @returns {any} */
 function layoutOf({ entry, ranked, size, width, snapshot = null, showsProgress = false }) {
   const server = { alive: true, place: "voter", snapshot, cells: ranked.map(() => 0) };
   const servers = Array(size).fill(server);
+  /** @type {any} Only what the layout reads. */
   const state = { begin: 1, end: ranked[0], ranked, entries: [entry], servers, is_figure: true };
   return new LogLayout(
     state,

@@ -20,7 +20,7 @@ def client_states(view: ClusterView) -> list[ClientState]:
         states[-1] = {
             "id": others[0],
             "status": "waiting" if waiting else "done",
-            "labels": [f"{len(others)} clients", "clients"],
+            "labels": ["clients"],
             "about": f"other clients: {waiting} waiting",
             "server": None,
             "reaches": [server for server in view.servers if server in reached],

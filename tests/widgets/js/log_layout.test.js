@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LogLayout } from "../../../widgets/views/log/log_layout.js";
 
-/** A monospaced font. */
+/** @type {any} A monospaced font. */
 const text = {
   measure: (words) => 6 * words.length,
   fit: (words, width) => (6 * words.length <= width ? words : `${words.slice(0, width / 6 - 1)}…`),

@@ -98,3 +98,15 @@ def test_maximise_fills_the_window_until_escape(notebook: Page, cell: str):
     assert lab.bounding_box() == window
     notebook.keyboard.press("Escape")
     assert lab.bounding_box()["width"] < window["width"]
+
+
+def test_the_explanation_of_a_mistake_does_not_cover_the_command(notebook: Page):
+    imports = "from raftcore import Cluster\nfrom widgets import Lab"
+    opened(notebook, imports, "Lab(Cluster(), playing=False).dock()")
+    field = notebook.locator(".rl-command").get_by_label("command", exact=True)
+    field.fill("SET greeting hello world")
+    field.press("Enter")
+    explanation = notebook.locator(".rl-command .rl-detail")
+    expect(explanation).to_be_in_viewport(ratio=0.99, timeout=LIMIT_MS)
+    box = explanation.bounding_box()
+    assert box["y"] + box["height"] <= field.bounding_box()["y"]

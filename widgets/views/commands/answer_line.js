@@ -1,6 +1,6 @@
 // The one line below the controls: the latest request, a mistake, or a command's parameters.
 
-import { button, html, setAttributes, setHidden } from "../../js/nodes.js";
+import { button, html, setAttributes, setHidden, viewOf } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
 import { TextFitter } from "../../js/text_fitter.js";
 import { COMMANDS } from "../../text/views.js";
@@ -54,7 +54,8 @@ export class AnswerLine {
     setAttributes(this.mistake, { text: fits ? mistake : COMMANDS.invalid, hidden: !mistake });
     setAttributes(this.hint, { text: this.text.fit(hint, this.width, []), hidden: !hint });
     setHidden(this.requests, Boolean(mistake || hint));
-    if (mistake && !fits) showDetail(this.detail, this.mistake, mistake);
+    // Beside the whole bar, so that the command to be corrected stays visible.
+    if (mistake && !fits) showDetail(this.detail, viewOf(this.node), mistake);
     else if (this.detail.matches(":popover-open")) this.detail.hidePopover();
   }
 

@@ -44,7 +44,7 @@ and **Another one** asks the same question about a new situation, for practice."
 
 CHALLENGE = """## Challenge: {name}
 
-Reach the goal above the servers with as few actions as possible. **Goal** has hints, and \
+Reach the goal above the servers with as few actions as possible. The *Goal* menu has hints, and \
 **Undo** takes back a mistake."""
 
 

@@ -31,8 +31,8 @@ def test_a_student_sees_the_first_difference_and_then_gets_all_points(notebook: 
     run(notebook, 1)
     server(notebook, "S1").wait_for(timeout=LIMIT_MS)
     button(notebook, "play").click()
-    difference = "the rule answer_request_vote refused S2 a vote in term 1; Raft grants it"
-    expect(notebook.locator(".rl-status")).to_contain_text(difference, timeout=LIMIT_MS)
+    row = notebook.locator(".rl-panel").get_by_role("row").filter(has_text="vote_granted")
+    expect(row.get_by_role("cell")).to_have_text(["False", "True"], timeout=LIMIT_MS)
 
     notebook.evaluate(PUT_CELLS, [FUNCTION.replace(EMPTY, SOURCE.strip()), GRADE])
     run(notebook, 0)

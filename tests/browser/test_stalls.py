@@ -113,7 +113,8 @@ def expect_all_to_work(page: Page) -> None:
 
 def expect_all_to_get_messages(page: Page) -> None:
     execute(page, END_ALL_VIEWS)
-    deaf = page.locator(".rl-view").filter(has_not_text="The test is over.")
+    views = page.locator(".rl-view:not(.rl-recipe-note)")  # the note is a part of the toolbar
+    deaf = views.filter(has_not_text="The test is over.")
     expect(deaf).to_have_count(0, timeout=LIMIT_MS)
 
 

@@ -26,8 +26,8 @@ class Fate(StrEnum):
         COMMITTED: Some server has committed it.
         SAFE: No server has committed it in this run, but every later leader has it. A quorum
             saved it, or a later entry of the same log, while in that entry's term (thesis,
-            appendix B).
-        OPEN: It is not safe, and conflicts with no safe entry.
+            appendix B). Or the run started with logs that let no server win without it.
+        OPEN: It is not safe, but a server that has it could still win an election.
         WILL_BE_OVERWRITTEN: It conflicts with a safe entry, so it will never be committed.
         SKIPPED: It is committed, but was not carried out: its session had already seen that command
             or a later one (thesis 6.3).
@@ -51,8 +51,9 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
 
     Returns:
         The fate, or None if the lab makes no claim. It makes none with custom rules, other Rafts or
-        live servers, or once a disk has lied or was damaged. Nor does it for an entry that the run
-        started with, if that is not safe and yet no server could overwrite it.
+        live servers, or once a disk has lied or was damaged. Nor does it call an entry open if no
+        server that has it could win now, or if the run started with it and all that could win
+        have it.
 
     Raises:
         ServerNotFound: The server is not in this cluster.
@@ -72,7 +73,7 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
         return Fate.WILL_BE_OVERWRITTEN
     if term <= history.given_term and not _would_overwrite(view, index, term):
         return None
-    return Fate.OPEN
+    return Fate.OPEN if _would_keep(view, index, term) else None
 
 
 @public_function
@@ -165,6 +166,11 @@ def _electable(view: ClusterView) -> list[ServerView]:
     return sorted(electable, key=lambda server: server.paused or not server.alive)
 
 
+def _would_keep(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
+    """The electable servers that have this entry."""
+    return [server for server in _electable(view) if _holds(server, index, term)]
+
+
 def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
     """The electable servers that lack this entry."""
     return [server for server in _electable(view) if not _holds(server, index, term)]
@@ -193,7 +199,7 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
             f"{start}: it was not synced before the crash, so {holder.id} may have lost it.",
             f"{holder.id} may have lost entry {index} in the crash.",
         ]
-    holders = [server for server in _electable(view) if _holds(server, index, term)]
+    holders = _would_keep(view, index, term)
     keepers = [server for server in holders if server.alive or index <= server.synced_index]
     keepers.sort(key=lambda server: server not in view.leaders)
     rivals = _would_overwrite(view, index, term)
@@ -205,12 +211,6 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
         ]
     if keepers:
         return [f"{start}: as leader, {keepers[0].id} would keep it, but it is not safe yet."]
-    if rivals and not holders:
-        rival = rivals[0].id
-        return [
-            f"{start}: no server that has it could win now, and {rival} would overwrite it.",
-            f"As leader, {rival} would overwrite entry {index} of {holder.id}.",
-        ]
     return [f"{start}: it is not safe yet."]
 
 

@@ -15,16 +15,36 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import SwapRules
-from raftcore.vocabulary.basic_types import ClientId, Index
+from raftcore.vocabulary.basic_types import ClientId, Index, Term
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.quorum import quorum_index
+from raftcore.vocabulary.quorum import majority, quorum_index
 
 HistoryFold = Callable[[EntryHistory, ClusterView, Any], EntryHistory | None]
 
 
-def _started(history: EntryHistory, _view: ClusterView, event: ev.Started) -> EntryHistory:
-    return replace(history, given_term=event.current_term)
+def _started(history: EntryHistory, view: ClusterView, event: ev.Started) -> EntryHistory | None:
+    """Find the safe entries of the given logs, once the last server has its log."""
+    history = replace(history, given_term=event.current_term)
+    others = [server for server in view.servers.values() if server.id != event.server]
+    if any(server.current_term < event.current_term for server in others):
+        return history
+    logs = [view.servers[event.server].log.append(event.entries), *(it.log for it in others)]
+    latest = max(logs, key=lambda log: log.end)
+    for index in range(latest.last_index, history.safe_index, -1):
+        if _is_safe_from_the_start(logs, index, latest.term_at(index)):
+            return _safe_up_to(history, latest, index)
+    return history
+
+
+def _is_safe_from_the_start(logs: list[LogView], index: Index, term: Term) -> bool:
+    """Whether the logs without this entry are no majority, and all end before it (§5.4.1).
+
+    Then their servers need the vote of one that has the entry, and never get it. It is not enough
+    that they can't win now: a half-finished repair can make a voter's log less up to date.
+    """
+    lacking = [log for log in logs if index > log.last_index or log.term_at(index) != term]
+    return len(lacking) < majority(len(logs)) and all(log.end < (term, index) for log in lacking)
 
 
 def _created(history: EntryHistory, _view: ClusterView, event: ev.Created) -> EntryHistory:

@@ -8,11 +8,12 @@ import os
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from random import Random
 
 import pytest
 from helpers.figure_8 import play_figure_8_to_c, play_from_c_to_d
 
-from raftcore import Cluster
+from raftcore import Cluster, by_hand
 from raftcore.checks import Fate, can_win, committed_as, entry_fate, fate_text
 from raftcore.checks.explain.connectivity import has_enough_support
 from raftcore.fuzz.guided_run import run_type_of
@@ -31,7 +32,7 @@ BATCH = 50
 FateRule = Callable[[ClusterView, ServerId, Index], Fate | None]
 WinRule = Callable[[ClusterView], tuple[ServerId, ...] | None]
 
-CHANGES_FATES = (ev.EntriesAppended, ev.Synced, ev.Committed, ev.Applied, ev.Restarted)
+CHANGES_FATES = (ev.Started, ev.EntriesAppended, ev.Synced, ev.Committed, ev.Applied, ev.Restarted)
 
 
 class BrokenPromise(AssertionError):
@@ -202,6 +203,76 @@ def test_the_promises_hold(first_seed: int) -> None:
     seen = check_runs(range(first_seed, first_seed + BATCH))
     print(dict(seen))
     assert seen["elections"]
+    assert seen["will be overwritten"]
+
+
+# ---- logs that were given
+
+
+def random_logs(random: Random) -> dict[ServerId, str]:
+    """Any logs that `Cluster` accepts, even if no elections could have led to them."""
+    written: list[list[Term]] = [[]]
+    for term in range(1, random.randint(3, 7)):
+        before = random.choice(written)
+        written += [[*before, term], [*before, term, term]]
+    names = [f"S{number + 1}" for number in range(random.choice([1, 2, 3, 3, 4, 5, 5, 7]))]
+    return {name: " ".join(map(str, random.choice(written))) for name in names}
+
+
+def possible_first_leaders(logs: dict[ServerId, str]) -> Iterator[ServerView]:
+    """Each server that commits its log if it is the first to time out."""
+    for name in logs:
+        cluster = by_hand(logs)
+        cluster.time_out(name)
+        cluster.run_for(300)
+        if cluster.view.servers[name].commit_index:
+            yield cluster.view.servers[name]
+
+
+def run_with_brief_leaders(logs: dict[ServerId, str], random: Random) -> Cluster:
+    """Leaders lose power while they repair the logs one entry at a time, as in Figure 8."""
+    cluster = by_hand(logs, entries_per_message=1)
+    for name in random.choices(list(logs), k=8):
+        cluster.time_out(name)
+        cluster.run_for(random.uniform(2, 8) * cluster.config.delay_ms[1])
+        cluster.crash(name)
+        cluster.restart(name)
+        cluster.run_for(20)
+    return cluster
+
+
+def test_a_given_entry_is_open_exactly_if_the_election_decides_its_fate() -> None:
+    seen: set[Fate | None] = set()
+    for seed in range(RUNS):
+        logs = random_logs(Random(seed))
+        view = by_hand(logs).view
+        leaders = list(possible_first_leaders(logs))
+        for server, index in recent_entries(view):
+            term = server.log.term_at(index)
+            kept = {holds(leader, index, term) for leader in leaders}
+            fate = entry_fate(view, server.id, index)
+            seen.add(fate)
+            where = f"entry {index} of {server.id} in {logs}"
+            if all(holds(other, index, term) for other in view.servers.values()):
+                assert fate is Fate.SAFE, where
+            elif kept == {True}:
+                assert fate in (Fate.SAFE, None), where
+            elif kept == {False}:
+                assert fate in (Fate.WILL_BE_OVERWRITTEN, None), where
+            else:
+                assert fate is Fate.OPEN, where
+    assert seen == {Fate.SAFE, Fate.OPEN, Fate.WILL_BE_OVERWRITTEN, None}
+
+
+def test_the_promises_hold_from_random_logs() -> None:
+    seen: Counter[str] = Counter()
+    for seed in range(RUNS // 3):
+        random = Random(seed)
+        promises = Promises(entry_fate, can_win)
+        promises.check(run_with_brief_leaders(random_logs(random), random))
+        seen += promises.seen
+    print(dict(seen))
+    assert seen["safe, and a later leader"]
     assert seen["will be overwritten"]
 
 

@@ -21,9 +21,9 @@ from raftcore.checks import (
 from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.election import start_leading
 from raftcore.consensus.state import NodeState
-from raftcore.staging import NO_TIMEOUTS, led_by_s1
+from raftcore.staging import NO_TIMEOUTS, by_hand, led_by_s1
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
-from raftcore.vocabulary.initial_logs import FIGURE_8_C
+from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_C
 
 # ---- Figure 8
 
@@ -52,10 +52,49 @@ def test_figure_8_e_is_safe_before_any_server_knows_it() -> None:
     assert entry_fate(view, "S5", 2) is Fate.WILL_BE_OVERWRITTEN
 
 
-def test_a_given_entry_has_no_fate_if_it_may_have_been_committed() -> None:
+# ---- logs that were given
+
+
+def test_every_entry_of_figure_7_has_a_fate() -> None:
+    cluster = Cluster(size=7, logs=FIGURE_7)
+    cluster.crash("S1")
+    view = cluster.view
+    letters = {Fate.SAFE: "s", Fate.OPEN: "o", Fate.WILL_BE_OVERWRITTEN: "x", None: "?"}
+    fates = [
+        "".join(letters[entry_fate(view, name, at + 1)] for at in range(server.log.last_index))
+        for name, server in view.servers.items()
+    ]
+    assert fates == [
+        "ssssssssso",
+        "sssssssss",
+        "ssss",
+        "sssssssssoo",
+        "sssssssssooo",
+        "sssssxx",
+        "sssxxxxxxxx",
+    ]
+    assert why_not_committed(view, 4, "S7") == Mentions("Never … overwritten")
+    assert why_not_committed(view, 1, "S7") == Mentions("Entry 1 is safe")
+
+
+def test_a_given_entry_on_a_majority_can_be_open() -> None:
     view = Cluster(5, 1, NO_TIMEOUTS, logs=FIGURE_8_C).view
-    assert entry_fate(view, "S1", 1) is None
+    assert entry_fate(view, "S1", 1) is Fate.SAFE
     assert entry_fate(view, "S1", 2) is Fate.OPEN
+
+
+def test_a_given_entry_can_be_lost_although_all_who_can_win_now_have_it() -> None:
+    cluster = by_hand({"S1": "1 1 4", "S2": "1 3", "S3": "2"}, entries_per_message=1)
+    assert [entry_fate(cluster.view, name, 1) for name in ("S1", "S3")] == [None, None]
+    cluster.isolate("S3")
+    cluster.time_out("S1")
+    run_until_view(cluster, lambda view: view.servers["S2"].log.end == (1, 2))
+    cluster.crash("S1")
+    cluster.heal()
+    for _ in range(2):
+        cluster.time_out("S3")
+        cluster.run_for(300)
+    assert entry_fate(cluster.view, "S3", 1) is Fate.COMMITTED
 
 
 # ---- an entry and its command

@@ -18,7 +18,6 @@ Span: TypeAlias = tuple[float, float]
 # These colours are readable on light and dark backgrounds. The last is Okabe and Ito's.
 GREY = "#77838f"
 RED = "#d0453b"
-GREEN = "#23964d"
 BLUE = "#56b4e9"
 
 FAINT = "rgba(119, 131, 143, 0.35)"

@@ -12,7 +12,7 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.public import public_function
-from widgets.figures.canvas import GREEN, GREY, RED, Figure, Props, Span, plain
+from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
 from widgets.figures.panels import (
     HEADINGS,
     SHADE,
@@ -53,8 +53,8 @@ STATES = {
 }
 LEGENDS = {
     Fate.WILL_BE_OVERWRITTEN: "red: will be overwritten",
-    Fate.SAFE: "green: safe",
-    Fate.SKIPPED: "solid grey: skipped as a repeat",
+    Fate.SAFE: "thick: safe",
+    Fate.SKIPPED: "thin grey: skipped as a repeat",
 }
 """The fates that have a border of their own."""
 
@@ -156,7 +156,7 @@ class Logs(Panel):
                 _texts("commands", [_label(it) for it in cells], room.text_px),
                 _borders(STATES[False], unsure, GREY, 1, DASHED),
                 _borders("will be overwritten", marked[Fate.WILL_BE_OVERWRITTEN], RED, 2, DASHED),
-                _borders("safe", marked[Fate.SAFE], GREEN, 2, "solid"),
+                _borders("safe", marked[Fate.SAFE], GREY, 3, "solid"),
                 _borders("skipped", marked[Fate.SKIPPED], GREY, 1, "solid"),
                 _commit_marks(cells),
             ],

@@ -16,13 +16,11 @@ SOFT = "#67727e"
 LINE = "#dfe3e8"
 BAD = "#c4321c"
 PANEL = "#ffffff"
-GOOD = "#17803d"
 DARK = {
     INK: "#e4e7eb",
     SOFT: "#a3adb8",
     LINE: "#333a42",
     BAD: "#ff7a66",
-    GOOD: "#66bb6a",
     PANEL: "#111111",
     "#c9d0d8": "#4a535d",
     "#f1f3f5": "#23282e",

@@ -109,7 +109,7 @@ def _what_it_waits_for(
             f"(Figure 2). The next leader will find out. {why_no_leader(view)}"
         )
     if leader is None:
-        return f"Entry {index} is waiting for a leader to commit it. {why_no_leader(view)}"
+        return f"Only a leader can commit entries. {why_no_leader(view)}"
     if leader.current_term < term:
         return (
             f"Entry {index} of {holder.id} needs a leader of term {term} or later to commit it; "

@@ -250,7 +250,7 @@ def test_the_log_grid_marks_a_safe_entry_only_once_its_leader_has_crashed():
     cluster.crash(cluster.leader)
     figure = log_grid(cluster)
     assert {round(y) for y in trace(figure, "safe").y if y is not None} == {0, 1, 2}
-    assert figure.layout.annotations[1].text == Mentions("green: safe … Entry 3")
+    assert figure.layout.annotations[1].text == Mentions("thick: safe … Entry 3")
 
 
 def test_the_log_grid_strikes_out_a_command_that_was_skipped():

@@ -200,7 +200,9 @@ def test_a_crash_does_not_make_entries_look_committed():
     dashed = log_svg(cluster.view).count("stroke-dasharray")
     cluster.crash("S1")
     assert drawn(cluster.view)["servers"][0]["commit"] == 0
-    assert log_svg(cluster.view).count("stroke-dasharray") == dashed == 8
+    assert (
+        log_svg(cluster.view).count("stroke-dasharray") == dashed == 3
+    )  # entry 1 is safe in all five logs
 
 
 def test_a_crash_does_not_make_committed_entries_look_uncommitted_but_a_restart_does():

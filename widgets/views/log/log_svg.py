@@ -14,7 +14,7 @@ from widgets.models.logs import (
 )
 from widgets.palette import term_colour, term_tint
 from widgets.text.labels import role_name
-from widgets.views.svg import BAD, GOOD, INK, LINE, SOFT, box, faded, picture, text
+from widgets.views.svg import BAD, INK, LINE, SOFT, box, faded, picture, text
 
 HEAD_PX = 20
 ROW_PX = 40
@@ -89,7 +89,7 @@ def _border(cell: Cell, fate: Fate | None, *, is_committed: bool) -> dict[str, s
     _, _, term = cell.stripes[-1]
     colour = BAD if fate is Fate.WILL_BE_OVERWRITTEN else term_colour(term)
     if fate is Fate.SAFE:
-        return {"stroke": GOOD}
+        return {"stroke": colour}
     if not is_committed:
         return {"stroke": colour, "stroke_dasharray": "4 3"}
     return {"stroke": SOFT} if fate is Fate.SKIPPED else {}

@@ -37,7 +37,9 @@ def new_trace(is_wanted: bool, scenario: Scenario) -> Trace | None:
     if not is_wanted:
         return None
     server_ids = [f"S{number}" for number in range(1, scenario.size + 1)]
-    return Trace(server_ids, config=scenario.config, has_fates=scenario.has_fates)
+    return Trace(
+        server_ids, config=scenario.config, has_fates=scenario.has_fates, rules=scenario.rules
+    )
 
 
 class ClusterChecks:

@@ -218,7 +218,11 @@ class ModelPath:
         """
         if self._trace is None:
             self._trace = Trace(
-                self.server_ids, self._path_trace.events, self.config, has_fates=False
+                self.server_ids,
+                self._path_trace.events,
+                self.config,
+                has_fates=False,
+                rules=self.scenario.rules,
             )
         return self._trace
 

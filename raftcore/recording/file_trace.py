@@ -16,6 +16,7 @@ from raftcore.recording.event_rows import Array, EventRows
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.events import Event, MessageSent
 
 LONG_EVENTS = 1_500_000
@@ -84,8 +85,9 @@ class FileTrace(Trace):
         table: pa.Table,
         config: Config,
         has_fates: bool = True,
+        rules: tuple[CustomRule, ...] = (),
     ) -> None:
-        super().__init__(server_ids, (), config, has_fates)
+        super().__init__(server_ids, (), config, has_fates, rules)
         del self.emit
         self._events = DecodedEvents(table)
         self._times_ms = table.column("at_ms").to_numpy()

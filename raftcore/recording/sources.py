@@ -42,7 +42,11 @@ class FileSource:
     @cached_property
     def trace(self) -> Trace:
         return FileTrace(
-            self._initial_ids, self._table, self.scenario.config, self.scenario.has_fates
+            self._initial_ids,
+            self._table,
+            self.scenario.config,
+            self.scenario.has_fates,
+            self.scenario.rules,
         )
 
     @cached_property

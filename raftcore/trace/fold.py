@@ -25,10 +25,12 @@ from raftcore.vocabulary.actions import (
     StartWorkload,
     StopNemesis,
     StopWorkload,
+    SwapRules,
 )
 from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.link_state import Link
@@ -49,7 +51,10 @@ DEFAULTS = Config()
 
 
 def empty_view(
-    server_ids: Iterable[ServerId], config: Config = DEFAULTS, has_fates: bool = True
+    server_ids: Iterable[ServerId],
+    config: Config = DEFAULTS,
+    has_fates: bool = True,
+    rules: Iterable[CustomRule] = (),
 ) -> ClusterView:
     """The cluster before the first event. has_fates: see `Scenario.has_fates`."""
     return ClusterView(
@@ -57,7 +62,12 @@ def empty_view(
         servers={name: ServerView(id=name) for name in server_ids},
         config=config,
         entry_history=EntryHistory() if has_fates else None,
+        replaced_rules=_rule_names(rules),
     )
+
+
+def _rule_names(rules: Iterable[CustomRule], others: Iterable[str] = ()) -> tuple[str, ...]:
+    return tuple(sorted({custom.rule for custom in rules}.union(others)))
 
 
 def apply_event(view: ClusterView, event: Event) -> ClusterView:
@@ -261,6 +271,9 @@ def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
             return replace(view, nemesis=event.action)
         case StopNemesis():
             return replace(view, nemesis=None)
+        case SwapRules(rules=rules, server=server):
+            elsewhere = view.replaced_rules if server else ()
+            return replace(view, replaced_rules=_rule_names(rules, elsewhere))
     return view
 
 

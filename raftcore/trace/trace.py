@@ -22,6 +22,7 @@ from raftcore.trace.selection import EventTypes, Selection
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.scalars import as_float
@@ -45,6 +46,7 @@ class Trace:
         events: The events so far, for a recorded run.
         config: The initial configuration.
         has_fates: Whether the run starts with Raft's own rules, and the trace has all its events.
+        rules: The custom rules with which the run starts.
     """
 
     def __init__(
@@ -53,15 +55,17 @@ class Trace:
         events: Iterable[Event] = (),
         config: Config = DEFAULTS,
         has_fates: bool = True,
+        rules: tuple[CustomRule, ...] = (),
     ) -> None:
         self.server_ids = tuple(server_ids)
         self._config = config
         self._has_fates = has_fates
+        self._rules = rules
         self._own_events = list(events)
         self._events: Sequence[Event] = self._own_events
         self._chunks: list[EventChunk] = []
         self._keyframe_every = KEYFRAME_EVERY
-        self._keyframes = [empty_view(self.server_ids, config, has_fates)]
+        self._keyframes = [empty_view(self.server_ids, config, has_fates, rules)]
         """Keyframe n is the view after `n * _keyframe_every` events."""
         self._latest = 0, self._keyframes[0]
         """The number of events folded so far, and the view after them.
@@ -78,11 +82,9 @@ class Trace:
     def __repr__(self) -> str:
         return f"{summary(self, events=len(self))}\n{numbered_lines(self._events)}".rstrip()
 
-    def __reduce__(
-        self,
-    ) -> tuple[type["Trace"], tuple[tuple[ServerId, ...], Sequence[Event], Config, bool]]:
+    def __reduce__(self) -> tuple[type["Trace"], tuple[object, ...]]:
         """Pickle the events only; views are computed again."""
-        return Trace, (self.server_ids, self._events[:], self._config, self._has_fates)
+        return Trace, (self.server_ids, self._events[:], self._config, self._has_fates, self._rules)
 
     def __len__(self) -> int:
         return len(self._events)

@@ -272,6 +272,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         nemesis: The settings of the running nemesis, if any.
         entry_history: What `raftcore.checks.entry_fate` needs of the past, or None if the lab can't
             rely on Raft's guarantees in this run.
+        replaced_rules: The names of the rules that may be replaced on some server.
     """
 
     at_ms: float
@@ -290,6 +291,11 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     workload: StartWorkload | None = None
     nemesis: StartNemesis | None = None
     entry_history: EntryHistory | None = None
+    replaced_rules: tuple[str, ...] = ()
+
+    def uses(self, *rules: str) -> bool:
+        """Whether none of these `Rules` is replaced, so that an explanation may rely on them."""
+        return not any(rule in self.replaced_rules for rule in rules)
 
     def is_in_workload(self, client: ClientId) -> bool:
         """Whether a workload is running, and this is a name that workloads use."""

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import TypeAlias, assert_never
 
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
-from raftcore.checks.explain.node_reasons import why_node_refused
+from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ClientNotFound, RaftLabError
@@ -46,7 +46,8 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
         case AskAboutEvent(position):
             event = event_at(run, position)
             text = f"Why? {clip(event_text(event, view.known), 100)}"
-            if getattr(event, "reason", None) is Reason.UNKNOWN:
+            reason = getattr(event, "reason", None)
+            if reason and known_reason(run.trace.view_after(position), reason) is Reason.UNKNOWN:
                 answer = why_node_refused(run.trace, position)
                 return text, lambda _: answer
             return text, lambda _: why_refused(event)

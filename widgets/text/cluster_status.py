@@ -49,6 +49,9 @@ class ClusterStatus(Struct, frozen=True):
 
 def cluster_status(view: ClusterView) -> ClusterStatus:
     leaders = sorted(view.leaders, key=lambda server: -server.current_term)
+    if not view.uses("is_quorum"):
+        claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders]
+        return ClusterStatus(" ".join(claims) or "No leader yet.", unclear=not leaders)
     blocked = why_no_quorum(view)
     if not leaders and blocked:
         text = f"No leader {_is_possible_text(view)}: {blocked}."

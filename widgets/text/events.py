@@ -234,13 +234,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     ),
     events.Committed: ("log", lambda e: f"{e.server} committed its log up to entry {e.index}"),
     events.TimerSet: ("elections", timer_set),
-    events.QuorumHeard: (
-        "elections",
-        lambda e: (
-            f"{e.server} heard from a majority; with leader stickiness, its lease lasts until "
-            f"{e.lease_until_ms:,.0f} ms"
-        ),
-    ),
+    events.QuorumHeard: ("elections", lambda e: f"{e.server} heard from a quorum"),
     events.ConfigurationChanged: ("membership", configuration_changed),
     events.MembershipChangeEnded: ("membership", membership_change_ended),
     events.TransferStarted: (

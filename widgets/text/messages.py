@@ -126,7 +126,7 @@ def message_summary(message: Message) -> str:
         case TimeoutNow():
             return f"TimeoutNow: start an election, term {message.term}"
         case ClientRequest():
-            return f"sends {command_text(message.command)}"
+            return f"asks to {command_text(message.command)}"
         case ClientReply():
             return client_reply(message)
         case Opaque():

@@ -6,7 +6,8 @@ REASONS = {
     Reason.STALE_TERM: "older term",
     Reason.LOG_BEHIND: "older log",
     Reason.LOG_GAP: "missing entry",
-    Reason.LOG_CONFLICT: "conflicting entry",
+    # A custom rule's refusal gets this reason even if the logs match. Why? compares them.
+    Reason.LOG_CONFLICT: "no match reported",
     Reason.LEADER_HEARD: "heard from a leader",
     Reason.UNKNOWN: "reason unknown",
 }

@@ -120,7 +120,7 @@ def _what_it_waits_for(
         return (
             f"{paused_prefix(leader)}Entry {index} of {holder.id} (term {term}) is not in the log "
             f"of {leader.id}, the leader of term "
-            f"{leader.current_term}; {holder.id} will delete it if that leader's entries "
+            f"{leader.current_term}; {holder.id} must delete it if that leader's entries "
             "reach it. §5.3"
         )
     return _not_counted_by_leader(view, leader, index)
@@ -182,7 +182,7 @@ def _committed_elsewhere(
     if not _holds_same(holder, informed, index):
         return (
             f"Never: index {index} is already committed with an entry of term "
-            f"{_term(informed, index)}. {holder.id} will delete its own "
+            f"{_term(informed, index)}. {holder.id} must delete its own "
             f"entry. §5.3"
         )
     committed = f"Entry {index} is committed, and {informed.id} knows it"
@@ -216,9 +216,9 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
     counted = _counted(leader, index)
     paused = paused_prefix(leader)
-    if leader.node:
+    if leader.node or not view.uses("advance_commit_index", "is_quorum"):
         departure = recent_departure(view, ABOUT_COMMITS)
-        return f"{paused}{_not_reported_by_node(view, leader, index)}{departure}"
+        return f"{paused}{_what_raft_requires(view, leader, index)}{departure}"
     if leader.log.term_at(index) < leader.current_term:
         return f"{paused}{_of_an_earlier_term(view, leader, index)}"
     if not groups_without_majority(leader.configuration, counted):
@@ -235,8 +235,8 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     )
 
 
-def _not_reported_by_node(view: ClusterView, leader: ServerView, index: Index) -> str:
-    """Explain from the logs on disk, for a node that does not report matchIndex."""
+def _what_raft_requires(view: ClusterView, leader: ServerView, index: Index) -> str:
+    """Explain from the logs on disk, for a leader whose way of counting is unknown."""
     stored = [
         server.id
         for server in view.servers.values()
@@ -320,7 +320,7 @@ def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: 
     name = server.id
     if not _holds_same(leader, server, index):
         refusal = _recent_refusal(view, leader, server)
-        if refusal and (leader.node or server.node):
+        if refusal and (leader.node or server.node or not view.uses("answer_append_entries")):
             return (
                 f"has refused an AppendEntries with prevLogIndex {refusal.prev_log_index} at "
                 f"{refusal.at_ms:,.0f} ms"

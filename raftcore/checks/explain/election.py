@@ -20,7 +20,7 @@ from raftcore.checks.explain.connectivity import (
     why_stopped,
     why_unreachable,
 )
-from raftcore.checks.explain.node_reasons import ABOUT_ELECTIONS, recent_departure
+from raftcore.checks.explain.node_reasons import ABOUT_ELECTIONS, known_reason, recent_departure
 from raftcore.checks.explain.refusal import vote_refused
 from raftcore.checks.explain.slow_parts import slow_disk, slow_parts
 from raftcore.checks.explain.timing import timing_problem
@@ -53,6 +53,8 @@ def why_no_leader(view: ClusterView) -> str:
         return f"{has_leader} {_who_can_win(view)}".rstrip()
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
+    if not view.uses("is_quorum"):
+        return "No majority follows a leader. A custom rule decides what a quorum is."
     if view.known < Facts.FIGURE_2:
         unknown = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
         return _too_few_running(view) or _no_connected_majority(view) or unknown
@@ -313,10 +315,11 @@ def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
     if why_unreachable(view, candidate, name):
         return why_unreachable(view, candidate, name)
     if name in candidate.denied:
-        return _why_denied(voter, candidate)
+        return _why_denied(view, voter, candidate)
     if slow_disk(view, voter) and voter.synced_index < voter.log.last_index:
         return "is waiting for a sync"
-    if voter.log.end > candidate.log.end:
+    rule = "answer_pre_vote" if candidate.pre_votes else "answer_request_vote"
+    if voter.log.end > candidate.log.end and view.uses(rule):
         return "has a more up-to-date log (§5.4.1)"
     wants_vote = not candidate.pre_votes
     if wants_vote and voter.current_term > candidate.current_term:
@@ -357,9 +360,9 @@ def _waiting(view: ClusterView) -> str:
     return f"{paused_prefix(leader) if leader else ''}{nobody}{timeout}. §5.2"
 
 
-def _why_denied(voter: ServerView, candidate: ServerView) -> str:
-    """The reason that the voter gave; for a node, what its state shows."""
-    reason = candidate.denied[voter.id]
+def _why_denied(view: ClusterView, voter: ServerView, candidate: ServerView) -> str:
+    """The reason that the voter gave; if that is unknown, what its state shows."""
+    reason = known_reason(view, candidate.denied[voter.id])
     if reason is Reason.UNKNOWN:
         if voter.current_term > candidate.current_term:
             return f"refused, reporting term {voter.current_term}"

@@ -1,4 +1,4 @@
-"""Explains what a node (another Raft) does from its state, since it reports no reasons."""
+"""Explains what a node (another Raft) or a custom rule does, from the server's state."""
 
 from collections.abc import Container, Iterator
 
@@ -8,6 +8,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import AppendRefused, MessageDelivered, VoteDenied
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
+from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.step_rules import ProgressRule
 
 ABOUT_ELECTIONS = (
@@ -33,6 +34,19 @@ RECENT_MS = 1_500.0
 
 MAX_EVENTS = 1_000
 """How far back the request of a refusal is looked for."""
+
+_DECIDING_RULES = {
+    Reason.ALREADY_VOTED: ("answer_request_vote", "answer_pre_vote"),
+    Reason.LOG_BEHIND: ("answer_request_vote", "answer_pre_vote"),
+    Reason.LEADER_HEARD: ("hears_leader",),
+    Reason.LOG_GAP: ("answer_append_entries",),
+    Reason.LOG_CONFLICT: ("answer_append_entries",),
+}
+
+
+def known_reason(view: ClusterView, reason: Reason) -> Reason:
+    """The reason of a refusal, or UNKNOWN if a custom rule may have given it wrongly."""
+    return reason if view.uses(*_DECIDING_RULES.get(reason, ())) else Reason.UNKNOWN
 
 
 def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:

@@ -109,7 +109,7 @@ def _read_waits(view: ClusterView, operation: OperationView) -> str:
     """Explain a read that waits for the leader to confirm its leadership (thesis 6.4)."""
     for leader in view.leaders:
         read = leader.reads.get((operation.client, operation.sequence_num))
-        if read is not None:
+        if read is not None and view.uses("answer_read", "is_quorum"):
             return (
                 f"{paused_prefix(leader)}{leader.id} will answer the read once a majority has "
                 f"answered its heartbeat round {read.round}, which confirms that it is still the "
@@ -145,7 +145,9 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
                 f"committed and applied. {why}"
             )
         applied = ((session.client, session.sequence_num) for session in leader.sessions.values())
-        if (operation.client, operation.sequence_num) in applied:
+        if (operation.client, operation.sequence_num) in applied and view.uses(
+            "answer_repeated_command"
+        ):
             return (
                 f"{leader.id} has applied it, but the answer was lost; the session will return it "
                 f"again when {operation.client} retries. Thesis 6.3"
@@ -179,7 +181,7 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
     leader = view.latest_leader
     if leader is None or operation.mode not in (ReadMode.READ_INDEX, ReadMode.LEASE):
         return ""
-    if leader.node:  # its reads go through the log
+    if leader.node or not view.uses("answer_read"):  # a node's reads go through the log
         return ""
     if leader.log.term_at(leader.commit_index) == leader.current_term:
         return ""
@@ -187,7 +189,7 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
     if last > leader.commit_index:
         why = why_not_committed(view, last)
     else:
-        why = "It is about to append one. §8"
+        why = "It is about to append one. §8" if view.uses("start_leading") else "§8"
     return (
         f"{leader.id} can't answer reads until it has committed an entry from its own term "
         f"{leader.current_term}, since only then does it know which entries are committed (thesis "

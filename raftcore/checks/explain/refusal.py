@@ -57,8 +57,8 @@ _APPENDS = {
         "§5.3"
     ),
     Reason.LOG_CONFLICT: (
-        "{server}'s entry at index {prev}, which the new entries must follow, has a different "
-        "term from {leader}'s; {leader} must retry from an earlier index. §5.3"
+        "{server} refused the entries. Raft requires this when {server}'s entry at index {prev} "
+        "has a different term from {leader}'s; {leader} must retry from an earlier index. §5.3"
     ),
 }
 _DROPS = {

@@ -93,13 +93,13 @@ def narrate(trace: Trace, position: int) -> Narration:
         moment = Moment(trace, end)
         narration = _narrate_moment(moment)
         if narration is not None:
-            return replace(narration, text=f"{narration.text}{_other_actions_text(moment)}")
+            return replace(narration, text=_with_other_actions(narration.text, moment))
         end = moment.first
     return beginning(trace.view_after(position))
 
 
-def _other_actions_text(moment: Moment) -> str:
-    """The other actions at the same time, so that no fault is overlooked."""
+def _with_other_actions(text: str, moment: Moment) -> str:
+    """Add the other actions at the same time, so that no fault is overlooked."""
     latest = moment.events[0]
     omitted: tuple[type, ...] = (CreateServer,)
     if isinstance(latest, events.Acted) and isinstance(latest.action, SetLink):
@@ -108,10 +108,10 @@ def _other_actions_text(moment: Moment) -> str:
         _done_text(action) for action in moment.other_actions if not isinstance(action, omitted)
     ]
     if not done:
-        return ""
+        return text
     unnamed = len(done) - MAX_ACTIONS
     more = f", and {counted(unnamed, 'more action')}" if unnamed > 0 else ""
-    return f" (At the same time: {', '.join(done[-MAX_ACTIONS:])}{more}.)"
+    return f"{text.removesuffix('.')}. At the same time: {', '.join(done[-MAX_ACTIONS:])}{more}."
 
 
 def _done_text(action: Action) -> str:

@@ -43,8 +43,10 @@ def invoked(event: events.Invoked, context: EventContext) -> Narration:
     )
 
 
-def read_started(event: events.ReadStarted, context: EventContext) -> Narration:
+def read_started(event: events.ReadStarted, context: EventContext) -> Narration | None:
     """A leader has to confirm its leadership before it answers a read."""
+    if not context.after.uses("answer_read", "is_quorum"):
+        return None
     text = (
         f"Before {event.server} answers {event.client}'s read, "
         "a majority must confirm that it still leads. Thesis 6.4"
@@ -54,6 +56,8 @@ def read_started(event: events.ReadStarted, context: EventContext) -> Narration:
 
 def read_served(event: events.ReadServed, context: EventContext) -> Narration:
     how = READS.get(event.mode, "after a majority has confirmed that it still leads. Thesis 6.4")
+    if not context.after.uses("answer_read", "is_quorum"):
+        how = f"as of entry {event.index}. §8"
     return Narration(
         f"{event.server} answers {event.client}'s read {how}", (event.server, event.client)
     )

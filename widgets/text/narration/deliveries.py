@@ -120,7 +120,7 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
             return f"{leader} learns that {follower} has installed its snapshot."
         case InstallSnapshotReply(offset=offset):
             return f"{leader} learns that {follower} has {counted(offset, 'byte')} of its snapshot."
-    if context.later(events.QuorumHeard, leader):
+    if context.later(events.QuorumHeard, leader) and context.after.uses("is_quorum"):
         return f"{follower}'s reply reaches {leader}: a majority still follows {leader}."
     target = context.server(leader)
     if target.role is Role.LEADER and target.current_term == getattr(reply, "term", 0):

@@ -1,6 +1,6 @@
 """Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships."""
 
-from raftcore.checks.explain.node_reasons import why_node_refused
+from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
@@ -37,9 +37,9 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
         return _later_term(event, cause, consequence=" and steps down")
     if name not in leader.configuration.all_voters:
         return Narration(f"{name} is no longer a voter and steps down. §6", (name,))
-    if leader.node:
+    if leader.node or not context.before.uses("has_lost_majority", "is_quorum"):
         return Narration(f"{name} steps down, and does not report why.", (name,))
-    if cause is None:
+    if cause is None and context.before.config.check_quorum:
         return Narration(
             f"No majority has answered {name} for an election timeout: it steps down. Thesis 6.2",
             (name,),
@@ -192,7 +192,7 @@ def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narra
 
 def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
     what = "a pre-vote" if event.pre_vote else "its vote"
-    if event.reason is Reason.UNKNOWN:
+    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
         text = why_node_refused(context.moment.trace, context.position)
     else:
         text = f"{event.server} refuses {event.candidate} {what}: {_why_refused(event, context)}"

@@ -79,18 +79,14 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     sides = [" ".join(group) for group in (*action.groups, rest) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
-    return Narration(
-        f"The network is split: {' | '.join(sides)}. Only a majority can elect a leader. §5.2"
-    )
+    rule = " Only a majority can elect a leader." if context.after.uses("is_quorum") else ""
+    return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
 
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
+    rule = " Only a majority can elect and commit." if context.after.uses("is_quorum") else ""
     return Narration(
-        (
-            f"{action.server} is cut off from all other servers. "
-            "Only a majority can elect and commit. §5.2"
-        ),
-        (action.server,),
+        f"{action.server} is cut off from all other servers.{rule} §5.2", (action.server,)
     )
 
 
@@ -191,8 +187,7 @@ def _resumed(action: actions.Resume, context: EventContext) -> Narration:
 
 
 def _clock_changed(action: actions.SetClockRate, context: EventContext) -> Narration:
-    matters = "§5.6" if context.after.has_nodes else "Leases need nearly equal clocks. Thesis 6.4.1"
-    text = f"{action.server}'s clock runs at {action.rate:g}× from now on. {matters}"
+    text = f"{action.server}'s clock runs at {action.rate:g}× from now on. §5.6"
     return Narration(text, (action.server,))
 
 

@@ -1,6 +1,6 @@
 """The log in sentences: entries, commits, refusals, truncations and snapshots."""
 
-from raftcore.checks.explain.node_reasons import why_node_refused
+from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
 from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
@@ -66,12 +66,17 @@ def _leader_commit_text(event: events.Committed, leader: ServerView, context: Ev
         return f"{leader.id}, the only voter, commits {entries_text(first, last)}{answers}. §5.3"
     pronoun = "it" if first == last else "them"
     applies = f" It applies {pronoun}{answers}." if _applies(event, context) else ""
-    if leader.node:  # it does not report what it has counted
+    if not _counts_as_raft(leader, context):
         return f"{leader.id} commits {entries_text(first, last)}.{applies} §5.3"
     commits = f"{leader.id} commits {entries_text(first, last)}: it knows that {count} have"
     if leader.log.term_at(first) < leader.current_term == leader.log.term_at(last):
         return f"{commits} entry {last}, of its own term. §5.4.2"
     return f"{commits} {pronoun}.{applies} §5.3"
+
+
+def _counts_as_raft(leader: ServerView, context: EventContext) -> bool:
+    """Whether the leader is known to commit by Raft's own rule."""
+    return not leader.node and context.after.uses("advance_commit_index", "is_quorum")
 
 
 def _applies(event: events.Committed, context: EventContext) -> bool:
@@ -93,6 +98,8 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     That is not enough to commit it (Figure 8).
     """
     leader = context.after.servers[event.server]
+    if not _counts_as_raft(leader, context):
+        return None
     index = event.match_index
     is_earlier = (
         leader.commit_index < index <= leader.log.last_index
@@ -100,7 +107,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     )
     # An earlier leader may have committed it already.
     is_committed = any(server.known_committed >= index for server in context.after.servers.values())
-    if leader.node or not is_earlier or is_committed or context.delivery(leader.id) is None:
+    if not is_earlier or is_committed or context.delivery(leader.id) is None:
         return None
     groups = quorums(leader.configuration, _known_holders(leader, index))
     if not all(group.is_met for group in groups):
@@ -127,7 +134,12 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration:
     name = event.server
     cause = context.delivery(event.server)
     what = entries_text(event.last_index + 1, context.server(name).log.last_index)
-    if cause is None or context.server(name).node:  # a node may delete them without a conflict
+    # a node or a custom rule may delete them without a conflict
+    if (
+        cause is None
+        or context.server(name).node
+        or not context.after.uses("answer_append_entries")
+    ):
         return Narration(f"{name} deletes {what}. §5.3", (name,), entry=event.last_index + 1)
     text = f"{name} deletes {what}: the log of {cause.source}, its leader, differs there. §5.3"
     return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
@@ -147,27 +159,12 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
         ),
     }
     why = reasons.get(event.reason, f"{event.reason.value}.")
-    if event.reason is Reason.UNKNOWN:
+    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
         text = why_node_refused(context.moment.trace, context.position)
-    elif event.reason is Reason.LOG_CONFLICT and _matches_request(name, context):
-        text = f"{name} refuses {event.leader}'s AppendEntries, although its log matches. §5.3"
     else:
         text = f"{name} refuses {event.leader}'s AppendEntries: {why}"
     cause = context.delivery(name)
     return Narration(text, (name, event.leader), cause.id if cause else 0)
-
-
-def _matches_request(server: ServerId, context: EventContext) -> bool:
-    """Whether the log has the entry before the delivered ones. A user's rule may refuse anyway."""
-    cause = context.delivery(server)
-    if cause is None or not isinstance(cause.message, AppendEntries):
-        return False
-    log = context.server(server).log
-    prev = cause.message.prev_log_index
-    return (
-        log.base_index <= prev <= log.last_index
-        and log.term_at(prev) == cause.message.prev_log_term
-    )
 
 
 def appended(event: events.EntriesAppended, context: EventContext) -> Narration:

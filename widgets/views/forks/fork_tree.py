@@ -80,6 +80,6 @@ def _cause_text(difference: Difference, known: Facts) -> str:
         if isinstance(event, Acted):
             return f"the {side} one has the action “{action_text(event.action)}”"
     for side, event in first.items():
-        if not isinstance(event, QuorumHeard):  # it is about a lease, which most runs don't use
+        if not isinstance(event, QuorumHeard):  # it only accompanies a reply
             return f"on the {side}, {event_text(cast('AnyEvent', event), known).rstrip('.')}"
     return ""

@@ -39,7 +39,7 @@ class Sessions(View):
         if leader:
             pending = islice(leader.reads.values(), MAX_ROWS)
             reads = [pending_read_text(leader, read) for read in pending]
-        reads += [served_read_text(event) for event in reversed(self._served)]
+        reads += [served_read_text(view, event) for event in reversed(self._served)]
         return {
             "sessions": sessions(view, leader, view.config.session_timeout_ms),
             "more": max(0, len(leader.sessions) - MAX_ROWS) if leader else 0,
@@ -102,11 +102,11 @@ def answered(leader: ServerView, voter: ServerId, number: int) -> bool:
     return voter == leader.id or leader.answered.get(voter, 0) >= number
 
 
-def served_read_text(read: ReadServed) -> str:
-    why = SERVED_READS[read.mode]
+def served_read_text(view: ClusterView, read: ReadServed) -> str:
+    why = f": {SERVED_READS[read.mode]}" if view.uses("answer_read", "is_quorum") else ""
     return (
         f"{read.client}'s read {read.sequence_num} ({read.mode.value}) was answered by "
-        f"{read.server} as of index {read.index}: {why}."
+        f"{read.server} as of index {read.index}{why}."
     )
 
 

@@ -95,7 +95,7 @@ def why_no_quorum(view: ClusterView) -> str:
         return ""
     if not is_quorum(configuration, running):
         if not running:
-            return "no server is running"
+            return "no voter is running"
         verb = "is" if len(running) == 1 else "are"
         return f"only {tally(quorums(configuration, running))} servers {verb} running"
     if not any(
@@ -197,7 +197,8 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
     ]
     in_time = _in_time(view, leader)
     if is_quorum(leader.configuration, [leader.id, *reached]):
-        return f"{leads}, but a majority is in a later term: it can't commit{in_time}."
+        later = [name for name in reached if _is_later(view, name, leader)]
+        return f"{leads}, but {clause(later, 'is in a later term')}: it can't commit{in_time}."
     whom = f"only {join_with_and(reached)}" if reached else "no other server"
     text = f"{leads}, but {whom} can answer it{in_time}: it can't commit{in_time}."
     if any(

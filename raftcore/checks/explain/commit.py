@@ -223,7 +223,7 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
         return f"{paused}{_of_an_earlier_term(view, leader, index)}"
     if not groups_without_majority(leader.configuration, counted):
         return (
-            f"{leader.id} has just learned that a majority has stored entry {index}, "
+            f"{paused}{leader.id} has just learned that a majority has stored entry {index}, "
             "and is about to commit it. §5.3"
         )
     missing = f"{_missing(view, leader, index, counted)}{_also_relevant(view, leader, index)}"
@@ -327,9 +327,9 @@ def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: 
             )
         carrier = _carrier(view, leader.id, name, index)
         if carrier is None:
-            return "has not received it"
+            return "has not stored it"
         if carrier.id in view.held_ms:
-            return f"has not received it, since message {carrier.id} is held"
+            return f"has not stored it, since message {carrier.id} is held"
         return "is about to receive it"
     if server.synced_index < index:
         return "has not synced it to disk"

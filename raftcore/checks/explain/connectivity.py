@@ -161,11 +161,16 @@ def has_enough_support(view: ClusterView, server: ServerView) -> bool:
         for name in reachable_voters(view, server, configuration)
         if view.servers[name].log.end <= server.log.end  # §5.4.1
     ]
-    return (
-        is_running(server)
-        and server.id in configuration.all_voters
-        and is_quorum(configuration, voters)
-    )
+    return is_running(server) and may_campaign(server) and is_quorum(configuration, voters)
+
+
+def may_campaign(server: ServerView) -> bool:
+    """False if the server certainly starts no election.
+
+    A removed server still campaigns until it knows that its removal is committed (thesis 4.2.2).
+    """
+    is_voter = server.id in server.configuration.all_voters
+    return is_voter or server.configuration_index > server.commit_index
 
 
 def missing_voters(configuration: Configuration, agreeing: Collection[ServerId]) -> list[ServerId]:

@@ -9,10 +9,10 @@ from raftcore.checks.explain.connectivity import (
     clause,
     clauses_by_server,
     faulty_links_text,
-    has_enough_support,
     has_poor_links,
     is_running,
     majority_needed,
+    may_campaign,
     missing_voters,
     paused_prefix,
     reachable_voters,
@@ -25,7 +25,7 @@ from raftcore.checks.explain.refusal import vote_refused
 from raftcore.checks.explain.slow_parts import slow_disk, slow_parts
 from raftcore.checks.explain.timing import timing_problem
 from raftcore.checks.explain.winners import can_win
-from raftcore.checks.format import counted, join_with_and
+from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.facts import Facts
@@ -115,7 +115,7 @@ def _reported_leadership(view: ClusterView) -> str:
 
 
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
-    """When the next election timer of a voter runs out, and whose it is.
+    """When the next election timer of a possible candidate runs out, and whose it is.
 
     Returns None if no timer is running, or if a node does not report its own.
     """
@@ -134,14 +134,8 @@ def _timers_unknown(servers: list[ServerView]) -> str:
 
 
 def _possible_candidates(view: ClusterView) -> list[ServerView]:
-    """The servers that may become candidates: only voters do (§6)."""
-    possible = []
-    for server in filter(is_running, view.servers.values()):
-        if server.role is Role.LEADER or server.id not in server.configuration.all_voters:
-            continue
-        if server.id in view.configuration.all_voters or has_enough_support(view, server):
-            possible.append(server)
-    return possible
+    running = filter(is_running, view.servers.values())
+    return [server for server in running if server.role is not Role.LEADER and may_campaign(server)]
 
 
 def _describe_leader(view: ClusterView, leader: ServerView) -> str:
@@ -237,17 +231,13 @@ def _election(view: ClusterView) -> str:
         return ""
     term = max(server.current_term for server in candidates)
     rivals = [server for server in candidates if server.current_term == term]
-    if len(rivals) == 1 or not is_split(view, rivals):
+    need_the_same = len({majority_needed(rival.configuration) for rival in rivals}) == 1
+    if len(rivals) == 1 or not need_the_same or not is_split(view, rivals):
         return f"{'. '.join(_candidacy(view, candidate) for candidate in rivals)}. §5.2"
-    if unknown := _timers_unknown(rivals):
-        when = f", but {unknown}"
-    else:
-        when = f", at {min(server.timer_ms[1] for server in rivals if server.timer_ms):,.0f} ms"
     votes = join_with_and(f"{candidate.id} has {_count_votes(candidate)}" for candidate in rivals)
     return (
         f"The vote in term {term} is split: {votes}, and a leader needs "
-        f"{majority_needed(view.configuration)}. "
-        f"The next election starts when a candidate's timer runs out{when}. §5.2"
+        f"{majority_needed(rivals[0].configuration)}{_first_timeout(view)}. §5.2"
     )
 
 
@@ -285,7 +275,14 @@ def _candidacy(view: ClusterView, candidate: ServerView) -> str:
 
 
 def _count_votes(candidate: ServerView) -> str:
-    return counted(len(candidate.votes), "vote")
+    count = _count_by_group(candidate, candidate.votes)
+    return "1 vote" if count == "1" else f"{count} votes"
+
+
+def _count_by_group(candidate: ServerView, votes: tuple[ServerId, ...]) -> str:
+    """The votes that count in each group of voters: "2", or "2 and 1" if there are two (§6)."""
+    groups = candidate.configuration.voter_groups
+    return " and ".join(str(len(set(votes).intersection(voters))) for voters in groups)
 
 
 def _pre_vote_round(view: ClusterView) -> str:
@@ -305,7 +302,8 @@ def _pre_vote_round(view: ClusterView) -> str:
     )
     return (
         f"{best.id} is asking for pre-votes for term {best.current_term + 1}, has "
-        f"{len(best.pre_votes)} and needs {majority_needed(best.configuration)}: {why}. Thesis 9.6"
+        f"{_count_by_group(best, best.pre_votes)} and needs "
+        f"{majority_needed(best.configuration)}: {why}. Thesis 9.6"
     )
 
 
@@ -339,7 +337,7 @@ def _leader_without_majority(view: ClusterView) -> str:
     if not others:
         return f"{leader.id} has just become leader of term {leader.current_term}. §5.2"
     why = clauses_by_server(
-        others, lambda name: why_unreachable(view, leader, name) or "has not heard from it yet"
+        others, lambda name: why_unreachable(view, leader, name) or "does not follow it"
     )
     return (
         f"{leader.id} leads term {leader.current_term}, but "

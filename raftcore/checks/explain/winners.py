@@ -9,10 +9,10 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
-from raftcore.checks.explain.connectivity import has_enough_support, is_running
+from raftcore.checks.explain.connectivity import has_enough_support, is_running, may_campaign
 from raftcore.checks.explain.eligible_leaders import eligible_leaders
 from raftcore.trace.view import ClusterView, ServerView, require_view
-from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries
@@ -86,13 +86,7 @@ def _might_win(view: ClusterView, server: ServerView, changing: Collection[Serve
         may_agree = server.id in changing or voter.id in changing or voter.log.end <= server.log.end
         if is_asked and can_answer and may_agree:
             votes.add(voter.id)
-    return _may_campaign(server) and is_quorum(server.configuration, votes)
-
-
-def _may_campaign(server: ServerView) -> bool:
-    """A removed server still campaigns until it knows that its removal is committed (§6)."""
-    is_voter = server.id in server.configuration.all_voters
-    return is_voter or server.configuration_index > server.commit_index
+    return may_campaign(server) and is_quorum(server.configuration, votes)
 
 
 def _changing_logs(view: ClusterView) -> set[ServerId]:
@@ -100,12 +94,18 @@ def _changing_logs(view: ClusterView) -> set[ServerId]:
     changing = {
         server.id for server, message in _entries_on_their_way(view) if _may_accept(server, message)
     }
-    for leader in filter(is_running, view.leaders):
+    for sender in filter(_may_send_entries, view.servers.values()):
         for server in filter(is_running, view.servers.values()):
-            may_hear = (leader.id, server.id) not in view.cut_ms
-            if may_hear and server.current_term <= leader.current_term:
+            may_hear = (sender.id, server.id) not in view.cut_ms
+            if may_hear and server.current_term <= sender.current_term:
                 changing.add(server.id)
     return changing
+
+
+def _may_send_entries(server: ServerView) -> bool:
+    """A leader's messages wait for its sync, and are sent even if it has stepped down by then."""
+    is_syncing = server.synced_index < server.log.last_index
+    return is_running(server) and (server.role is LEADER or is_syncing)
 
 
 def _entries_on_their_way(

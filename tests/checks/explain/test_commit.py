@@ -65,7 +65,7 @@ def test_an_entry_counts_once_it_is_synced_and_acknowledged() -> None:
     cluster.submit("SET x 1", through="S1")
     run_until_view(cluster, lambda view: view.servers["S1"].log.last_index == 2)
     assert why_not_committed(cluster.view, 2) == Mentions(
-        "no … S2 and S3 … not received … S1 … not synced … disk"
+        "no … S2 and S3 … not stored … S1 … not synced … disk"
     )
     run_until_view(cluster, lambda view: view.servers["S1"].synced_index == 2)
     cluster.run_for(1)
@@ -312,5 +312,5 @@ def test_a_held_message_is_named() -> None:
     reply = next(message.id for message in cluster.view.messages.values() if message.source == "S3")
     cluster.hold_message(reply)
     said = why_not_committed(cluster.view, 2)
-    assert said == Mentions(f"S2 … not received … message {entries['S2']} … held")
+    assert said == Mentions(f"S2 … not stored … message {entries['S2']} … held")
     assert said == Mentions(f"S3 … stored … reply held … message {reply}")

@@ -203,7 +203,7 @@ def test_old_entry_waits_for_the_first_of_the_leaders_own_term() -> None:
         leader(terms=(1, 2), term=2), follower("S2", 1, 2, term=2), follower("S3", term=2)
     )
     assert why_not_committed(view, 1) == Mentions(
-        "S1 … S3 … not received … S2 … stored … S1 … not … §5.4.2, Figure 8"
+        "S1 … S3 … not stored … S2 … stored … S1 … not … §5.4.2, Figure 8"
     )
 
 
@@ -214,10 +214,10 @@ def append(index: int, number: int) -> MessageSent:
 @pytest.mark.parametrize(
     "messages, held, why",
     [
-        ([append(1, 7)], [7], "has not received it, since message 7 is held"),
+        ([append(1, 7)], [7], "has not stored it, since message 7 is held"),
         ([append(1, 7), append(1, 8)], [7], "is about to receive it"),
-        ([append(2, 7)], [], "has not received it"),
-        ([sent(AppendEntriesReply(1, "S1", False, 1), 7, "S1", "S2")], [], "has not received it"),
+        ([append(2, 7)], [], "has not stored it"),
+        ([sent(AppendEntriesReply(1, "S1", False, 1), 7, "S1", "S2")], [], "has not stored it"),
     ],
 )
 def test_message_that_carries_the_entry_is_named(

@@ -1,0 +1,197 @@
+"""Why? and the status line agree with the servers' own state, in random runs with faults.
+
+For a longer search, set REASON_RUNS to the number of runs.
+"""
+
+import os
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from random import Random
+
+import pytest
+from helpers.reason_claims import CLAIMS, Truth, verdicts
+
+from raftcore import PRODUCTION, Cluster, Config
+from raftcore.checks import can_win, why_no_leader, why_not_committed, why_pending
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.errors import ControlError
+from widgets.text.cluster_status import cluster_status
+
+RUNS = int(os.environ.get("REASON_RUNS", "30"))
+
+
+def texts(view: ClusterView) -> Iterator[str]:
+    yield cluster_status(view).text
+    yield why_no_leader(view)
+    for leader in view.leaders:
+        if leader.commit_index < leader.log.last_index:
+            yield why_not_committed(view, leader.commit_index + 1, leader.id)
+    for operation in view.waiting[:1]:
+        yield why_pending(view, operation)
+
+
+class Findings:
+    """How often each kind of claim was made, and the first false example of each."""
+
+    def __init__(self) -> None:
+        self.seen: Counter[str] = Counter()
+        self.false: dict[str, str] = {}
+
+    def watch(self, cluster: Cluster, duration_ms: float) -> None:
+        """Run without any action, and check the claims. Elections are sampled more often."""
+        until_ms = cluster.now_ms + duration_ms
+        promised: set[tuple[str, ...]] = set()
+        while cluster.now_ms < until_ms:
+            view = cluster.view
+            truth = Truth(cluster)
+            for text in texts(view):
+                for kind, is_true in verdicts(truth, text):
+                    self._note(cluster, kind, is_true, text)
+            if (winners := can_win(view)) is not None:
+                promised.add(winners)
+            cluster.run_for(min(duration_ms, 10 if truth.asking() else 30))
+            if cluster.view.last_elected_term > view.last_elected_term:
+                is_kept = all(cluster.view.last_elected in winners for winners in promised)
+                self._note(cluster, "can_win", is_kept, str(promised))
+                promised.clear()
+
+    def _note(self, cluster: Cluster, kind: str, is_true: bool, text: str) -> None:
+        self.seen[kind] += 1
+        if not is_true and kind not in self.false:
+            self.false[kind] = f"seed {cluster.scenario.seed}, {cluster.now_ms} ms: {text}"
+
+
+def restart_during_own_removal(cluster: Cluster, leader: str) -> None:
+    cluster.isolate(leader)
+    cluster.remove_server(leader)
+    cluster.run_for(20)
+    cluster.crash(leader)
+    cluster.restart(leader)
+    cluster.run_for(5)
+    cluster.heal()
+
+
+def resume_with_a_request(cluster: Cluster, leader: str, crashed: str) -> None:
+    cluster.crash(crashed)
+    cluster.pause(leader)
+    cluster.submit("SET x 2", through=leader)
+    cluster.run_for(1_000)
+    cluster.resume(leader)
+
+
+def repair(cluster: Cluster) -> None:
+    cluster.heal()
+    for name, server in cluster.servers.items():
+        cluster.set_disk(name, sync_ms=cluster.config.sync_ms, sync_fails=False)
+        if not server.alive:
+            cluster.restart(name)
+        elif server.paused:
+            cluster.resume(name)
+
+
+def possible_actions(cluster: Cluster, random: Random) -> list[Callable[[], object]]:
+    one, other = random.sample(cluster.server_ids, 2)
+    leader = cluster.leader or one
+    target = random.choice([one, leader])
+    voters = random.sample(cluster.server_ids, random.randint(1, len(cluster.server_ids)))
+    return [
+        lambda: cluster.crash(target),
+        lambda: cluster.pause(target),
+        lambda: cluster.isolate(target),
+        lambda: cluster.time_out(one),
+        lambda: cluster.set_timers(dict.fromkeys(cluster.followers or [one], 1)),
+        lambda: cluster.set_link(one, other, up=False),
+        lambda: cluster.set_link(one, other, delay_ms=(2_000, 2_000)),
+        lambda: cluster.set_link(one, other, loss=0.99),
+        lambda: cluster.set_link(one, other, duplication=0.5, reordering=0.5),
+        lambda: cluster.set_disk(one, sync_ms=200),
+        lambda: cluster.set_disk(one, sync_fails=True),
+        lambda: cluster.set_clock_rate(one, random.choice([0.5, 2])),
+        lambda: cluster.take_snapshot(one),
+        lambda: cluster.transfer_leadership(one),
+        lambda: cluster.change_membership(voters),
+        cluster.add_server,
+        lambda: restart_during_own_removal(cluster, leader),
+        lambda: resume_with_a_request(cluster, leader, other),
+    ]
+
+
+def act_at_random(cluster: Cluster, random: Random) -> None:
+    leader = cluster.leader
+    with suppress(ControlError):  # such as crashing a server that is down
+        random.choice(possible_actions(cluster, random))()
+    client = random.choice(["C2", "C3"])
+    if client not in cluster.view.pending:
+        cluster.submit(random.choice(["SET x 3", "GET x"]), client=client, through=leader)
+
+
+def started(size: int, seed: int, config: Config) -> tuple[Cluster, str]:
+    cluster = Cluster(size=size, seed=seed, config=config, checks=False)
+    cluster.client().set("x", "1")
+    cluster.run_for(200)
+    assert cluster.leader
+    return cluster, cluster.leader
+
+
+def check_runs(seeds: range) -> Findings:
+    findings = Findings()
+    for seed in seeds:
+        random = Random(seed)
+        config = PRODUCTION if seed % 2 else Config()
+        cluster, _ = started(random.choice([2, 3, 3, 4, 5]), seed, config)
+        for _ in range(12):
+            if random.random() < 0.3:
+                repair(cluster)
+            act_at_random(cluster, random)
+            findings.watch(cluster, random.choice([3, 40, 400]))
+    return findings
+
+
+@pytest.mark.slow
+def test_each_kind_of_reason_occurs_and_is_true() -> None:
+    findings = check_runs(range(RUNS))
+    assert not findings.false
+    assert set(findings.seen) == {*CLAIMS, "can_win"}
+
+
+@pytest.mark.slow
+def test_can_win_names_the_next_leader_right_after_each_kind_of_action() -> None:
+    elections = 0
+    for seed in range(12):
+        start, _ = started(3, seed, PRODUCTION if seed % 4 else Config())
+        for number in range(len(possible_actions(start, Random(seed)))):
+            cluster = start.fork()
+            with suppress(ControlError):
+                possible_actions(cluster, Random(seed))[number]()
+            if named := can_win(cluster.view):
+                elections += 1
+                assert next_elected(cluster) in named, f"seed {seed}, action {number}"
+    assert elections
+
+
+def next_elected(cluster: Cluster) -> str | None:
+    term = cluster.view.last_elected_term
+    cluster.run_until(lambda: cluster.view.last_elected_term > term)
+    return cluster.view.last_elected
+
+
+@pytest.mark.parametrize("size", [2, 3])
+def test_a_removed_candidate_has_a_timer_but_no_vote(size: int) -> None:
+    cluster, old = started(size, 1, Config())
+    restart_during_own_removal(cluster, old)
+    cluster.set_timers(dict.fromkeys(cluster.server_ids, 250.0) | {old: 10})
+    findings = Findings()
+    for _ in range(100):
+        findings.watch(cluster, 1)
+    assert cluster.view.last_elected == old
+    assert findings.seen["<S> is a candidate in term <N>"]
+    assert not findings.false
+
+
+def test_can_win_allows_for_entries_that_are_sent_after_a_sync() -> None:
+    for seed in range(8):
+        cluster, leader = started(3, seed, PRODUCTION)
+        resume_with_a_request(cluster, leader, cluster.followers[0])
+        named = can_win(cluster.view)
+        assert named is None or cluster.run_until_elected() in named

@@ -52,7 +52,8 @@ def timeline(run: Run) -> Figure:
     """Plot roles and terms, faults, commit indexes and clients' waiting times over a whole run.
 
     Times are simulated milliseconds. The figure has at most 1,000 bands per server, and begins with
-    the first that is kept. It is thinned out to 2,000 steps per commit index and 1,000 operations.
+    the first that is kept. It is thinned out to 2,000 steps per commit index and 1,000 operations,
+    which include the longest and the shortest wait in each part of the run.
 
     Args:
         run: A cluster or a recording.
@@ -183,7 +184,7 @@ def commit_traces(
 ) -> Iterator[go.Scatter]:
     """Each server's commit index, in the style of the figure `commit_index`."""
     lines = {
-        name: step_line(server.with_restarts(server.commits.steps, end_ms), end_ms)
+        name: step_line(server.with_extremes(server.commits.steps, end_ms), end_ms)
         for name, server in series.servers.items()
     }
     highest = max(

@@ -601,9 +601,11 @@ interface PlaybackState {
 
 Attributes:
     terms: (begin_ms, term, leader, led from, led until).
+    omitted: (begin_ms, end_ms) of each span in which leaders were left out.
     marks: (at_ms, kind, text). */
 interface OverviewState {
   terms: ([number, number, string, number | null, number | null])[];
+  omitted: [number, number][];
   marks: ([number, "fault" | "violation", string])[];
 }
 

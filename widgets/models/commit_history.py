@@ -5,7 +5,8 @@ from itertools import pairwise
 from math import inf, isnan, nan
 
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.events import Crashed, Halted
 from widgets.models.samples import Sample
 from widgets.models.series import BAND_EVENTS, FULL_BANDS, Retention, Step, TimelineSeries
 
@@ -27,7 +28,10 @@ class BandReader:
             folded = trace, 0, TimelineSeries(first.servers, first.config, ONLY_BANDS)
         _, position, series = folded
         end = max(position, trace.position_at(at_ms))
-        series.absorb(*trace.select(BAND_EVENTS, position, end))
+        for event in trace.select(BAND_EVENTS, position, end):
+            if isinstance(event, Crashed | Halted):
+                series.servers[event.server].commits.add(event.at_ms, _commit_before(trace, event))
+            series.absorb(event)
         self._folded = trace, end, series
         return series
 
@@ -36,14 +40,23 @@ class BandReader:
         self._folded = None
 
 
+def _commit_before(trace: Trace, crash: Crashed | Halted) -> Index | None:
+    """The commit index that a server had reached when it stopped."""
+    position = trace.position_before(crash.at_ms)
+    while trace[position] != crash:
+        position += 1
+    server = trace.view_after(position).servers[crash.server]
+    return server.commit_index if server.alive else None
+
+
 def sampled_steps(samples: Sequence[Sample], series: TimelineSeries) -> dict[ServerId, list[Step]]:
-    """Each server's steps, from samples of `commit_indexes` and the restarts between them."""
+    """Each server's steps, from samples of `commit_indexes` and the extremes between them."""
     latest = samples[-1]
     lines = {}
     for name in latest.numbers:
         values = ((sample.at_ms, sample.numbers.get(name, nan)) for sample in samples)
         sampled = [(at_ms, None if isnan(value) else int(value)) for at_ms, value in values]
-        steps = series.servers[name].with_restarts(sampled, latest.at_ms)
+        steps = series.servers[name].with_extremes(sampled, latest.at_ms)
         changes = [step for before, step in pairwise(steps) if step[1] != before[1]]
         lines[name] = [steps[0], *changes]
     return lines

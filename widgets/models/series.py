@@ -7,7 +7,6 @@ run is: what ended before the retained period is dropped, and no list exceeds it
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import Enum
-from itertools import islice
 from math import inf
 from operator import itemgetter
 from typing import Any, TypeAlias
@@ -47,6 +46,7 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
 from widgets.models.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
+from widgets.models.thinning import thinned
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
 
@@ -200,6 +200,10 @@ class ServerSeries:
         self.open = Band(begin_ms, inf, Role.FOLLOWER, 0, Condition.RUNNING)
         self.commits = Steps((begin_ms, commit), retention)
         self.restarts: deque[tuple[float, Index]] = deque(maxlen=retention.bands)
+        self._breaks: deque[tuple[float, Index | None, Index | None]] = deque(
+            maxlen=2 * retention.bands
+        )
+        """The time of each crash and restart, and the commit index before and after it."""
 
     @property
     def bands(self) -> Iterator[Band]:
@@ -216,24 +220,29 @@ class ServerSeries:
         self.open = Band(at_ms, inf, role, term, condition)
         forget_before(at_ms - self._retention.window_ms, self.ended)
 
+    def crash(self, at_ms: float) -> None:
+        self.set_state(at_ms, self.open.role, self.open.term, Condition.CRASHED)
+        self._breaks.append((at_ms, self.commits.steps[-1][1], None))
+        self.commits.add(at_ms, None)
+
     def restart(self, at_ms: float, term: Term, commit: Index) -> None:
         self.set_state(at_ms, Role.FOLLOWER, term, Condition.RUNNING)
         self.commits.add(at_ms, commit)
         self.restarts.append((at_ms, commit))
+        self._breaks.append((at_ms, None, commit))
 
-    def with_restarts(self, steps: Sequence[Step], end_ms: float) -> list[Step]:
-        """These steps of its commit index, plus each restart from the first step to `end_ms`.
+    def with_extremes(self, steps: Sequence[Step], end_ms: float) -> list[Step]:
+        """These steps of its commit index, plus each crash and restart from the first to `end_ms`.
 
-        A restarted server soon learns the commit index again, so steps that were thinned out or
-        sampled may have missed that it began at 0, or at its snapshot.
+        The index only rises in between, so these are the extremes that the steps may have missed.
         """
-        restarts = [
-            (at_ms, value)
-            for at_ms, index in self.restarts
+        extremes = [
+            (at_ms, index)
+            for at_ms, before, after in self._breaks
             if steps and steps[0][0] < at_ms <= end_ms
-            for value in (None, index)
+            for index in (before, after)
         ]
-        return sorted([*restarts, *steps], key=itemgetter(0))
+        return sorted([*extremes, *steps], key=itemgetter(0))
 
 
 class FaultSeries:
@@ -352,9 +361,10 @@ class TimelineSeries:
 
     Attributes:
         servers: The timeline of each server that has existed.
-        completed: The finished operations. When there are too many, every other one is dropped.
+        completed: The finished operations. If there are too many, the longest and the shortest
+            of each outcome in each interval.
         pending: The operations in progress, by client and sequence number.
-        markers: The latest snapshots and leadership transfers.
+        markers: The snapshots and leadership transfers, thinned out if there are too many.
         begin_ms: The time at which the series starts.
         latest_ms: The time of the last event that it has absorbed.
         changes: A count that grows whenever the timeline may have changed.
@@ -375,7 +385,7 @@ class TimelineSeries:
         self.completed: deque[OperationSpan] = deque()
         self.pending: dict[tuple[ClientId, int], OperationSpan] = {}
         self.memberships = Memberships()
-        self.markers: deque[TimelineMarker] = deque(maxlen=MAX_KEPT)
+        self.markers: list[TimelineMarker] = []
         self.begin_ms = begin_ms
         self.latest_ms = begin_ms
         self.changes = 0
@@ -441,6 +451,14 @@ class TimelineSeries:
         self.memberships.absorb(event, leads=self.servers[event.server].open.role is Role.LEADER)
 
     def _mark(self, event: SnapshotTaken | SnapshotInstalled | TransferStarted) -> None:
+        if len(self.markers) >= MAX_KEPT:
+            begin_ms = event.at_ms - self.retention.window_ms
+            self.markers = thinned(
+                [marker for marker in self.markers if marker.at_ms >= begin_ms],
+                MAX_KEPT // 2,
+                lambda marker: marker.at_ms,
+                lambda marker: {(marker.server, marker.glyph): marker.at_ms},
+            )
         self.markers.append(marker_of(event))
 
     def _committed(self, event: Committed) -> None:
@@ -473,9 +491,7 @@ class TimelineSeries:
         self.faults.set_server_fault(event.at_ms, event.server, "disk", label)
 
     def _crashed(self, event: Crashed | Halted) -> None:
-        server = self.servers[event.server]
-        server.set_state(event.at_ms, server.open.role, server.open.term, Condition.CRASHED)
-        server.commits.add(event.at_ms, None)
+        self.servers[event.server].crash(event.at_ms)
 
     def _started(self, event: Started) -> None:
         server = self.servers[event.server]
@@ -501,8 +517,7 @@ class TimelineSeries:
 
     def _invoked(self, event: Invoked) -> None:
         if len(self.pending) >= self.retention.bands:
-            oldest = next(iter(self.pending))
-            del self.pending[oldest]
+            self.pending.popitem()  # the newest, since the oldest have waited longest
         self.pending[event.client, event.sequence_num] = OperationSpan(
             event.at_ms, inf, event.client, event.command
         )
@@ -510,7 +525,13 @@ class TimelineSeries:
     def _completed(self, event: Completed) -> None:
         self.pending.pop((event.client, event.sequence_num), None)
         if len(self.completed) >= self.retention.bands:
-            self.completed = deque(islice(self.completed, 0, None, 2))
+            kept = thinned(
+                list(self.completed),
+                self.retention.bands // 2,
+                lambda span: span.end_ms,
+                lambda span: {span.ok: span.end_ms - span.begin_ms},
+            )
+            self.completed = deque(kept)
         self.completed.append(
             OperationSpan(
                 event.at_ms - event.latency_ms, event.at_ms, event.client, event.command, event

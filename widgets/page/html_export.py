@@ -259,7 +259,7 @@ def left_out(replay_data: ReplayData) -> str:
         return ""
     return (
         f"The run is long: {' and '.join(missing)} are left out, "
-        "evenly over its length and heartbeats first."
+        "where they are densest and heartbeats first."
     )
 
 

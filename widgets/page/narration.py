@@ -3,6 +3,7 @@
 from typing import Any
 
 from raftcore.trace.run import Run
+from widgets.models.thinning import thinned
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
@@ -10,14 +11,16 @@ from widgets.text.narration import beginning
 from widgets.views.narration.narration import narration_of, narration_span_ms
 
 MAX_SENTENCES = 1_000
-"""The sentences of a longer run are thinned out evenly."""
+"""The sentences of a longer run are thinned out."""
 
 
 def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> list[dict[str, Any]]:
     """The sentences, each with its times and the servers and log entry that it is about."""
-    times = sorted({event.at_ms for event in notable.all()})
-    count = min(len(times), MAX_SENTENCES)
-    chosen = {times[place * len(times) // count] for place in range(count)}
+    events = sorted(notable.all(), key=lambda event: event.position)
+    kept = thinned(
+        events, MAX_SENTENCES, lambda event: event.at_ms, lambda event: {event.kind: event.at_ms}
+    )
+    chosen = {event.at_ms for event in kept}
     cause = checked.failure.cause if checked.failure else None
     if cause and cause.servers:
         chosen.add(cause.at_ms)

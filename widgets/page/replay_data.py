@@ -2,7 +2,7 @@
 
 The states come from the same functions as in the live lab, each as a patch to the one before. Each
 message is stored once, and replay_data.js finds those in flight. The size is bounded: of a long run
-some states, messages and lines are left out, evenly, and `left_out` says how many.
+some states, messages and lines are left out, and `left_out` says how many.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -33,6 +33,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from widgets.models.stores import StoreKeys
+from widgets.models.thinning import thinned
 from widgets.page.patches import Patch, patch, rounded
 from widgets.play.frame import Frame
 from widgets.text.events import event_kind, event_participants, event_text
@@ -52,6 +53,7 @@ from widgets.views.stores.kv_table import stores_state
 
 ReplayData: TypeAlias = dict[str, Any]
 T = TypeVar("T")
+E = TypeVar("E", bound=Event)
 
 MAX_VIEW_STATES = 7_000
 MAX_MESSAGES = 60_000
@@ -112,28 +114,27 @@ def deltas(values: Sequence[int]) -> list[int]:
     return [after - before for before, after in pairwise([0, *values])]
 
 
-def thinned(items: list[T], most: int, matters: Callable[[T], bool]) -> list[T]:
-    """At most `most` items: all that matter, and an even selection of the others.
+def shown_events(
+    events: list[tuple[int, E]], most: int, matters: Callable[[E], bool]
+) -> list[tuple[int, E]]:
+    """At most `most` of these events with their positions.
 
-    If too many matter, an even selection of all.
+    Those that don't matter are thinned out first, down to a quarter of the limit.
     """
-    if len(items) <= most:
-        return items
-    optional = [number for number, item in enumerate(items) if not matters(item)]
-    room = most - (len(items) - len(optional))
-    if room < 0:
-        return evenly(items, most)
-    kept = set(evenly(optional, room))
-    return [item for number, item in enumerate(items) if number in kept or matters(item)]
+    important = [one for one in events if matters(one[1])]
+    routine = [one for one in events if not matters(one[1])]
+    important = thinned_by_type(important, most - min(len(routine), most // 4))
+    routine = thinned_by_type(routine, max(1, most - len(important)))
+    return sorted([*important, *routine], key=itemgetter(0))
 
 
-def evenly(items: list[T], count: int) -> list[T]:
-    """An even selection of `count` items.
+def thinned_by_type(events: list[tuple[int, E]], most: int) -> list[tuple[int, E]]:
+    """The first and the last of each type of event or message in each interval."""
 
-    >>> evenly([0, 1, 2, 3, 4, 5], 3)
-    [0, 2, 4]
-    """
-    return [items[place * len(items) // count] for place in range(count)]
+    def type_of(event: Event) -> type:
+        return type(event.message if isinstance(event, MessageSent) else event)
+
+    return thinned(events, most, lambda one: one[1].at_ms, lambda one: {type_of(one[1]): one[0]})
 
 
 # ---- states
@@ -242,7 +243,7 @@ def messages_of(
     The column "n" has the position of each event in the trace.
     """
     all_sent = [(n, event) for n, event in enumerate(run.trace) if type(event) is MessageSent]
-    shown = thinned(all_sent, MAX_MESSAGES, lambda one: is_significant(one[1]))
+    shown = shown_events(all_sent, MAX_MESSAGES, is_significant)
     numbers = {sent.id: number for number, (_, sent) in enumerate(shown)}
     lost = [
         (n, event)
@@ -309,7 +310,9 @@ def feed_lines_of(
         for n, event in enumerate(run.trace)
         if not isinstance(event, hidden)
     ]
-    shown = thinned(listed, MAX_LINES, lambda one: event_kind(one[1]) not in ("log", "clients"))
+    shown = shown_events(
+        listed, MAX_LINES, lambda event: event_kind(event) not in ("log", "clients")
+    )
     lines = {
         "n": deltas([n for n, _ in shown]),
         "at": deltas([microseconds(event.at_ms) for _, event in shown]),

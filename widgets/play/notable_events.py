@@ -20,6 +20,7 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
+from widgets.models.thinning import thinned
 from widgets.play.run_checker import ViolationReport
 from widgets.play.trace_reader import TraceReader
 
@@ -305,14 +306,12 @@ class NotableEvents(TraceReader[_Savepoint]):
     def between(
         self, start_ms: float, end_ms: float, kind: NotableKind, most: int
     ) -> tuple[NotableEvent, ...]:
-        """The events of this kind in a span of time, thinned out evenly to at most `most`."""
+        """The events of this kind in a span of time, thinned out to at most `most`."""
         found = self._found[kind]
         first = bisect_left(found, start_ms, key=_time)
         end = bisect_left(found, end_ms, key=_time)
-        count = end - first
-        if count <= most:
-            return tuple(found[first:end])
-        return tuple(found[first + number * count // most] for number in range(most))
+        places = thinned(range(first, end), most, lambda place: found[place].at_ms)
+        return tuple(found[place] for place in places)
 
 
 def _action_kind(action: actions.TimedAction, config: Config) -> NotableKind:

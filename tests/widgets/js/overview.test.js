@@ -5,6 +5,7 @@ import { roomFor } from "../../../widgets/views/timeline/time_window.js";
 
 /** @type {OverviewState} */
 const overview = {
+  omitted: [],
   terms: [
     [0, 0, "", null, null],
     [100, 1, "S1", 120, 500],
@@ -39,4 +40,10 @@ test("the room for a growing run changes rarely, and holds the run", () => {
   assert.equal(roomFor(1001), roomFor(1250));
   for (let end = 1; end < 1e7; end *= 1.7)
     assert.ok(roomFor(end) >= end && (end < 100 || roomFor(end) <= 1.29 * end));
+});
+
+test("a time whose leaders were left out is not said to have none", () => {
+  const thinned = { terms: [], marks: [], omitted: [[100, 200]] };
+  assert.doesNotMatch(momentText(thinned, 150, 1), /no leader/);
+  assert.match(momentText(thinned, 200, 1), /no leader/);
 });

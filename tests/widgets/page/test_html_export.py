@@ -8,7 +8,6 @@ import zlib
 from base64 import b64decode
 from functools import cache
 from html import escape, unescape
-from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -25,7 +24,7 @@ from raftcore.vocabulary.events import MessageDropped, MessageSent, RoleChanged
 from widgets.page import replay_data as replay_module
 from widgets.page.html_export import page_html, run_facts, to_html
 from widgets.page.patches import patch, rounded
-from widgets.page.replay_data import build_replay_data, is_significant, thinned
+from widgets.page.replay_data import build_replay_data, is_significant
 from widgets.play.frame import Frame
 from widgets.views.log.log_grid import log_state
 from widgets.views.ring.ring import ring_state
@@ -163,15 +162,6 @@ def test_a_patch_contains_only_the_changes():
     assert patch(new, new) is None
 
 
-def test_thinning_keeps_what_matters_and_an_even_selection_of_the_rest():
-    kept = thinned(list(range(1_000)), 30, lambda number: number in (500, 501, 502))
-    assert len(kept) == 30
-    assert kept == sorted(kept)
-    assert {500, 501, 502} <= set(kept)
-    assert max(after - before for before, after in pairwise(kept)) <= 1_000 // 27 + 1
-    assert len(thinned(list(range(1_000)), 50, lambda number: number >= 0)) == 50
-
-
 def test_the_replay_data_of_a_long_run_is_bounded_and_says_what_is_left_out(
     monkeypatch: pytest.MonkeyPatch,
 ):
@@ -182,8 +172,9 @@ def test_the_replay_data_of_a_long_run_is_bounded_and_says_what_is_left_out(
     sent = [event for event in run.trace if type(event) is MessageSent]
 
     assert len(replay_data["patches"]) <= 102
-    assert len(replay_data["messages"]["at"]) == 600
-    assert replay_data["left_out"]["messages"] == len(sent) - 600
+    shown = len(replay_data["messages"]["at"])
+    assert 300 < shown <= 600
+    assert replay_data["left_out"]["messages"] == len(sent) - shown
     assert sum(map(is_significant, sent)) < 600
     told = {replay_data["texts"][number] for number in replay_data["messages"]["text"]}
     assert sum("AppendEntries SET k" in text for text in told) >= 20  # no command has gone

@@ -42,7 +42,7 @@ def test_a_violation_is_told():
     )
 
 
-def test_a_long_story_is_shortened_evenly(monkeypatch):
+def test_a_long_story_is_shortened_and_keeps_its_ends(monkeypatch):
     cluster = Cluster(size=3, seed=2)
     for _ in range(10):
         cluster.crash("S1")
@@ -51,4 +51,4 @@ def test_a_long_story_is_shortened_evenly(monkeypatch):
         cluster.run_for(1)
     whole = sentences(cluster)
     monkeypatch.setattr(narration, "MAX_SENTENCES", 5)
-    assert sentences(cluster) == [whole[0], *whole[1::4]]
+    assert sentences(cluster) == [*whole[:3], *whole[-2:]]

@@ -58,7 +58,7 @@ def server_line(
     name: ServerId, server: ServerSeries, begin_ms: float, end_ms: float
 ) -> CommitLineState:
     """One server's commit index between two moments."""
-    commits = server.with_restarts(server.commits.between(begin_ms, end_ms), end_ms)
+    commits = server.with_extremes(server.commits.between(begin_ms, end_ms), end_ms)
     restarts = [step for step in server.restarts if begin_ms <= step[0] <= end_ms]
     return {"server": name, "commits": commits, "restarts": restarts}
 

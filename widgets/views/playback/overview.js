@@ -1,5 +1,5 @@
 // Draws a whole run as a strip: a band for each term, pale while it has no leader, and marks for
-// faults and violations.
+// faults and violations. It is grey where leaders were left out.
 
 import { clockText, svg, termClass } from "../../js/nodes.js";
 
@@ -27,7 +27,7 @@ function drawSpan(time, begin, end, attributes) {
  * What began earlier is drawn up to the window's end: the future covers it.
  * @param {TimeWindow} time @param {OverviewState} overview
  */
-export function drawOverview(time, { terms, marks }) {
+export function drawOverview(time, { terms, omitted, marks }) {
   return [
     ...terms.flatMap(([begin, term, , led, until], place) => {
       const end = terms[place + 1]?.[0] ?? Infinity;
@@ -36,6 +36,9 @@ export function drawOverview(time, { terms, marks }) {
       const look = { ...BAND, class: `rl-led ${termClass(term)}` };
       return [...band, ...drawSpan(time, led, Math.min(until ?? end, end), look)];
     }),
+    ...omitted.flatMap(([begin, end]) =>
+      drawSpan(time, begin, end, { ...BAND, class: "rl-omitted" }),
+    ),
     ...marks
       .filter(([at]) => time.shows(at))
       .map(([at, kind]) =>
@@ -72,5 +75,6 @@ export function momentText(overview, ms, near_ms) {
     ([, , , led, until]) => led !== null && led <= ms && ms < (until ?? Infinity),
   );
   const said = leaders.map(([, term, leader]) => `${leader} leads term ${term}`).join(", ");
-  return `${clockText(ms)}: ${said || "no leader"}`;
+  const isOmitted = overview.omitted.some(([begin, end]) => begin <= ms && ms < end);
+  return `${clockText(ms)}: ${said || (isOmitted ? "too many terms to show" : "no leader")}`;
 }

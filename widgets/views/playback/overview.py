@@ -3,9 +3,9 @@
 Each event is read once, and memory is bounded however long the run is.
 """
 
-from collections.abc import Sequence
-from itertools import pairwise
-from operator import attrgetter
+from bisect import bisect_right
+from itertools import groupby
+from math import inf
 
 from msgspec import Struct
 
@@ -13,6 +13,8 @@ from raftcore.trace.selection import EventTypes
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
+from widgets.models.samples import Span
+from widgets.models.thinning import Values, thinned
 
 MAX_TERMS = 200
 ROLE_EVENTS: EventTypes = frozenset({RoleChanged, Crashed, Halted})
@@ -37,10 +39,16 @@ class TermSpan(Struct):
 
 
 class Overview:
-    """The overview of one trace. If there are too many terms, the shortest are dropped."""
+    """The overview of one trace.
+
+    Attributes:
+        terms: The terms, thinned out if there are too many.
+        omitted: The spans of time in which leaders were left out.
+    """
 
     def __init__(self) -> None:
         self.terms = [TermSpan(0.0, 0)]
+        self.omitted: list[Span] = []
         self._position = 0
         self._leading: dict[ServerId, TermSpan] = {}
 
@@ -64,7 +72,7 @@ class Overview:
         if event.term > self.terms[-1].term:
             self.terms.append(TermSpan(event.at_ms, event.term))
             if len(self.terms) > MAX_TERMS:
-                self.terms = longest(self.terms, MAX_TERMS // 2)
+                self._thin_out()
         if event.role is not Role.LEADER:
             return
         led_term = next((span for span in reversed(self.terms) if span.term == event.term), None)
@@ -74,9 +82,46 @@ class Overview:
             led_term.until_ms = None
             self._leading[event.server] = led_term
 
+    def _thin_out(self) -> None:
+        """Keep the extremes of the leaderships, and of the times without a leader before them."""
+        before = leaderships(self.terms)
+        waits = gaps_before([*before.values(), *self.omitted])
 
-def longest(terms: Sequence[TermSpan], count: int) -> list[TermSpan]:
-    """The latest term and the `count - 1` longest of the others, in order of time."""
-    lasted = {span.term: after.begin_ms - span.begin_ms for span, after in pairwise(terms)}
-    kept = sorted(terms[:-1], key=lambda span: lasted[span.term])[1 - count :]
-    return [*sorted(kept, key=attrgetter("begin_ms")), terms[-1]]
+        def values(span: TermSpan) -> Values:
+            if span.term not in before:
+                return {"no leader": span.begin_ms}
+            led_ms, until_ms = before[span.term]
+            return {"led": until_ms - led_ms, "waited": waits[led_ms]}
+
+        extremes = thinned(self.terms, MAX_TERMS // 2, lambda span: span.begin_ms, values)
+        kept = {span.term for span in (*extremes, *self._leading.values(), self.terms[-1])}
+        self.terms = [span for span in self.terms if span.term in kept]
+        self._omit([led for term, led in before.items() if term not in kept])
+
+    def _omit(self, spans: list[Span]) -> None:
+        """Add to `omitted`, and merge the spans between two kept leaders to bound their number."""
+        elected = sorted(led_ms for led_ms, _ in leaderships(self.terms).values())
+        ordered = sorted([*self.omitted, *spans])
+        self.omitted = []
+        for _, group in groupby(ordered, key=lambda span: bisect_right(elected, span[0])):
+            begins, ends = zip(*group, strict=True)
+            self.omitted.append((min(begins), max(ends)))
+
+
+def leaderships(terms: list[TermSpan]) -> dict[Term, Span]:
+    """When each term had a leader. The end is infinite while it leads."""
+    return {
+        span.term: (span.led_ms, inf if span.until_ms is None else span.until_ms)
+        for span in terms
+        if span.led_ms is not None
+    }
+
+
+def gaps_before(spans: list[Span]) -> dict[float, float]:
+    """For the beginning of each span, the time since all earlier ones ended."""
+    gaps: dict[float, float] = {}
+    covered_ms = 0.0
+    for begin_ms, end_ms in sorted(spans):
+        gaps.setdefault(begin_ms, max(0.0, begin_ms - covered_ms))
+        covered_ms = max(covered_ms, end_ms)
+    return gaps

@@ -223,7 +223,7 @@ def overview_state(
         (span.begin_ms, span.term, span.leader, span.led_ms, span.until_ms)
         for span in overview.terms
     ]
-    state: OverviewState = {"terms": terms, "marks": []}
+    state: OverviewState = {"terms": terms, "omitted": overview.omitted, "marks": []}
     for fault in faults:
         text = event_text(cast("AnyEvent", trace[fault.position]), checked.known)
         state["marks"].append((fault.at_ms, "fault", text))

@@ -47,8 +47,10 @@ class OverviewState(TypedDict):
 
     Attributes:
         terms: (begin_ms, term, leader, led from, led until).
+        omitted: (begin_ms, end_ms) of each span in which leaders were left out.
         marks: (at_ms, kind, text).
     """
 
     terms: list[tuple[float, int, str, float | None, float | None]]
+    omitted: list[tuple[float, float]]
     marks: list[tuple[float, Literal["fault", "violation"], str]]

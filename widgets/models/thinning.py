@@ -1,0 +1,68 @@
+"""Thins out points and events by keeping the extremes of each interval of time.
+
+An interval's length is a power of two, and it begins at a multiple of its length. So a long
+interval consists of whole short ones, and thinning again as a run grows loses none of its extremes.
+"""
+
+from bisect import bisect_left
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from math import floor, log2
+from typing import TypeAlias, TypeVar
+
+T = TypeVar("T")
+Values: TypeAlias = Mapping[Hashable, float]
+
+
+def thinned(
+    items: Sequence[T],
+    most: int,
+    time: Callable[[T], float],
+    values: Callable[[T], Values] | None = None,
+) -> list[T]:
+    """The extremes of each interval. The intervals are doubled until the result is small enough.
+
+    Args:
+        items: The points or events, in order of time.
+        most: The limit. It is exceeded only if a single interval has more extremes than that.
+        time: An item's time in milliseconds.
+        values: An item's values by kind. The least and the greatest of each kind are kept.
+            By default the first and the last item are kept, without reading all of the others.
+
+    >>> thinned([0, 1, 2, 3, 4, 5, 900], 3, float)
+    [0, 5, 900]
+    """
+    if len(items) <= most:
+        return list(items)
+    end_ms = time(items[-1])
+    width_ms = 2.0 ** floor(log2(max(end_ms - time(items[0]), 1) / most))
+    while True:
+        items = [
+            items[place]
+            for interval in _intervals(items, time, width_ms)
+            for place in sorted(set(_extremes(items, interval, values)))
+        ]
+        if len(items) <= most or width_ms > end_ms:
+            return items
+        width_ms *= 2
+
+
+def _intervals(items: Sequence[T], time: Callable[[T], float], width_ms: float) -> Iterator[range]:
+    """The places of the items in each interval that has any."""
+    first = 0
+    while first < len(items):
+        end_ms = (time(items[first]) // width_ms + 1) * width_ms
+        end = bisect_left(items, end_ms, lo=first + 1, key=time)
+        yield range(first, end)
+        first = end
+
+
+def _extremes(
+    items: Sequence[T], interval: range, values: Callable[[T], Values] | None
+) -> Iterable[int]:
+    if values is None:
+        return interval[0], interval[-1]
+    kinds: dict[Hashable, list[tuple[float, int]]] = {}
+    for place in interval:
+        for kind, value in values(items[place]).items():
+            kinds.setdefault(kind, []).append((value, place))
+    return [place for found in kinds.values() for _, place in (min(found), max(found))]

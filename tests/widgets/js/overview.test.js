@@ -43,6 +43,7 @@ test("the room for a growing run changes rarely, and holds the run", () => {
 });
 
 test("a time whose leaders were left out is not said to have none", () => {
+  /** @type {OverviewState} */
   const thinned = { terms: [], marks: [], omitted: [[100, 200]] };
   assert.doesNotMatch(momentText(thinned, 150, 1), /no leader/);
   assert.match(momentText(thinned, 200, 1), /no leader/);

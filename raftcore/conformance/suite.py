@@ -3,6 +3,7 @@
 The results depend only on the node and the seed, and not on the number of cores.
 """
 
+import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing
 from functools import partial
@@ -11,7 +12,7 @@ from zlib import crc32
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore._support.progress_line import progress_callback
+from raftcore._support.progress_line import progress_callback, silent
 from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import (
     DEPOSED,
@@ -43,7 +44,7 @@ from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.validation import as_list
-from raftcore.workers import count_cores
+from raftcore.workers import count_cores, pack
 
 RANDOM = "random"
 PARTS = (*dict.fromkeys(scenario.part for scenario in SCENARIOS.values()), RANDOM)
@@ -84,6 +85,9 @@ TIMING_FAILURES = NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, TOO_MANY_MESSAGES,
 COMPARED_RUNS = 4
 """With how many seeds a failed scenario is tried on each network."""
 
+_VALUES = re.compile(r"had last received .*|\([^()]*\)|\{.*|\S*\d\S*|\b[A-Z]{3,} \S+")
+"""A server's last input, a message's fields, quoted JSON, numbers, servers, and commands."""
+
 
 @public_class
 class ScenarioResult(Struct, frozen=True):
@@ -99,7 +103,7 @@ class ScenarioResult(Struct, frozen=True):
         was_run: False if it is not applicable, or if the node hung in too many earlier scenarios.
         is_applicable: False if it does not apply to this node. It then neither passes nor fails.
         found: The failure, with the actions that reproduce it. None if there is none to show.
-        like: The title of an earlier result that violated the same property, or "".
+        like: The title of an earlier result that failed with the same evidence, or "".
         is_reached: False if no attempt reached the situation to be tested. That is not a pass.
         attempt: Which run of the scenario this is, from 0.
     """
@@ -179,7 +183,7 @@ def check_node(
         runs: The number of runs in the part "random".
         ignore: Properties whose violations do not count.
         min_size: The minimum number of servers. Scenarios with fewer are not applicable.
-        shrink: Whether to shrink the first failure of each property.
+        shrink: Whether to shrink the failures that are not like an earlier one.
         cores: The number of worker processes, by default one per core.
         on_progress: Called with each progress message, instead of showing it.
         on_first_failure: Called with the first failed result at once, before it is shrunk.
@@ -199,20 +203,11 @@ def check_node(
     Cluster(3, rules=rules).close()
     with progress_callback(on_progress) as show:
         outcomes = _run_all(jobs, count, show, on_first_failure)
-        if isinstance(node, MitRaft):
-            _blame_slow_network(jobs, outcomes)
         results = _results(jobs, outcomes)
-        failures = {
-            place: outcome
-            for place, outcome in enumerate(outcomes)
-            if shrink and isinstance(outcome, Failure) and not results[place].like
-        }
-        work = partial(_shrunk, failures, jobs)
-        if failures:
-            show("shrinking the failures")
-            with closing(map_seeds(work, list(failures), min(count, len(failures)))) as shrunk:
-                for place, found in shrunk:
-                    results[place] = _with_failure(results[place], found)
+        if isinstance(node, MitRaft):
+            _blame_slow_network(results, outcomes, show)
+        if shrink:
+            _shrink_all(jobs, outcomes, results, count, show)
         score = f"{sum(result.passed for result in results)} of {len(results)} passed"
         notes = node.recognition.course_notes if isinstance(node, MitRaft) else ()
         show("\n".join([score, *notes]))
@@ -383,14 +378,17 @@ def _begin(
 # ---- failures
 
 
-def _blame_slow_network(jobs: Sequence[ScenarioResult], outcomes: list[Outcome]) -> None:
+def _blame_slow_network(
+    results: list[ScenarioResult], outcomes: list[Outcome], show: Callable[[str], object]
+) -> None:
     """Change the cause of the first failure of each kind, if it needs the lab's slow network."""
     kinds = set(TIMING_FAILURES)
     for place, failure in enumerate(outcomes):
         if not isinstance(failure, Failure) or failure.kind not in kinds:
             continue
         kinds.remove(failure.kind)
-        if not _needs_slow_network(jobs[place], failure):
+        show(f"trying {results[place].title} on a faster network")
+        if not _needs_slow_network(results[place], failure):
             continue
         sentence = (
             "this Raft needs a faster network than the lab's, whose round trip takes 60 to 120 ms "
@@ -401,7 +399,9 @@ def _blame_slow_network(jobs: Sequence[ScenarioResult], outcomes: list[Outcome])
             sentence += f". In the failed run, {cause.sentence}"
         else:
             cause = Cause(failure.violation.at_ms, sentence)
-        outcomes[place] = replace(failure, cause=replace(cause, sentence=sentence, is_likely=True))
+        blamed = replace(failure, cause=replace(cause, sentence=sentence, is_likely=True))
+        outcomes[place] = blamed
+        results[place] = _with_failure(results[place], _cut(results[place], blamed))
 
 
 def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
@@ -425,22 +425,39 @@ def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
 
 def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> list[ScenarioResult]:
     results = list(jobs)
-    first: dict[str, str] = {}
+    first: dict[object, str] = {}
     for place, outcome in enumerate(outcomes):
         if outcome is None:
             continue
         if isinstance(outcome, Failure):
-            kind = outcome.kind
             result = _with_failure(results[place], _cut(jobs[place], outcome))
         else:
-            kind = ""
             result = replace(results[place], sentence=outcome)
-        results[place] = replace(result, like=first.get(kind, ""))
-        first.setdefault(kind, result.title)
+        evidence = _evidence(outcome)
+        results[place] = replace(result, like=first.get(evidence, ""))
+        first.setdefault(evidence, result.title)
     ran = results[: len(outcomes)]
     not_run = results[len(outcomes) :]
     sentence = f"not run, because {MAX_HANGS} runs in a row ran into a limit"
     return ran + [replace(job, sentence=sentence, was_run=False) for job in not_run]
+
+
+def _evidence(outcome: Failure | str) -> object:
+    """What two failures must share to get one report. Many mistakes violate the same property."""
+    if isinstance(outcome, str):
+        return _statement(outcome)
+    if isinstance(outcome.violation, RuleFailure) and outcome.violation.line:
+        return outcome.signature
+    cause = outcome.cause
+    if cause and cause.rule:
+        return outcome.signature, _statement(cause.sentence)
+    observed = cause.sentence if cause else ""
+    return outcome.signature, _statement(outcome.violation.sentence), _statement(observed)
+
+
+def _statement(sentence: str) -> frozenset[str]:
+    """The words of a sentence, without the values that differ from run to run."""
+    return frozenset(re.findall(r"\w+", _VALUES.sub("", sentence)))
 
 
 def _with_failure(result: ScenarioResult, found: Counterexample) -> ScenarioResult:
@@ -459,10 +476,41 @@ def _cut(job: ScenarioResult, failure: Failure) -> Counterexample:
     )
 
 
+def _shrink_all(
+    jobs: Sequence[ScenarioResult],
+    outcomes: Sequence[Outcome],
+    results: list[ScenarioResult],
+    cores: int,
+    show: Callable[[str], object],
+) -> None:
+    """Shrink the failures in `results` that are not like an earlier one."""
+    failures = {
+        place: outcome
+        for place, outcome in enumerate(outcomes)
+        if isinstance(outcome, Failure) and not results[place].like
+    }
+    places = list(failures)
+
+    def show_place(place: int) -> None:
+        show(f"shrinking failure {places.index(place) + 1} of {len(places)}: {jobs[place].title}")
+
+    work = partial(_shrunk, failures, jobs)
+    workers = min(cores, len(places))
+    if workers <= 1 or pack(work) is None:  # a worker process could not call it
+        work = partial(work, show_place=show_place)
+    with closing(map_seeds(work, places, workers, show_place)) as shrunk:
+        for place, found in shrunk:
+            results[place] = _with_failure(results[place], found)
+
+
 def _shrunk(
-    failures: dict[int, Failure], jobs: Sequence[ScenarioResult], place: int
+    failures: dict[int, Failure],
+    jobs: Sequence[ScenarioResult],
+    place: int,
+    show_place: Callable[[int], object] = silent,
 ) -> Counterexample:
     """Shrink a failure, and strip its rules so that a worker process can return it."""
+    show_place(place)
     failure = failures[place]
     job = jobs[place]
     shrinkable = [
@@ -470,7 +518,12 @@ def _shrunk(
     ]
     if place in shrinkable[:MAX_SHRUNK]:
         found = minimize(
-            job.seed, failure, job.rules, max_replays=MAX_REPLAYS, min_size=job.left_out.min_size
+            job.seed,
+            failure,
+            job.rules,
+            lambda _: show_place(place),
+            max_replays=MAX_REPLAYS,
+            min_size=job.left_out.min_size,
         )
     else:
         found = _cut(job, failure)

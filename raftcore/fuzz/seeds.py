@@ -2,10 +2,11 @@
 
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
-from concurrent.futures import Executor, Future
+from concurrent.futures import Executor, Future, wait
 from itertools import islice
 from typing import Any, TypeVar
 
+from raftcore._support.progress_line import silent
 from raftcore.workers import LocalProcesses, WorkerLostError, pack, unpack
 
 Result = TypeVar("Result")
@@ -13,14 +14,20 @@ Result = TypeVar("Result")
 SEEDS_AHEAD = 8
 """Seeds that wait for each core, so that one slow run rarely leaves the other cores idle."""
 
+WAIT_S = 1.0
+
 
 def map_seeds(
-    work: Callable[[int], Result], seeds: Iterable[int], cores: int
+    work: Callable[[int], Result],
+    seeds: Iterable[int],
+    cores: int,
+    on_wait: Callable[[int], object] = silent,
 ) -> Generator[tuple[int, Result], None, None]:
     """Yield each seed with its result. Exceptions of `work` are raised here.
 
     Works in this process if `cores` is 1 or `work` cannot be pickled. Closing the generator ends
-    all workers, whatever they are doing.
+    all workers, whatever they are doing. `on_wait` is called with the seed whose worker is
+    awaited, at first and then every WAIT_S.
     """
     packed = pack(work) if cores > 1 else None
     if packed is None:
@@ -30,7 +37,7 @@ def map_seeds(
     processes = LocalProcesses(cores)
     try:
         try:
-            yield from _map_in_order(processes, packed, seeds, SEEDS_AHEAD * cores)
+            yield from _map_in_order(processes, packed, seeds, SEEDS_AHEAD * cores, on_wait)
         finally:
             processes.shutdown(cancel_futures=True)
     finally:
@@ -45,13 +52,20 @@ def single_core_note(work: object, cores: int) -> str:
 
 
 def _map_in_order(
-    executor: Executor, packed: bytes, seeds: Iterable[int], ahead: int
+    executor: Executor,
+    packed: bytes,
+    seeds: Iterable[int],
+    ahead: int,
+    on_wait: Callable[[int], object],
 ) -> Iterator[tuple[int, Any]]:
     """Like `Executor.map`, but read only a few seeds ahead, since they may be endless."""
     submitted = ((seed, executor.submit(_call, packed, seed)) for seed in seeds)
     waiting: deque[tuple[int, Future[Any]]] = deque(islice(submitted, ahead))
     while waiting:
         seed, future = waiting.popleft()
+        on_wait(seed)
+        while not wait([future], WAIT_S).done:
+            on_wait(seed)
         try:
             result = future.result()
         except WorkerLostError as error:

@@ -204,6 +204,7 @@ class Shrinker:
         encoded = msgpack.encode((scenario, until_ms))
         if encoded in self._refused:
             return False
+        self._on_progress(f"shrinking: {counted(len(self.scenario.actions), 'action')}")
         shorter, events = counted_replay(
             scenario, self._rules, self.failure.violation.property, until_ms
         )
@@ -212,10 +213,7 @@ class Shrinker:
         if shorter is None or not self._is_same_failure(shorter):
             self._refused.add(encoded)
             return False
-        before = len(self.scenario.actions)
         self.failure = shorter
-        if len(self.scenario.actions) < before:
-            self._on_progress(f"shrinking: {counted(len(self.scenario.actions), 'action')}")
         return True
 
     def _is_same_failure(self, other: Failure) -> bool:

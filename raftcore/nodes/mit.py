@@ -45,6 +45,11 @@ _SERVICE_PANICS = "applyCh has ", "the persister has "
 
 _IMPORTS = re.compile(rb"^import\s*\((?s:.*?)^\)|^import\b.*", re.MULTILINE)
 _GO_FILE = re.compile(r"(?<!\S)\S+\.go(?=:)")
+_GO_GET = re.compile(r"no required module provides package (\S+); to add it:\s+go get \S+")
+_UNAVAILABLE = (
+    r"remove the import of \1. The lab builds only with Go's standard library and your own "
+    "packages, whatever go.mod lists"
+)
 _LABRPC = re.compile(rb'^[^/\n]*"([^"\n]*)labrpc"', re.MULTILINE)
 
 
@@ -78,7 +83,8 @@ class MitRaft(GoProgram):
         try:
             self.build()
         except RuleError as error:
-            raise RuleError(_with_own_paths(str(error), self)) from None
+            report = _GO_GET.sub(_UNAVAILABLE, str(error))
+            raise RuleError(_with_own_paths(report, self)) from None
         self.recognition = recognise(self)
         """Print it to see whether the lab can read this Raft's log and messages, or why not."""
 

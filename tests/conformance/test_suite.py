@@ -28,8 +28,10 @@ def test_shrinking_ends_after_its_replays(monkeypatch):
     monkeypatch.setattr(suite, "MAX_REPLAYS", 3)
     replay = shrink.counted_replay
     monkeypatch.setattr(shrink, "counted_replay", lambda *it: replays.append(it) or replay(*it))
-    results_of(mistakes.AlwaysTruncates, "unreliable-agreement")
+    said: list[str] = []
+    check_node(mistakes.AlwaysTruncates, "unreliable-agreement", on_progress=said.append)
     assert 3 <= len(replays) <= 6
+    assert sum("shrinking" in message for message in said) >= 3
 
 
 def test_an_unmet_expectation_is_cut_at_its_moment():
@@ -160,3 +162,17 @@ def test_bad_arguments_are_named(options, sentence):
 def test_a_part_may_have_the_name_that_mit_gives_it():
     results = results_of(PlainRaft, ["3a", "2B"], min_size=9)  # so that none is run
     assert {result.part for result in results} == {"elections", "replication"}
+
+
+@pytest.mark.parametrize("cores", [1, pytest.param(2, marks=pytest.mark.slow)])
+def test_progress_is_reported_while_failures_are_shrunk(cores):
+    class TwoMistakes(mistakes.DoesNotSaveVote):
+        def on_timer(self, name):
+            assert self.peers
+            super().on_timer(name)
+
+    said: list[str] = []
+    check_node(
+        TwoMistakes, ["many-elections", "single-server"], cores=cores, on_progress=said.append
+    )
+    assert len({message for message in said if "shrinking" in message}) > 1

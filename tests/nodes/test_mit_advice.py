@@ -10,6 +10,8 @@ from helpers.needs import needs_go
 
 from raftcore.conformance import check_node, script
 from raftcore.nodes import MitRaft
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.step_rules import SafetyRule
 
 pytestmark = [pytest.mark.slow, needs_go]
 
@@ -171,3 +173,56 @@ def test_an_empty_snapshot_is_reported_with_its_sender(tmp_path):
     assert "ReadSnapshot" in sentence
     assert "panicked" not in sentence
     assert "{" not in sentence
+
+
+TRIMS = "rn.log, rn.firstIndex, rn.snapshot = rn.entriesFrom(index), index, snapshot"
+TRIMS_FIRST = """rn.log, rn.firstIndex = rn.entriesFrom(index), index
+    defer func() { rn.snapshot = snapshot }()"""
+
+
+def test_a_trimmed_log_that_is_saved_with_the_old_snapshot_is_named(tmp_path):
+    node = MitRaft(changed_article(tmp_path, {TRIMS: TRIMS_FIRST}))
+    only = "compaction", "install-snapshot", "vote-after-snapshot"
+    results = check_node(node, only, shrink=False, cores=1, on_progress=bool)
+    found = [result.found and result.found.violation.property for result in results]
+    assert found == [SafetyRule.LOG_AFTER_SNAPSHOT] * 3
+    for result in results:
+        assert result.sentence == Mentions("up to index … no snapshot … covers")
+        assert "AppendEntries" not in result.sentence
+    assert [bool(result.like) for result in results] == [False, True, True]
+
+
+def test_a_mistake_in_snapshots_leaves_the_other_steps_checked(tmp_path):
+    changes = {"index, index, args.Data": "index, index, nil"}
+    sentence = report(tmp_path, changes | MISTAKES["always-truncates"], "overtaken-messages")
+    assert SafetyRule.DELETE_ON_CONFLICT in sentence
+
+
+def test_sleeping_with_the_lock_is_not_called_a_pre_vote(tmp_path):
+    changes = {
+        CALL: f"""if method == "RequestVote" {{
+            go func() {{ {LOCK} time.Sleep(20 * time.Millisecond) }}()
+        }}
+        {CALL}"""
+    }
+    problem = MitRaft(changed_article(tmp_path, changes)).recognition.problem
+    assert "pre-vote" not in problem
+    assert "lock" in problem
+
+
+@pytest.mark.parametrize("package", ["github.com/sasha-s/go-deadlock", "6.5840/missing"])
+def test_a_package_that_the_lab_lacks_is_named_without_advice_to_download_it(tmp_path, package):
+    file = changed_article(tmp_path, {'"slices"': f'"slices"; _ "{package}"'})
+    with pytest.raises(RuleError) as raised:
+        MitRaft(file)
+    assert "go get" not in str(raised.value)
+    assert str(raised.value) == Mentions(f"{file} … {package} … standard library")
+
+
+def test_two_mistakes_that_violate_one_property_get_a_report_each(tmp_path):
+    changes = APPLIES_OLD_SNAPSHOTS | {"= rn.firstIndex, rn.firstIndex": "= 0, rn.firstIndex+1"}
+    node = MitRaft(changed_article(tmp_path, changes))
+    only = "overtaken-snapshot", "vote-after-snapshot"
+    first, second = check_node(node, only, shrink=False, cores=1, on_progress=bool)
+    assert first.found.violation.property == second.found.violation.property
+    assert not second.like, (first.sentence, second.sentence)

@@ -27,6 +27,7 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.node_format import CommandWithTerm
 from raftcore.vocabulary.opaque_notes import Reply, is_heartbeat, read_reply
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
+from raftcore.vocabulary.step_rules import SafetyRule
 
 Known = rpcs.Request | Reply
 Saves = list[protocol.SaveTermAndVote | protocol.SaveEntries | protocol.SaveSnapshot]
@@ -45,6 +46,7 @@ class Observer:
         self._adopted_term = 0  # the latest that it has learned from a message
         self._items: list[tuple[Term, CommandWithTerm | None]] = []  # with the placeholder
         self._first_index = 0  # of those items
+        self._offered_index = 0  # of the service's latest snapshot
         self._reads_log = bool(recognition.placeholders)
         self._may_check = bool(recognition.checked_rules)
         self._check: ObservedStepCheck | None = None  # until the log is known
@@ -65,9 +67,8 @@ class Observer:
         received = self._if_confirmed(self._receive(given, output))
         if type(given) is protocol.OnMessage:
             self._note_adopted_term(cast(Opaque, given.message), output)
-        if self._reads_log and (problem := self._why_unreadable(report)):
-            self._reads_log = self._may_check = False
-            self._server.emit(ev.RecognitionEnded(me.now_ms, me.id, problem, hides_log=True))
+        if self._reads_log:
+            self._confirm_log(given, report)
         if not self._reads_log and not self._may_check:
             return
         if self._check is None:
@@ -191,6 +192,42 @@ class Observer:
         return state
 
     # ---- the log
+
+    def _confirm_log(self, given: Input, report: protocol.MitReport) -> None:
+        """Stop reading the saved log if the indexes of its entries are no longer known."""
+        me = self._me
+        if type(given) is protocol.OnSnapshot:
+            self._offered_index = given.snapshot.last_included_index
+        problem = self._why_unreadable(report)
+        if report.change and self._trims_without_snapshot(report.change):
+            problem = "its saved log does not continue its saved snapshot"
+            self._report_trimming()
+        if problem:
+            self._reads_log = self._may_check = False
+            self._server.emit(ev.RecognitionEnded(me.now_ms, me.id, problem, hides_log=True))
+
+    def _trims_without_snapshot(self, change: LogChange) -> bool:
+        """Whether it has dropped the entries of the service's snapshot, but kept the old one."""
+        log = self._me.log
+        placeholders = log.base_index + 1 - self._first_index
+        is_pending = change.base[0] == log.base_index < self._offered_index <= log.last_index
+        if not is_pending or change.kept > placeholders:
+            return False
+        items = [*self._items[: change.kept], *change.added]
+        entries = items[self._recognition.placeholders.get(True, placeholders) :]
+        rest = self._items[self._offered_index + 1 - self._first_index :]
+        return self._items[placeholders] not in entries and entries[: len(rest)] == rest
+
+    def _report_trimming(self) -> None:
+        me = self._me
+        rule = SafetyRule.LOG_AFTER_SNAPSHOT
+        if self._may_check and rule in self._recognition.checked_rules:
+            sentence = (
+                f"{me.id} saved its log without the entries up to index {self._offered_index}, but "
+                "has saved no snapshot that covers them. Save the trimmed log and the new snapshot "
+                "in one call"
+            )
+            self._server.emit(ev.UnsafeStep(me.now_ms, me.id, rule, sentence))
 
     def _why_unreadable(self, report: protocol.MitReport) -> str:
         if report.is_unreadable and self._check:

@@ -6,7 +6,7 @@ that carry it, and in the saved log.
 
 from collections import deque
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from math import inf
 
 from msgspec import Struct
@@ -78,14 +78,21 @@ class Recognition(Struct, frozen=True):
 
 
 def recognise(launch: Callable[[], RunningNode]) -> Recognition:
-    """Run the trial. A Raft that fails in it is only reported as not recognised."""
+    """Run the trial. If the Raft fails in it, the result is that of the last complete part."""
     with ExitStack() as processes:
         trial = _Trial(launch, processes)
-        try:
-            found = trial.result(trial.play())
-        except RuleError:
-            found = Recognition(problem="a short trial run did not get its commands applied")
+        found = Recognition(problem="a short trial run did not get its commands applied")
+        with suppress(RuleError):
+            trial.replicate()
+            found = _without_snapshots(trial.result(saves_commit=True))  # which forbids less
+            found = trial.result(trial.compact_and_restart())
         return replace(found, course_notes=tuple(trial.course_notes()))
+
+
+def _without_snapshots(found: Recognition) -> Recognition:
+    problems = found.problem, "a short trial run failed in its part with a crash and snapshots"
+    problem = ", and ".join(filter(None, problems))
+    return replace(found, unknown=found.unknown | Fields.LAST_INCLUDED, problem=problem)
 
 
 class _Server:
@@ -129,13 +136,17 @@ class _Trial:
         self._elects_slowly = False
         self._has_sent_no_op = False
 
-    def play(self) -> bool:
-        """Commit, compact, let a follower catch up, and restart it. Returns `saves_commit`."""
+    def replicate(self) -> None:
+        """Elect a leader, and commit enough commands to show the order of the saved log."""
         for name in SERVERS:
             self._start(name, None)
         has_asked = self._run_until(lambda: self._requests)
         self._elects_slowly = not has_asked and self._steps_left > 0
         self._commit()
+        self._commit()
+
+    def compact_and_restart(self) -> bool:
+        """Compact, let a follower catch up, and restart it. Returns `saves_commit`."""
         absent = next(name for name in SERVERS if name != self._leader())
         disk = self._servers.pop(absent).disk
         index = self._commit()
@@ -265,12 +276,22 @@ class _Trial:
             commands = enumerate(first_commands(message), request.prev_log_index + 1)
             self._sent |= {(command, index) for index, command in commands if command}
         elif isinstance(request, RequestVote) and request.term <= 1:
-            is_own_term = 0 < request.term <= self._servers[sender].state.current_term
-            if not is_own_term:
-                self._give_up(Fields.VOTE_GRANTED, f"its {message.label} may be a pre-vote")
+            self._confirm_own_term(message.label, request, self._servers[sender].state)
             if request.last_log_index > 0:  # some Rafts send the length of the log
                 problem = f"the last index in its {message.label} is not 0 for an empty log"
                 self._give_up(Fields.LAST_LOG, problem)
+
+    def _confirm_own_term(
+        self, label: str, request: RequestVote, state: protocol.OpaqueState
+    ) -> None:
+        """Only a request in its sender's own term is certain to ask for a real vote."""
+        if 0 < request.term <= state.current_term:
+            return
+        if state.mit and state.mit.is_locked:
+            problem = f"it waits while it holds its lock, so GetState can't confirm its {label}"
+        else:
+            problem = f"its {label} may be a pre-vote"
+        self._give_up(Fields.VOTE_GRANTED, problem)
 
     def _note_missing(self, message: Opaque, fields: Fields) -> None:
         if fields:

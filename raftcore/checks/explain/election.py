@@ -325,6 +325,8 @@ def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
     voted_for_other = voter.voted_for not in (None, candidate.id)
     if wants_vote and voter.current_term == candidate.current_term and voted_for_other:
         return "voted for another candidate"
+    if not view.uses("handle_request_vote_reply" if wants_vote else "handle_pre_vote_reply"):
+        return "has not been counted"  # a custom rule may have ignored the answer
     return "has not answered yet"
 
 

@@ -1,11 +1,12 @@
 """why_no_leader: each sentence in a run in which it is true."""
 
+import pytest
 from helpers.explained_runs import PLAIN, led_by_s1, time_out_s1
 from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Role
+from raftcore import PRODUCTION, Cluster, Config, Role, Rules
 from raftcore.checks.explain import why_no_leader
 from raftcore.checks.explain.election import first_election_timeout
 from raftcore.cluster.cluster import run_until_view
@@ -270,3 +271,17 @@ def test_a_new_server_outside_the_configuration_does_not_count() -> None:
     assert why_no_leader(cluster.view) == Mentions(
         "leader … votes … 2 of 3 … S1, S2 and S3 … crashed … §5.2"
     )
+
+
+@pytest.mark.parametrize("pre_vote", [False, True])
+def test_a_custom_rule_may_not_act_on_an_answer(pre_vote: bool) -> None:
+    def ignore(me: object, reply: object) -> None:
+        pass
+
+    rule = "handle_pre_vote_reply" if pre_vote else "handle_request_vote_reply"
+    cluster = Cluster(size=3, pre_vote=pre_vote, rules=Rules(**{rule: ignore}))
+    cluster.run_until(lambda: cluster.totals.messages)
+    cluster.run_for(60)  # the answers have arrived
+    reason = why_no_leader(cluster.view)
+    assert "needs 2 of 3" in reason
+    assert "not answered" not in reason

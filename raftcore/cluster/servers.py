@@ -86,6 +86,7 @@ class ServerState:
     def role(self) -> str | None:
         """One of "follower", "candidate", "leader" and "down".
 
+        It is a plain string, so compare it with a `Role` by `==`, not `is`.
         It is None for a Raft that reports only that it does not lead.
         """
         if not self.alive:

@@ -53,7 +53,8 @@ def timeline(run: Run) -> Figure:
 
     Times are simulated milliseconds. The figure has at most 1,000 bands per server, and begins with
     the first that is kept. It is thinned out to 2,000 steps per commit index and 1,000 operations,
-    which include the longest and the shortest wait in each part of the run.
+    which include the longest and the shortest wait in each part of the run. A wait begins when the
+    command is sent, so unlike `latency_ms` in `operations` it leaves out queueing at the client.
 
     Args:
         run: A cluster or a recording.

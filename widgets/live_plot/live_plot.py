@@ -70,8 +70,8 @@ class LivePlot(View):
             the cluster at one moment, with its `servers`, `leader`, `followers`, `now_ms` and
             `view`, and returns a dict of labels and numbers, where None leaves a gap. It is called
             for up to 500 evenly spaced moments, including past ones, so it should depend only on
-            its argument. Zoom in for the moments between them. If it raises an error, the plot
-            shows the error and the run continues.
+            its argument. The plot can miss a brief spike between them; zoom in for more detail.
+            If the function raises an error, the plot shows the error and the run continues.
         layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
 
     Raises:

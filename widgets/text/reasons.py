@@ -7,7 +7,7 @@ REASONS = {
     Reason.LOG_BEHIND: "older log",
     Reason.LOG_GAP: "missing entry",
     # A custom rule's refusal gets this reason even if the logs match. Why? compares them.
-    Reason.LOG_CONFLICT: "no match reported",
+    Reason.LOG_CONFLICT: "log check failed",
     Reason.LEADER_HEARD: "heard from a leader",
     Reason.UNKNOWN: "reason unknown",
 }

@@ -36,6 +36,10 @@ from raftcore.vocabulary.reasons import Reason
 SLOW_TIMER_MS = 60_000.0
 """A timer with more time left than this is ignored: such a run is meant to be timed out by hand."""
 
+# The rules with which a candidate asks for votes and counts them.
+_VOTE_RULES = ("start_election", "handle_request_vote_reply")
+_PRE_VOTE_RULES = ("start_pre_vote", "handle_pre_vote_reply")
+
 
 @public_function
 def why_no_leader(view: ClusterView) -> str:
@@ -259,9 +263,14 @@ def is_split(view: ClusterView, rivals: list[ServerView]) -> bool:
 
 
 def _candidacy(view: ClusterView, candidate: ServerView) -> str:
-    agreeing = {*candidate.votes, candidate.id}
+    agreeing = set(candidate.votes)
+    if view.uses("start_election"):
+        agreeing.add(candidate.id)
     if not groups_without_majority(candidate.configuration, agreeing):
-        then = ", but does not lead" if candidate.node else " and is about to become leader"
+        if candidate.node or not view.uses(*_VOTE_RULES):
+            then = ", but does not lead"
+        else:
+            then = " and is about to become leader"
         return f"{candidate.id} has the votes of a majority in term {candidate.current_term}{then}"
     why = clauses_by_server(
         missing_voters(candidate.configuration, agreeing),
@@ -292,7 +301,7 @@ def _pre_vote_round(view: ClusterView) -> str:
         return ""
     best = max(asking, key=lambda server: (server.current_term, len(server.pre_votes)))
     if not groups_without_majority(best.configuration, best.pre_votes):
-        if best.node:
+        if best.node or not view.uses(*_PRE_VOTE_RULES, "start_election"):
             then = ", but has not started a new term"
         else:
             then = " and is about to become a candidate"
@@ -325,7 +334,7 @@ def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
     voted_for_other = voter.voted_for not in (None, candidate.id)
     if wants_vote and voter.current_term == candidate.current_term and voted_for_other:
         return "voted for another candidate"
-    if not view.uses("handle_request_vote_reply" if wants_vote else "handle_pre_vote_reply"):
+    if not view.uses(*(_VOTE_RULES if wants_vote else _PRE_VOTE_RULES)):
         return "has not been counted"  # a custom rule may have ignored the answer
     return "has not answered yet"
 

@@ -12,10 +12,13 @@ from random import Random
 import pytest
 from helpers.reason_claims import CLAIMS, Truth, verdicts
 
-from raftcore import PRODUCTION, Cluster, Config
-from raftcore.checks import can_win, why_no_leader, why_not_committed, why_pending
+from raftcore import PRODUCTION, Cluster, Config, Rules
+from raftcore.checks import can_win, why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.consensus import election
+from raftcore.consensus.state import NodeState
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.events import VoteDenied
 from widgets.text.cluster_status import cluster_status
 
 RUNS = int(os.environ.get("REASON_RUNS", "30"))
@@ -195,3 +198,59 @@ def test_can_win_allows_for_entries_that_are_sent_after_a_sync() -> None:
         resume_with_a_request(cluster, leader, cluster.followers[0])
         named = can_win(cluster.view)
         assert named is None or cluster.run_until_elected() in named
+
+
+def forget_own_vote(me: NodeState) -> None:
+    election.start_election(me)
+    me.votes = set()
+
+
+@pytest.mark.parametrize(
+    "rules",
+    [
+        Rules(start_election=forget_own_vote),
+        Rules(handle_request_vote_reply=lambda _me, _reply: None),
+        Rules(handle_pre_vote_reply=lambda _me, _reply: None),
+        Rules(start_election=lambda _me: None),
+    ],
+)
+def test_a_stuck_custom_rule_gets_no_promise_and_no_voter_is_blamed(rules: Rules) -> None:
+    cluster = Cluster(size=2, seed=1, config=PRODUCTION, rules=rules, checks=False)
+    for _ in range(50):
+        cluster.run_for(30)
+        text = why_no_leader(cluster.view)
+        assert cluster.leader is None
+        assert "about to" not in text
+        if not cluster.view.messages and not any(map(Truth(cluster).is_syncing, cluster.servers)):
+            assert "not answered" not in text
+
+
+def test_the_stated_cause_of_a_refused_vote_holds() -> None:
+    seen = set()
+    for seed in range(6):
+        cluster, leader = started(3, seed, Config(pre_vote=False, leader_guard=False))
+        cluster.isolate(cluster.followers[0])
+        cluster.client().set("x", "2")
+        cluster.crash(leader)
+        cluster.heal()
+        for lead_ms in (0, 50):
+            running = [name for name in cluster.server_ids if name != leader]
+            if cluster.leader is None:
+                cluster.set_timers({running[0]: 1, running[1]: 1 + lead_ms})
+            cluster.run_for(40)
+        for position, event in enumerate(cluster.trace):
+            if isinstance(event, VoteDenied):
+                causes = causes_of_refusal(cluster.trace.view_after(position), event)
+                (stated,) = (cause for cause in causes if cause in why_refused(event))
+                assert causes[stated], f"seed {seed}: {event}"
+                seen.add(stated)
+    assert seen >= {"already voted", "more up to date"}
+
+
+def causes_of_refusal(view: ClusterView, event: VoteDenied) -> dict[str, bool]:
+    voter = view.servers[event.server]
+    return {
+        "later term than": voter.current_term > event.term,
+        "already voted": voter.voted_for not in (None, event.candidate),
+        "more up to date": voter.log.end > view.servers[event.candidate].log.end,
+    }

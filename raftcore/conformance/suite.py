@@ -31,9 +31,10 @@ from raftcore.conformance.script import EXPECTATIONS, Script
 from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
 from raftcore.custom_rules.node_plugin import NodeType, is_node_type
 from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.counterexample import Counterexample
 from raftcore.fuzz.exclusions import Exclusions
 from raftcore.fuzz.failure import Failure
-from raftcore.fuzz.hunt import Counterexample, minimize
+from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
 from raftcore.fuzz.seeds import map_seeds
 from raftcore.fuzz.workload import RandomRun

@@ -5,8 +5,9 @@ actions. `FaultMix` sets how often each kind of fault occurs. Every run is deter
 """
 
 from raftcore._support.progress_line import silent
+from raftcore.fuzz.counterexample import Counterexample
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.hunt import Counterexample, hunt
+from raftcore.fuzz.hunt import hunt
 from raftcore.fuzz.liveness_after_heal import why_not_live, why_not_live_after_heal
 from raftcore.vocabulary.public import public_module
 

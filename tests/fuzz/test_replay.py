@@ -8,7 +8,7 @@ from raftcore.checks.violation import Violation
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, silent
-from raftcore.fuzz.hunt import Counterexample
+from raftcore.fuzz.counterexample import Counterexample
 from raftcore.fuzz.runner import replay
 from raftcore.vocabulary.actions import Crash, Restart
 

@@ -1,0 +1,151 @@
+"""A failure that a hunt has found, as text, as a cluster, as code and as a test."""
+
+from contextlib import suppress
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.checks.causes import Cause, Diagnosis
+from raftcore.checks.format import counted
+from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
+from raftcore.checks.state_invariants import STATE_INVARIANTS
+from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.runner import (
+    LINEARIZABILITY,
+    REFUSALS,
+)
+from raftcore.vocabulary.actions import SetDisk
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.scenario import Scenario
+
+
+@public_class
+class Counterexample(Struct, frozen=True):
+    """A failure that `hunt` has found and shrunk.
+
+    Attributes:
+        seed: The seed of the run that failed.
+        scenario: The settings and actions that reproduce the failure.
+        violation: The property that failed, and how.
+        actions: The number of actions before shrinking.
+        rules: The rules or the node that was tested.
+        before_probes: For a violation of Answered, the scenario without the actions of the liveness
+            checks, and the time when those began.
+        cause: The likely reason why a node made no progress or sent too many messages, or None.
+    """
+
+    seed: int
+    scenario: Scenario
+    violation: Violation
+    actions: int
+    rules: Rulebook
+    before_probes: tuple[Scenario, float] | None = None
+    cause: Cause | None = None
+
+    @property
+    def diagnosis(self) -> Diagnosis:
+        """The likely cause, if there is one, and the violation; `str` gives both in words."""
+        return Diagnosis(self.violation, self.cause)
+
+    def __repr__(self) -> str:
+        actions = counted(len(self.scenario.actions), "action")
+        return f"<Counterexample of seed {self.seed}, {actions}: {self.diagnosis}>"
+
+    def cluster(self) -> Cluster:
+        """Replay the failure, and return the cluster at the moment of the violation.
+
+        `Lab(found.cluster())` opens paused at the likely cause, or else at the violation.
+        """
+        cluster = Cluster.from_scenario(
+            replace(self.scenario, actions=()),
+            self.rules,
+            checks="full" if self._needs_full_checks else True,
+        )
+        # the failure itself may be an exception, even of the first action
+        with suppress(Exception):
+            for action in self.scenario.actions:
+                cluster.run_to(action.at_ms)
+                cluster.act(action)
+            cluster.run_to(self.violation.at_ms)
+        simulation_of(cluster).replayed_failure = self.diagnosis
+        return cluster
+
+    @property
+    def _needs_full_checks(self) -> bool:
+        return any(self.violation.property == invariant.name for invariant in STATE_INVARIANTS)
+
+    def _code(self, scenario: Scenario, until_ms: float, refused: Refused = NONE_REFUSED) -> str:
+        reference = self.rules.reference_names()
+        return as_code(scenario, until_ms, True, self._needs_full_checks, reference, refused)
+
+    def as_code(self) -> str:
+        """Python code that reproduces the violation."""
+        return f"{self._code(self.scenario, self.violation.at_ms)}# {self.violation}\n"
+
+    def as_test(self) -> str:
+        """A pytest test that fails until the rules are corrected."""
+        # The assertion makes its own requests. Corrected rules may refuse the recorded ones, such
+        # as a second transfer to the same server.
+        scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
+        code = self._code(scenario, until_ms, _refused_by_raft(scenario, self.rules))
+        imports, _, run = code.partition("\n\n")
+        extra_import, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(
+            scenario
+        )
+        body = "\n".join(
+            INDENT + line
+            for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}")
+        )
+        header = f"def test_the_run_with_seed_{self.seed}() -> None:"
+        return f"{imports}\n{extra_import}\n\n{header}\n{body}\n"
+
+    def __str__(self) -> str:
+        return (
+            f"seed {self.seed}: {self.diagnosis}\n{counted(len(self.scenario.actions), 'action')}, "
+            f"shrunk from {self.actions}"
+        )
+
+
+def _refused_by_raft(scenario: Scenario, rules: Rulebook) -> Refused:
+    """The errors of the actions that are not possible with Raft's own rules, by position."""
+    cluster = Cluster.from_scenario(replace(scenario, actions=()), rules.with_correct_raft())
+    refused: dict[int, type[Exception]] = {}
+    for place, action in enumerate(scenario.actions):
+        try:
+            cluster.run_to(action.at_ms)
+            cluster.act(action)
+        except RuleError:  # a custom command does not return
+            break
+        except REFUSALS as error:
+            refused[place] = type(error)
+    return refused
+
+
+def _no_violation(scenario: Scenario) -> tuple[str, str]:
+    """A test's import and assertion for the invariants that correct Raft would keep."""
+    if any(
+        isinstance(action, SetDisk) and action.loses_writes is True for action in scenario.actions
+    ):
+        return (
+            "from raftcore.fuzz.lost_writes import LostWrites\n",
+            "assert all(map(LostWrites(cluster.trace).excuses, cluster.violations))",
+        )
+    return "", "assert not cluster.violations"
+
+
+_ASSERTIONS = {
+    CONVERGENCE: (
+        "from raftcore.fuzz import why_not_live_after_heal\n",
+        "assert why_not_live_after_heal(cluster) is None",
+    ),
+    ANSWERED: ("from raftcore.fuzz import why_not_live\n", "assert why_not_live(cluster) is None"),
+    LINEARIZABILITY: (
+        "from raftcore.checks import Verdict, check, history\n",
+        "assert check(history(cluster)).verdict is not Verdict.NOT_LINEARIZABLE",
+    ),
+}
+"""A test's import and assertion, for each property that is checked at the end of a run."""

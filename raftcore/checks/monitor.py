@@ -9,7 +9,11 @@ from functools import partial
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
 from raftcore.checks.invariants import INVARIANTS
-from raftcore.checks.invariants.commands import DeterministicCommands, violation_of_invariant
+from raftcore.checks.invariants.commands import (
+    DeterministicCommands,
+    violation_of_invariant,
+    violation_of_program,
+)
 from raftcore.checks.invariants.elections import OpaqueVoteOnce
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
@@ -70,6 +74,7 @@ class Monitor:
             ev.EntriesAppended: [state.insert_appended],
             ev.Restarted: [state.insert_restored],
             ev.Started: [state.insert_initial],
+            ev.ProgramFailed: [violation_of_program],
             ev.UnsafeStep: [_violation_of_step],
             ev.InvariantChecked: [partial(violation_of_invariant, state)],
         }

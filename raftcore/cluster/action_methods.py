@@ -14,6 +14,7 @@ from raftcore._support.arguments import without_none
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.apply_action import ProcessAction
 from raftcore.cluster.workload import clients_needed, why_too_few_clients
+from raftcore.custom_rules.client_programs import AnyPrograms
 from raftcore.statemachine.command_text import parse_commands
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import Address, ServerId
@@ -56,10 +57,17 @@ class ActionMethods(ABC):
     def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
         """Take actions on different servers now, or none of them if one is refused."""
 
+    @abstractmethod
+    def _start_programs(
+        self, settings: actions.StartWorkload, programs: AnyPrograms, clients: int | None
+    ) -> None:
+        """Start a workload of these client programs now."""
+
     # ---- load and faults
 
     def start_workload(
         self,
+        workload: "AnyPrograms" = None,
         *,
         clients: int | None = None,
         rate: float = WORKLOAD.rate,
@@ -70,6 +78,10 @@ class ActionMethods(ABC):
         """Start clients that read and write as time passes. This replaces any earlier workload.
 
         Args:
+            workload: A client program, `async def worker(client)`, that each client runs once with
+                a `ProgramClient`. A list of programs is dealt to the clients in turn. Programs
+                choose their own commands, so only `clients` applies: by default 3, or one for each
+                program if that is more.
             clients: The number of clients, named C101, C102 and so on. Each sends one command at a
                 time and queues the rest, so a high rate needs many clients. The default is as many
                 as the rate needs with the delays in `config`, and at least 10.
@@ -86,13 +98,16 @@ class ActionMethods(ABC):
         if requests is not None:
             given["requests"] = parse_commands("requests", requests, self.scenario.commands)
         asked = actions.StartWorkload(0.0, rate=rate, read_share=read_share, keys=keys, **given)
-        workload = cast("actions.StartWorkload", check_action(asked))
+        if workload is not None:
+            self._start_programs(asked, workload, clients)
+            return
+        load = cast("actions.StartWorkload", check_action(asked))
         size = len(self.server_ids)
         if clients is None:
-            workload = replace(workload, clients=clients_needed(workload, self.config, size))
-        if warning := why_too_few_clients(workload, self.config, size):
+            load = replace(load, clients=clients_needed(load, self.config, size))
+        if warning := why_too_few_clients(load, self.config, size):
             warnings.warn(warning, stacklevel=3)  # the caller of the decorator's wrapper
-        self._act_now(workload)
+        self._act_now(load)
 
     def stop_workload(self) -> None:
         """Stop the workload. Its clients still finish the commands that were submitted."""

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from raftcore.cluster.apply_message_action import MESSAGE_HANDLERS
 from raftcore.cluster.name_reuse import why_name_is_taken
 from raftcore.cluster.nemesis import Nemesis
+from raftcore.cluster.program_runner import ProgramWorkload
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.workload import Workload
 from raftcore.cluster.world import SimWorld
@@ -268,7 +269,8 @@ def apply_start_workload(world: SimWorld, action: act.StartWorkload) -> None:
     world.emit_action(action)
     if world.stop_workload:
         world.stop_workload()
-    world.stop_workload = Workload(world, action, partial(apply_action, world)).stop
+    start = ProgramWorkload if action.programs else Workload
+    world.stop_workload = start(world, action, partial(apply_action, world)).stop
 
 
 @applies(act.StopWorkload)

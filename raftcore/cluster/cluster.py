@@ -36,9 +36,11 @@ from raftcore.cluster.fork_point import ForkPoint, has_same_past
 from raftcore.cluster.servers import Servers
 from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
 from raftcore.cluster.simulation import RequestedAction, Simulation
+from raftcore.cluster.workload import clients_needed
 from raftcore.cluster.world import SimWorld, Totals
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.application import AnyCommands, AnyInvariants
+from raftcore.custom_rules.client_programs import AnyPrograms, name_programs
 from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
 from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
@@ -195,6 +197,7 @@ class Cluster(ActionMethods):
         node: AnyNode = None,
         commands: AnyCommands = None,
         invariants: AnyInvariants = None,
+        workload: AnyPrograms = None,
     ) -> "Cluster":
         """Create a cluster at time 0, with a scenario's actions scheduled.
 
@@ -207,6 +210,8 @@ class Cluster(ActionMethods):
             node: Your own Raft. Required if the scenario used one.
             commands: Your own commands, as for `Cluster`. Required if the scenario used any.
             invariants: Your own invariants. Required if the scenario used any; `[]` drops them.
+            workload: Your client programs. Required if the scenario used any. A dict gives them
+                other names: `{"worker": fixed_worker}`.
 
         Raises:
             UnknownRulesError: The scenario needs functions or a node that you did not pass.
@@ -217,7 +222,7 @@ class Cluster(ActionMethods):
         names = [name for name in scenario.rules if node is None or name.rule != NODE]
         if rules is None and names:
             rules = Rulebook.named(names)
-        rules = Rulebook.of(rules, node, commands, invariants)
+        rules = Rulebook.of(rules, node, commands, invariants, workload)
         if not rules.commands:
             refuse_missing("commands", {command.name for command in scenario.commands})
         if invariants is None and not rules.invariants:
@@ -561,7 +566,8 @@ class Cluster(ActionMethods):
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
         commands = self._world.commands.differing_from(simulation_of(parent).world.commands)
         if commands:  # other custom code may have given them different entries
-            raise RuleError(different_past_message(self._world.custom_rules | commands))
+            others = self._world.custom_rules | self._rules.program_code()
+            raise RuleError(different_past_message(others | commands))
         custom = self._world.custom_rules | self._rules.application_code()
         if not custom or self._trace is None:
             return
@@ -652,6 +658,18 @@ class Cluster(ActionMethods):
     def _act_now(self, action: Action) -> None:
         """Take an action now, regardless of its `at_ms`. Raises what `act` raises."""
         self._simulation.act_now(action)
+
+    def _start_programs(
+        self, settings: actions.StartWorkload, programs: AnyPrograms, clients: int | None
+    ) -> None:
+        with self._lock:
+            known, names = name_programs(programs, self._world.rules.programs)
+            settings = replace(settings, programs=names)
+            if clients is None:
+                clients = clients_needed(settings, self.config, len(self.server_ids))
+            action = check_action(replace(settings, clients=clients))
+            self._world.rules = replace(self._world.rules, programs=known)
+        self._act_now(action)
 
     def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
         self._simulation.act_on_servers(planned)
@@ -853,9 +871,12 @@ def begin_fork(
         reference = simulation.initial_rules.reference
     with simulation.lock:  # another thread may act, and swap the rules
         functions = simulation.world.rules.functions
+        programs = simulation.world.rules.programs
         inherited = simulation.actions_for_fork(at_ms, without)
         savepoints = simulation.savepoints_for_fork(at_ms, without)
-    rules = replace(simulation.initial_rules, functions=functions, reference=reference)
+    rules = replace(
+        simulation.initial_rules, functions=functions, programs=programs, reference=reference
+    )
     fork = cluster.from_scenario(
         simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
     )

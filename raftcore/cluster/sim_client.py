@@ -42,9 +42,18 @@ class SubmittedCommand:
     Attributes:
         called_at_ms: When the client began it, or None while it is queued.
         answer: The outcome, or None until the command ends.
+        on_answer: Called with the outcome.
     """
 
-    __slots__ = ("answer", "called_at_ms", "command", "sequence_num", "submitted_at_ms", "through")
+    __slots__ = (
+        "answer",
+        "called_at_ms",
+        "command",
+        "on_answer",
+        "sequence_num",
+        "submitted_at_ms",
+        "through",
+    )
 
     def __init__(
         self, sequence_num: int, command: Command, through: ServerId | None, submitted_at_ms: float
@@ -55,6 +64,7 @@ class SubmittedCommand:
         self.submitted_at_ms = submitted_at_ms
         self.called_at_ms: float | None = None
         self.answer: Completed | None = None
+        self.on_answer: Callable[[Completed], None] | None = None
 
 
 class SimClient:
@@ -374,6 +384,8 @@ class SimClient:
         )
         if self._emit:
             self._emit(operation.answer)
+        if operation.on_answer:
+            operation.on_answer(operation.answer)
         self._current = None
         if self._waiting:
             self._begin()

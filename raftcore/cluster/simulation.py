@@ -465,6 +465,8 @@ class Simulation:
     def _can_be_copied(self) -> bool:
         """Whether the world and the monitor hold all state. Custom code may keep some anywhere."""
         has_custom_code = self.world.custom_rules or self.initial_rules.application_code()
+        if self.world.rules.programs:  # a suspended coroutine can't be copied
+            return False
         has_other_checks = self.checks.state_invariants or self.checks.comparison
         return not has_custom_code and not has_other_checks
 

@@ -22,6 +22,9 @@ from raftcore.vocabulary.config import Config
 
 STATUSES = ("new", "paid", "packed", "shipped", "arrived")
 
+PROGRAM_CLIENTS = 3
+"""The default number of clients that run programs."""
+
 USUAL_BUSY_SHARE = 1 / 3
 """By default a client is busy for at most this share of the time, so most commands don't wait."""
 
@@ -30,7 +33,9 @@ MAX_BUSY_SHARE = 0.8
 
 
 def clients_needed(workload: StartWorkload, config: Config, size: int) -> int:
-    """The default number of clients for the workload's rate."""
+    """The default number of clients for the workload's programs or rate."""
+    if workload.programs:
+        return max(PROGRAM_CLIENTS, len(workload.programs))
     needed = ceil(_commands_in_progress(workload, config, size) / USUAL_BUSY_SHARE)
     return min(max(needed, StartWorkload(0.0).clients), MAX_WORKLOAD_CLIENTS)
 

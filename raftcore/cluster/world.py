@@ -19,6 +19,7 @@ from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.application import CommandSet, StoreInvariants
 from raftcore.custom_rules.comparison import RuleComparison
+from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.node_plugin import Adapter
 from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.server import Server
@@ -351,8 +352,9 @@ class SimWorld:
         """Reject an action, even a scheduled one, that names something that can never exist."""
         if type(action) is act.Submit and type(action.command) is Call:
             self.commands.check(action.command)
-        if type(action) is act.StartWorkload and action.requests:
-            self.commands.check_all(action.requests)
+        if type(action) is act.StartWorkload:
+            self.commands.check_all(action.requests or ())
+            refuse_missing("workload", set(action.programs or ()) - set(self.rules.programs))
         if (
             type(action) is act.Submit
             and action.through is None

@@ -149,7 +149,7 @@ class CommandFunction:
         except RuleError:
             raise
         except Exception as error:  # noqa: BLE001  the client gets it as the answer
-            return CallOutcome(False, f"{call.name} {_describe_error(error)}", raised=True)
+            return CallOutcome(False, f"{call.name} {describe_error(error)}", raised=True)
 
 
 class CommandSet:
@@ -246,7 +246,7 @@ class StoreInvariants:
             except MissingKeyError as error:
                 if name not in self._holds:  # the store is not set up
                     continue
-                problem = _describe_error(error)
+                problem = describe_error(error)
             holds = not problem
             if holds != self._holds.get(name):
                 sentence = "" if holds else self._sentence(name, problem, store, kv_store)
@@ -278,7 +278,7 @@ def _problem(invariant: Function, store: Store) -> str:
     except (MissingKeyError, RuleError):
         raise
     except Exception as error:  # noqa: BLE001  it is reported as a violation
-        return _describe_error(error)
+        return describe_error(error)
     return "" if holds else f"returned {_message(answer)}"
 
 
@@ -291,7 +291,7 @@ def _message(value: object) -> str:
     return " ".join(text.encode(errors="replace").decode().split())
 
 
-def _describe_error(error: Exception) -> str:
+def describe_error(error: Exception) -> str:
     """What a function raised, and at which line.
 
     This becomes part of the trace, so it names no file or cell: running a cell again renames it.

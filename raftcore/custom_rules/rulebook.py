@@ -20,6 +20,7 @@ from raftcore.custom_rules.application import (
     invariants_by_name,
     name_command,
 )
+from raftcore.custom_rules.client_programs import AnyPrograms, name_programs, program_title
 from raftcore.custom_rules.errors import rule_title
 from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.names import (
@@ -106,6 +107,7 @@ class Rulebook(Struct, frozen=True):
         node_filter: Changes each output of a node before the lab sees it, except for opaque nodes.
         commands: The custom commands by server and verb, as `Rulebook.of` arranges them.
         invariants: The invariants of the store, by name.
+        programs: The client programs that `StartWorkload` actions name.
 
     Raises:
         ConfigError: A value has the wrong type.
@@ -121,6 +123,7 @@ class Rulebook(Struct, frozen=True):
         "node",
         "node_filter",
         "node_steps",
+        "programs",
         "reference",
         "server",
         "timeout_s",
@@ -138,6 +141,7 @@ class Rulebook(Struct, frozen=True):
     node_filter: Callable[..., Any] | None = None
     commands: CommandsByServer = {}
     invariants: Mapping[str, Callable[..., Any]] = {}
+    programs: Mapping[str, Callable[..., Any]] = {}
 
     def __post_init__(self) -> None:
         self._require("by_server", _is_table_by_server, 'a table for each server: {"S1": Rules(…)}')
@@ -147,6 +151,7 @@ class Rulebook(Struct, frozen=True):
         self._require("functions", _is_function_by_name, "functions by name")
         self._require("commands", _is_commands_by_server, "passed to Cluster(commands=[…])")
         self._require("invariants", _is_function_by_name, "functions by name")
+        self._require("programs", _is_function_by_name, "functions by name")
         if self.reference is not None:
             self._require("reference", _is_table, "one table: Rules(…)")
         self._require(
@@ -188,6 +193,7 @@ class Rulebook(Struct, frozen=True):
         node: AnyNode = None,
         commands: AnyCommands = None,
         invariants: AnyInvariants = None,
+        workload: AnyPrograms = None,
     ) -> "Rulebook":
         """Combine these arguments of `Cluster` into a rulebook."""
         given: dict[str, Any] = {}
@@ -197,6 +203,8 @@ class Rulebook(Struct, frozen=True):
             given["commands"] = commands_by_server(commands)
         if invariants is not None:
             given["invariants"] = invariants_by_name(invariants)
+        if workload is not None:
+            given["programs"], _ = name_programs(workload, {})
         if given:
             return cls(**asdict(cls.of(rules)) | given)
         if rules is None:
@@ -333,14 +341,21 @@ class Rulebook(Struct, frozen=True):
         return Application(commands, invariants) if commands or invariants else UNSET
 
     def with_correct_raft(self) -> "Rulebook":
-        """The same commands and invariants, on the built-in Raft with its own rules."""
+        """The same application, on the built-in Raft with its own rules."""
         return Rulebook(
-            timeout_s=self.timeout_s, commands=self.commands, invariants=self.invariants
+            timeout_s=self.timeout_s,
+            commands=self.commands,
+            invariants=self.invariants,
+            programs=self.programs,
         )
 
+    def program_code(self) -> dict[str, Callable[..., Any]]:
+        """The client programs, by their names in error messages."""
+        return {program_title(name): program for name, program in self.programs.items()}
+
     def application_code(self) -> dict[str, Callable[..., Any]]:
-        """The custom commands and invariants, by their names in error messages."""
-        code: dict[str, Callable[..., Any]] = {}
+        """The custom commands, invariants and client programs, by their names in errors."""
+        code = self.program_code()
         for verbs in self.commands.values():
             code |= {f"the command {verb}": function for verb, function in verbs.items()}
         return code | {f"the invariant {name}": one for name, one in self.invariants.items()}

@@ -288,8 +288,8 @@ def _with_membership_request(view: ClusterView) -> ClusterView:
     )
 
 
-def _queued(view: ClusterView, event: ev.Queued) -> ClusterView:
-    """Ignore the event: views do not show queued commands."""
+def _not_shown(view: ClusterView, event: ev.Queued | ev.ProgramFailed) -> ClusterView:
+    """Ignore the event: views do not show queued commands or the state of programs."""
     return replace(view, at_ms=event.at_ms)
 
 
@@ -362,7 +362,8 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     ev.LinkChanged: _link_changed,
     ev.ConfigChanged: _config_changed,
     ev.Acted: _acted,
-    ev.Queued: _queued,
+    ev.Queued: _not_shown,
+    ev.ProgramFailed: _not_shown,
     ev.Invoked: _invoked,
     ev.Completed: _completed,
 }

@@ -251,13 +251,17 @@ MAX_WORKLOAD_CLIENTS = 9_000
 
 
 class StartWorkload(TimedAction, frozen=True, tag=True):
-    """Have clients send `rate` commands a second in total, in place of any earlier workload."""
+    """Have clients send `rate` commands a second in total, in place of any earlier workload.
+
+    With `programs`, the clients run the client programs of these names instead, dealt in turn.
+    """
 
     clients: int = 10
     rate: float = 20.0
     read_share: float = 0.5
     keys: int = 10
     requests: tuple[Command, ...] | UnsetType = UNSET
+    programs: tuple[str, ...] | UnsetType = UNSET
 
 
 class StopWorkload(TimedAction, frozen=True, tag=True):

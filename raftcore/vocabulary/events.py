@@ -575,6 +575,19 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     latency_ms: float
 
 
+class ProgramFailed(Event, frozen=True, gc=False, tag=True):
+    """A client program ended with a failed assert or another exception.
+
+    Attributes:
+        name: The program's name.
+        sentence: What it raised, and at which line.
+    """
+
+    client: ClientId
+    name: str
+    sentence: str
+
+
 AnyEvent: TypeAlias = (
     RoleChanged
     | LeaderRecognized
@@ -631,4 +644,5 @@ AnyEvent: TypeAlias = (
     | Completed
     | Called
     | InvariantChecked
+    | ProgramFailed
 )

@@ -443,7 +443,26 @@ def _check_workload(action: act.StartWorkload) -> dict[str, Any]:
         "read_share": check_probability("read_share", action.read_share),
         "keys": check_count("keys", action.keys),
         "requests": UNSET if action.requests is UNSET else _check_requests(action.requests),
+        "programs": UNSET if action.programs is UNSET else _check_programs(action),
     }
+
+
+def _check_programs(action: act.StartWorkload) -> tuple[str, ...]:
+    names = as_list(action.programs)
+    if not names or not all(isinstance(name, str) and name.isidentifier() for name in names):
+        raise ConfigError(
+            f"programs={short_repr(action.programs)} must be a list of names of client programs"
+        )
+    if action != act.StartWorkload(action.at_ms, action.clients, programs=action.programs):
+        raise ConfigError(
+            "client programs choose their own commands and pace; leave out requests, rate, "
+            "read_share and keys"
+        )
+    if action.clients < len(names):
+        raise ConfigError(
+            f"clients={action.clients} must be at least {len(names)}, so that every program runs"
+        )
+    return tuple(map(str, names))
 
 
 def _check_requests(given: object) -> tuple[Command, ...]:

@@ -11,6 +11,9 @@ from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.facts import Facts
 
+CLIENT_PROGRAMS = "Client Programs"
+"""The property that no client program fails an assert or raises an exception."""
+
 
 class DeterministicCommands(Invariant):
     """A command of your own has the same result on every server that applies the same log.
@@ -69,3 +72,9 @@ def violation_of_invariant(
     return Violation(
         event.name, event.at_ms, sentence, (event.server,), (position,), index=event.index
     )
+
+
+def violation_of_program(position: int, event: ev.ProgramFailed) -> Violation:
+    """The violation by a client program that failed."""
+    sentence = f"the program {event.name} of {event.client} {event.sentence}"
+    return Violation(CLIENT_PROGRAMS, event.at_ms, sentence, (), (position,))

@@ -1,0 +1,132 @@
+"""The public class `ProgramClient`, whose methods a client program awaits."""
+
+from collections.abc import Awaitable, Callable
+from random import Random
+from typing import Any
+
+from raftcore._support.reprs import summary
+from raftcore.cluster.client_calls import cas_command, get_command
+from raftcore.cluster.world import SimWorld
+from raftcore.statemachine.command_text import parse_command
+from raftcore.vocabulary.actions import Action, Submit
+from raftcore.vocabulary.basic_types import ClientId, ServerId
+from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
+from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.validation import check_action, check_time
+from raftcore.vocabulary.values import encode_value
+
+
+@public_class
+class ProgramClient:
+    """The argument of a client program, which you pass to `Cluster.start_workload` or `hunt`.
+
+    Its methods take, return and raise the same as those of `Client`, but you must await each call
+    before the next one. Other programs run meanwhile.
+
+    Examples:
+        >>> from raftcore import Cluster
+        >>> async def visitor(client):
+        ...     await client.append("visits", "x")
+        >>> cluster = Cluster(size=3)
+        >>> cluster.start_workload(visitor, clients=2)
+        >>> cluster.run_for(2_000)
+        >>> cluster.client().get("visits")
+        'xx'
+    """
+
+    __slots__ = ("_name", "_wait_for", "_world")
+
+    def __init__(
+        self,
+        name: ClientId,
+        world: SimWorld,
+        wait_for: Callable[[Action | float, object], Awaitable[Any]],
+    ) -> None:
+        self._name = name
+        self._world = world
+        self._wait_for = wait_for
+
+    def __repr__(self) -> str:
+        return summary(self, "name")
+
+    @property
+    def name(self) -> ClientId:
+        """The client's name, such as "C101"."""
+        return self._name
+
+    @property
+    def now_ms(self) -> float:
+        """The simulated time, in milliseconds since the start of the run."""
+        return self._world.now_ms
+
+    @property
+    def random(self) -> Random:
+        """This client's own random numbers, which follow from the run's seed."""
+        return self._world.stream(f"{self._name} program")
+
+    def sleep(self, ms: float) -> Awaitable[None]:
+        """Wait for this many simulated milliseconds."""
+        return self._wait_for(check_time("sleep for", ms), None)
+
+    def run(self, command: Command | str, *, through: ServerId | None = None) -> Awaitable[Any]:
+        """Execute a command as you would type it in the lab.
+
+        Args:
+            command: Text such as "SET city Oslo".
+            through: The server to try first; by default the leader that the client knows.
+        """
+        if isinstance(command, str):
+            command = parse_command(command, self._world.scenario.commands)
+        return self._wait_for(self._checked_submit(command, through), None)
+
+    def call(self, name: str, /, *arguments: object, **keywords: object) -> Awaitable[Any]:
+        """Execute one of your own commands, and return what its function returned.
+
+        Args:
+            name: The name of a function in `Cluster(commands=[…])`, such as "transfer".
+            *arguments: Its arguments after the store.
+            **keywords: Arguments by name, such as `amount=30`.
+        """
+        return self.run(self._world.commands.bind(name, arguments, keywords))
+
+    def set(self, key: str, value: object) -> Awaitable[bool]:
+        """Set a key to a value, and return True."""
+        return self.run(Set(key, encode_value(value)))
+
+    def get(
+        self, key: str, default: object = None, *, mode: ReadMode | str | None = None
+    ) -> Awaitable[Any]:
+        """Return the value of a key.
+
+        Args:
+            key: The key to read.
+            default: What to return if the key is absent.
+            mode: "log", "read index", "lease" or "stale". The default is `Config.reads`.
+        """
+        return self._wait_for(self._checked_submit(get_command(key, default, mode)), default)
+
+    def delete(self, key: str) -> Awaitable[None]:
+        """Remove a key if it exists."""
+        return self.run(Delete(key))
+
+    def append(self, key: str, value: str) -> Awaitable[str]:
+        """Append text to a key's value, and return the new value."""
+        return self.run(Append(key, encode_value(value)))
+
+    def cas(self, key: str, expected: object, value: object) -> Awaitable[bool]:
+        """Set a key only if it has the expected value, and return whether it was set.
+
+        Args:
+            key: The key to set.
+            expected: The value that the key must have, or None if it must be absent.
+            value: The new value.
+        """
+        return self.run(cas_command(key, expected, value))
+
+    def _checked_submit(self, command: Command, through: ServerId | None = None) -> Action:
+        """Invalid arguments raise here, at the program's line, and not later within a step."""
+        action = check_action(Submit(self.now_ms, self._name, command, through))
+        self._world.check_names(action)
+        if through is not None:
+            self._world.server(through)
+        return action

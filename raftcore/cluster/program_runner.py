@@ -1,0 +1,253 @@
+"""Runs client programs: coroutines that the simulated clock resumes, without asyncio.
+
+What a program raises is a finding, and becomes an event. A program that can't be simulated ends the
+run with a RuleError. docs/decisions/0029-client-programs.md has the reasons.
+"""
+
+import inspect
+from collections.abc import Callable, Coroutine, Generator, Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
+from itertools import cycle, islice
+from traceback import walk_stack
+from typing import Any, NoReturn, TypeAlias, cast
+
+from raftcore._support.source_lines import is_user_code, line_of
+from raftcore.cluster.client_calls import result_of
+from raftcore.cluster.program_client import ProgramClient
+from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.cluster.world import SimWorld
+from raftcore.custom_rules.application import describe_error
+from raftcore.custom_rules.client_programs import program_title
+from raftcore.custom_rules.errors import error_at
+from raftcore.custom_rules.timeout import limited
+from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWorkload
+from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.errors import Refused, RuleError, UnknownOutcomeError
+from raftcore.vocabulary.events import Completed, ProgramFailed
+
+Apply: TypeAlias = Callable[[Action], SubmittedCommand | None]
+
+Line: TypeAlias = tuple[str, int] | None
+"""A file and a line of the user's code, if one is known."""
+
+SHORTEST_COMMAND_MS = 1.0
+"""Without this, a correct loop of commands would stop time in a network without delays."""
+
+MAX_STEPS_PER_MS = 1_000
+
+MAX_CANCELLED_WAITS = 100
+"""A loop with a bare `except:` survives every cancellation, so in the end it stays suspended."""
+
+NOT_AWAITED = (
+    "did not await a call of its client. Write `await client.…` for each call, one at a time; "
+    "instead of asyncio.gather, use more clients"
+)
+NOT_SIMULATED = (
+    "uses asyncio, or awaits something other than its client, which does not work in simulated "
+    "time. To wait, write `await client.sleep(ms)`; to do several things at once, use more clients"
+)
+STOPS_TIME = (
+    f"has slept {MAX_STEPS_PER_MS:,} times within one millisecond, so time does not advance; "
+    "sleep longer, such as `await client.sleep(10)`"
+)
+
+
+class ProgramWorkload:
+    """Deals the programs to the clients in turn. Their commands go to `apply`."""
+
+    def __init__(self, world: SimWorld, settings: StartWorkload, apply: Apply) -> None:
+        programs = islice(cycle(settings.programs or ()), settings.clients)
+        self._runners = [
+            ProgramRunner(world, f"C{number}", program, apply)
+            for number, program in enumerate(programs, FIRST_WORKLOAD_CLIENT)
+        ]
+
+    def stop(self) -> None:
+        for runner in self._runners:
+            runner.stop()
+
+
+class Wait:
+    """What a program awaits: the answer to a Submit, or a number of milliseconds.
+
+    It is not a coroutine, so that the runner learns of a call that is never awaited.
+    """
+
+    def __init__(self, runner: "ProgramRunner", subject: Action | float, default: object) -> None:
+        self._runner = runner
+        self._default = default
+        self.subject = subject
+        self.line = _running_line()
+
+    def __await__(self) -> Generator["Wait", Completed | None, Any]:
+        try:
+            if 0 < self._runner.cancelled_waits < MAX_CANCELLED_WAITS:
+                raise GeneratorExit  # a closed coroutine must not suspend, not even in `finally`
+            answer = yield self
+        except GeneratorExit:
+            self._runner.cancelled_waits += 1
+            raise
+        return result_of(answer, self._default) if answer else None
+
+
+class ProgramRunner:
+    """Runs one client's program, from one await to the next in each step of the clock."""
+
+    def __init__(self, world: SimWorld, client: ClientId, program: str, apply: Apply) -> None:
+        self._world = world
+        self._client = client
+        self._program = program
+        self._apply = apply
+        self._limited = partial(
+            limited, timeout_s=world.rules.timeout_s, title=program_title(program)
+        )
+        self._limited_advance = self._limited(self._advance)
+        self._coroutine: Coroutine[object, Completed | None, object] | None = None
+        """Created in the first step, since Python warns of one that never starts."""
+        self._wait: Wait | None = None
+        """The call of the client in this step, which the program must await."""
+        self._mistake: RuleError | None = None
+        """Raised after the step, where the program can't catch it."""
+        self._counted_ms = 0
+        self._steps_in_ms = 0
+        self._is_stopped = False
+        self.cancelled_waits = 0
+        """Above 0 once the coroutine is closed, by `stop` or by the garbage collector."""
+        world.clock.call_after(0.0, self._step, None)
+
+    def stop(self) -> None:
+        """End the program where it waits. A command that it has sent still finishes."""
+        self._is_stopped = True
+        self._limited(self._close)()
+
+    def _close(self) -> None:
+        if self._coroutine:
+            with suppress(Exception):  # it was cut short, so what it raises now is no finding
+                self._coroutine.close()
+
+    def _step(self, answer: Completed | None) -> None:
+        if self._is_stopped:
+            return
+        self._wait = None
+        try:
+            with _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)):
+                outcome = self._limited_advance(answer)
+        except RuleError as error:
+            raise self._mistake or error from None
+        if self._mistake:
+            raise self._mistake
+        if isinstance(outcome, Wait):
+            self._begin(outcome)
+        elif outcome and self._world.emit:
+            self._world.emit(outcome)
+
+    def _advance(self, answer: Completed | None) -> Wait | ProgramFailed | None:
+        """Run the program until it waits, fails or returns."""
+        if self._coroutine is None:
+            client = ProgramClient(self._client, self._world, self._wait_for)
+            self._coroutine = self._world.rules.programs[self._program](client)
+        try:
+            awaited = self._coroutine.send(answer)
+        except StopIteration:
+            self._check_awaited()
+            return None
+        except Exception as error:  # noqa: BLE001  it is reported as a violation
+            self._check_awaited()
+            sentence = _describe_failure(error)
+            return ProgramFailed(self._world.now_ms, self._client, self._program, sentence)
+        if self._wait is None or awaited is not self._wait:
+            self._note_mistake(NOT_SIMULATED, _suspended_line(self._coroutine))
+        return self._wait
+
+    def _wait_for(self, subject: Action | float, default: object) -> Wait:
+        self._check_awaited()
+        self._wait = Wait(self, subject, default)
+        return self._wait
+
+    def _begin(self, wait: Wait) -> None:
+        if isinstance(wait.subject, float):
+            self._check_time_passes(wait)
+            self._world.clock.call_after(wait.subject, self._step, None)
+            return
+        self._world.workload_commands += 1
+        submitted = self._apply(wait.subject)
+        assert submitted is not None  # it is a Submit
+        submitted.on_answer = self._take_answer
+
+    def _take_answer(self, answer: Completed) -> None:
+        delay_ms = max(SHORTEST_COMMAND_MS - answer.latency_ms, 0.0)
+        self._world.clock.call_after(delay_ms, self._step, answer)
+
+    # ---- mistakes
+
+    def _check_awaited(self) -> None:
+        if self._wait:
+            self._note_mistake(NOT_AWAITED, self._wait.line)
+
+    def _check_time_passes(self, wait: Wait) -> None:
+        now_ms = int(self._world.now_ms)
+        self._steps_in_ms = self._steps_in_ms + 1 if now_ms == self._counted_ms else 1
+        self._counted_ms = now_ms
+        if self._steps_in_ms > MAX_STEPS_PER_MS:
+            raise self._note_mistake(STOPS_TIME, wait.line)
+
+    def _note_mistake(self, problem: str, line: Line) -> RuleError:
+        """Keep and return the first mistake, since later ones follow from it."""
+        if self._mistake is None:
+            place = line_of(*line) if line else ""
+            self._mistake = error_at(f"{program_title(self._program)} {problem}", place)
+        return self._mistake
+
+
+class _RefusingLoop:
+    """An event loop that reports every use."""
+
+    def __init__(self, report: Callable[[Line], object]) -> None:
+        self._report = report
+
+    def __getattr__(self, name: str) -> NoReturn:
+        self._report(_running_line())
+        raise RuntimeError("a client program has no event loop")
+
+
+@contextmanager
+def _without_asyncio(report: Callable[[Line], object]) -> Iterator[None]:
+    """Make asyncio fail alike everywhere. In a notebook, it would use the kernel's event loop."""
+    # imported here, since it is slow to import and most runs have no programs
+    from asyncio import _get_running_loop, _set_running_loop  # noqa: PLC0415
+
+    outer = _get_running_loop()
+    _set_running_loop(cast("Any", _RefusingLoop(report)))
+    try:
+        yield
+    finally:
+        _set_running_loop(outer)
+
+
+def _running_line() -> Line:
+    """The innermost line of the user's code that is running now."""
+    for frame, line in walk_stack(inspect.currentframe()):
+        if is_user_code(frame.f_code.co_filename):
+            return frame.f_code.co_filename, line
+    return None
+
+
+def _suspended_line(coroutine: object) -> Line:
+    """The innermost line of the user's code at which a coroutine waits."""
+    line = None
+    while inspect.iscoroutine(coroutine):
+        frame = coroutine.cr_frame
+        if frame and is_user_code(frame.f_code.co_filename):
+            line = frame.f_code.co_filename, frame.f_lineno
+        coroutine = coroutine.cr_await
+    return line
+
+
+def _describe_failure(error: Exception) -> str:
+    sentence = describe_error(error)
+    if isinstance(error, UnknownOutcomeError):
+        return f"{sentence}. Any command can time out under faults, so catch TimeoutError"
+    if isinstance(error, Refused):
+        return f"{sentence}. If the command may refuse here, catch Refused"
+    return sentence

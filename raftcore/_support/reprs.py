@@ -26,7 +26,8 @@ EDGE_ITEMS = 5
 
 T = TypeVar("T")
 
-_ADDRESS = re.compile(" at 0x[0-9a-fA-F]+(?=>|$)")
+_ADDRESS = re.compile(r" at 0x[0-9a-fA-F]{5,}+(?=.{0,300}(?<![ -])>)|(?<=\)) at 0x[0-9A-F]{5,}")
+"""As in Python's `<object object at 0x7f3a10>` and NumPy's `Generator(PCG64) at 0x7F3A10`."""
 
 
 def short_repr(

@@ -315,8 +315,8 @@ class Cluster(ActionMethods):
     def fork(self, at_ms: float | None = None, reference: Rules | None = None) -> "Cluster":
         """Return an independent copy of this run, as it is now or as it was earlier.
 
-        The past is replayed from the latest savepoint before that time. Your own code can't be
-        copied, so all of its calls are replayed, and any error that a custom rule raised is raised
+        The past is replayed from the latest savepoint before that time. Your own rules, nodes and
+        client programs can't be copied, so they are replayed in full, and a rule's error is raised
         again. Actions that were already scheduled at that time stay scheduled.
 
         Args:
@@ -564,7 +564,9 @@ class Cluster(ActionMethods):
 
     def _check_past(self, parent: "Cluster") -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
-        commands = self._world.commands.differing_from(simulation_of(parent).world.commands)
+        original = simulation_of(parent)
+        with original.lock:  # another thread may be running it
+            commands = self._world.commands.differing_from(original.world.commands)
         if commands:  # other custom code may have given them different entries
             others = self._world.custom_rules | self._rules.program_code()
             raise RuleError(different_past_message(others | commands))

@@ -28,11 +28,12 @@ class ForkPoint:
 
 def has_same_past(fork: Trace, origin: Trace, at_ms: float) -> bool:
     """Whether a fork has its origin's events before `at_ms`, apart from what nodes print."""
-    past = origin[: origin.position_before(at_ms)]
-    if fork[: len(past)] == past:
+    start = fork.inherited
+    past = origin[start : origin.position_before(at_ms)]
+    if fork[start : start + len(past)] == past:
         return True
     expected = _not_printed(past)
-    return _not_printed(fork)[: len(expected)] == expected
+    return _not_printed(fork[start:])[: len(expected)] == expected
 
 
 def _not_printed(events: Iterable[Event]) -> list[Event]:

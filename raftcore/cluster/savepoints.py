@@ -51,7 +51,8 @@ Copy = TypeVar("Copy", RunSavepoint, Monitor)
 
 def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
     """A copy of the world whose events go to this trace."""
-    return copy_state(world, [(world.trace, trace), (world.emit, trace.emit)])
+    histories = world.commands.empty_histories()
+    return copy_state(world, [(world.trace, trace), (world.emit, trace.emit), *histories])
 
 
 def events_to_next_savepoint(world: SimWorld) -> int:

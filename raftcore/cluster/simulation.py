@@ -463,12 +463,11 @@ class Simulation:
 
     @property
     def _can_be_copied(self) -> bool:
-        """Whether the world and the monitor hold all state. Custom code may keep some anywhere."""
-        has_custom_code = self.world.custom_rules or self.initial_rules.application_code()
+        """Whether the world and the monitor hold all state. Custom rules may keep it anywhere."""
         if self.world.rules.programs:  # a suspended coroutine can't be copied
             return False
         has_other_checks = self.checks.state_invariants or self.checks.comparison
-        return not has_custom_code and not has_other_checks
+        return not self.world.custom_rules and not has_other_checks
 
     def _take_savepoint(self) -> None:
         """Add a savepoint, if this run can be copied."""

@@ -136,7 +136,7 @@ class SimWorld:
         """The current rules."""
         self.custom_rules = rules.custom_code()
         """All custom rules since the start, by their names in error messages."""
-        self.commands = CommandSet(rules.commands, rules.timeout_s)
+        self.commands = CommandSet(rules.commands, rules.timeout_s, has_trace=trace is not None)
         self._invariants: StoreInvariants | None = None
         if rules.invariants and emit:
             self._invariants = StoreInvariants(rules.invariants, rules.timeout_s)

@@ -5,10 +5,12 @@ so it ends the run instead.
 """
 
 import inspect
-import re
 from array import array
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeAlias, TypeVar
+
+from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr
@@ -42,8 +44,6 @@ EVERY_SERVER = "*"
 
 MAX_KEYS_SHOWN = 6
 """How many keys the sentence about a violated invariant quotes."""
-
-_ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 
 
 # ---- the arguments of Cluster
@@ -123,23 +123,14 @@ def name_command(server: ServerId | None, verb: str, function: Function) -> Cust
 # ---- commands
 
 
-class CommandFunction:
-    """One version of a custom command."""
+class _CommandCode(Struct, frozen=True):
+    """The function of a command. It is frozen, so savepoints share it."""
 
-    def __init__(self, verb: str, function: Function, timeout_s: float) -> None:
-        self.parameters = Parameters(verb, function)
-        self.title = f"the command {verb}"
-        self.function = limited(function, timeout_s, self.title)
-        self.outcome_hashes = array("q")
-        """One for each call so far, so that a fork can be compared even without a trace."""
+    title: str
+    parameters: Parameters
+    function: Function
 
-    def __call__(self, store: Store, call: Call) -> CallOutcome:
-        """Run the function. Raises RuleError if it does not return."""
-        outcome = self._run(store, call)
-        self.outcome_hashes.append(hash(outcome))
-        return outcome
-
-    def _run(self, store: Store, call: Call) -> CallOutcome:
+    def run(self, store: Store, call: Call) -> CallOutcome:
         try:
             answer = self.function(store, *self.parameters.convert(call.arguments))
             result = None if answer is None else encode_value(answer)
@@ -152,16 +143,71 @@ class CommandFunction:
             return CallOutcome(False, f"{call.name} {describe_error(error)}", raised=True)
 
 
+class CommandFunction:
+    """One version of a custom command, and its calls in one run."""
+
+    __slots__ = ("_texts", "calls", "code", "outcome_hashes")
+
+    def __init__(
+        self, verb: str, function: Function, timeout_s: float, texts: dict[str, str] | None
+    ) -> None:
+        title = f"the command {verb}"
+        parameters = Parameters(verb, function)
+        self.code = _CommandCode(title, parameters, limited(function, timeout_s, title))
+        self._texts = texts
+        self.calls = 0
+        self.outcome_hashes = array("q")
+        """One for each call since the start or the savepoint, to compare forks without a trace."""
+
+    def __call__(self, store: Store, call: Call) -> CallOutcome:
+        """Run the function. Raises RuleError if it does not return."""
+        outcome = self.code.run(store, call)
+        self.calls += 1
+        self.outcome_hashes.append(hash(outcome))
+        changes = tuple((key, self._shared(text)) for key, text in outcome.changes)
+        return replace(outcome, value=self._shared(outcome.value), changes=changes)
+
+    def _shared(self, text: str | None) -> str | None:
+        # sys.intern would never free the text on Python 3.12
+        if text is None or self._texts is None:
+            return text
+        return self._texts.setdefault(text, text)
+
+    def differs_from(self, other: "CommandFunction") -> bool:
+        """Whether a call that both have made had different outcomes."""
+        first = max(self.first_call, other.first_call)
+        mine = self.outcome_hashes[first - self.first_call :]
+        theirs = other.outcome_hashes[first - other.first_call :]
+        return mine[: len(theirs)] != theirs[: len(mine)]
+
+    @property
+    def first_call(self) -> int:
+        """The number of the call with which `outcome_hashes` begins."""
+        return self.calls - len(self.outcome_hashes)
+
+
 class CommandSet:
     """The custom commands of all servers."""
 
-    __slots__ = ("by_server",)
+    __slots__ = ("_texts", "by_server")
 
-    def __init__(self, commands: CommandsByServer, timeout_s: float) -> None:
+    def __init__(
+        self, commands: CommandsByServer, timeout_s: float, *, has_trace: bool = False
+    ) -> None:
+        self._texts: dict[str, str] = {}
+        """The values in the trace, so that it keeps equal ones once."""
+        texts = self._texts if has_trace else None
         self.by_server = {
-            server: {verb: CommandFunction(verb, one, timeout_s) for verb, one in verbs.items()}
+            server: {
+                verb: CommandFunction(verb, one, timeout_s, texts) for verb, one in verbs.items()
+            }
             for server, verbs in commands.items()
         }
+
+    def empty_histories(self) -> list[tuple[object, object]]:
+        """Each part that grows with the run, and the empty one that a savepoint gets instead."""
+        versions = [one for verbs in self.by_server.values() for one in verbs.values()]
+        return [(self._texts, {}), *((one.outcome_hashes, array("q")) for one in versions)]
 
     def of_server(self, server: ServerId) -> dict[str, CommandFunction]:
         """This server's version of each command."""
@@ -172,10 +218,8 @@ class CommandSet:
         differing = {}
         for server, verbs in self.by_server.items():
             for verb, replayed in verbs.items():
-                original = origin.by_server[server][verb]
-                pairs = zip(replayed.outcome_hashes, original.outcome_hashes, strict=False)
-                if any(one != other for one, other in pairs):
-                    differing[replayed.title] = replayed.function
+                if replayed.differs_from(origin.by_server[server][verb]):
+                    differing[replayed.code.title] = replayed.code.function
         return differing
 
     def check_all(self, commands: Iterable[Command]) -> None:
@@ -210,7 +254,7 @@ class CommandSet:
         errors = []
         for version in versions:
             try:
-                return attempt(version.parameters)
+                return attempt(version.code.parameters)
             except CommandError as error:
                 errors.append(error)
         raise errors[0]
@@ -219,14 +263,23 @@ class CommandSet:
 # ---- invariants
 
 
+class _InvariantCode(Struct, frozen=True):
+    """The functions of the invariants. It is frozen, so savepoints share it."""
+
+    by_name: Mapping[str, Function]
+
+
 class StoreInvariants:
     """Checks the user's invariants once for each index, on the first server that applies it."""
 
+    __slots__ = ("_checked_index", "_code", "_holds")
+
     def __init__(self, invariants: Mapping[str, Function], timeout_s: float) -> None:
-        self._functions = {
+        functions = {
             name: limited(function, timeout_s, f"the invariant {name}")
             for name, function in invariants.items()
         }
+        self._code = _InvariantCode(functions)
         self._checked_index: Index = 0
         self._holds: dict[str, bool] = {}
         """The latest verdict of each invariant that has had one."""
@@ -239,7 +292,7 @@ class StoreInvariants:
             return []
         self._checked_index = index
         verdicts = []
-        for name, function in self._functions.items():
+        for name, function in self._code.by_name.items():
             store = Store(kv_store, index, at_ms)
             try:
                 problem = _problem(function, store)
@@ -287,7 +340,7 @@ def _problem(invariant: Function, store: Store) -> str:
 
 def _message(value: object) -> str:
     """A value as valid text on one line, without memory addresses, which differ between calls."""
-    text = safe_repr(value, show=lambda shown: _ADDRESS.sub("", str(shown)))
+    text = safe_repr(value, show=str)
     return " ".join(text.encode(errors="replace").decode().split())
 
 

@@ -232,7 +232,7 @@ ENTRIES: Columns = {
     "changes": Column(
         TEXT,
         "the keys that a custom command changed on the first server that applied it, as a JSON "
-        "object with their new values; null for a removed key",
+        "object with their new values; null for a key that was removed or set to None",
     ),
     **INTERVAL,
 }

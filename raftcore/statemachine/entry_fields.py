@@ -8,6 +8,7 @@ from raftcore.vocabulary.basic_types import ClientId, Term
 from raftcore.vocabulary.commands import Call, Changes, Command, KeyCommand, value_argument
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.values import decode_value
 
 
 class EntryFields(NamedTuple):
@@ -66,7 +67,8 @@ def command_columns(command: Command) -> dict[str, Any]:
 
 def changes_column(changes: Changes) -> str:
     """What a custom command changed, as JSON."""
-    return json.dumps(dict(changes), ensure_ascii=False)
+    values = {key: None if text is None else decode_value(text) for key, text in changes}
+    return json.dumps(values, ensure_ascii=False)
 
 
 def compact_configuration(configuration: Configuration) -> str:

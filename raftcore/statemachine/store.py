@@ -67,9 +67,12 @@ class Store(MutableMapping[str, Any]):
         added = sum(key not in self._stored for key in self._values)
         return len(self._stored) + added - len(self._removed)
 
-    def __copy__(self) -> dict[str, Any]:
-        # The default copy would share the collected writes with this store.
+    def copy(self) -> dict[str, Any]:
+        """Return the keys and values as a dict. Like `dict.copy`, it shares lists and dicts."""
         return dict(self)
+
+    # The default copy would share the collected writes with this store.
+    __copy__ = copy
 
     def clear(self) -> None:
         """Remove all keys."""

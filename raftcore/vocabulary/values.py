@@ -8,7 +8,9 @@ string, and so is 007, because no number is written like that.
 import re
 from collections.abc import Mapping
 from functools import lru_cache
+from itertools import chain
 from math import isfinite
+from types import NoneType
 from typing import Any
 
 import msgspec
@@ -28,6 +30,7 @@ BRACKETS = ("[", "{")
 """What the text of a list or dict begins with."""
 
 _TOO_LARGE = 10**MAX_DIGITS
+_JSON_TYPES = frozenset({str, int, float, bool, NoneType, list, dict})
 _MAY_BE_JSON = re.compile(r'["\[{]|(?:-?[0-9][0-9.e+-]*+|true|false|null)\Z')
 
 
@@ -109,11 +112,53 @@ def is_same_value(one: str | None, other: str | None) -> bool:
     return with_sorted_keys(one) == with_sorted_keys(other)
 
 
-def as_json_value(value: object, depth: int = 0) -> object:
-    """A copy of the value, with Python's scalars for NumPy's.
+def as_json_value(value: object) -> object:
+    """The value, with Python's scalars for NumPy's.
 
     Raises CommandError if JSON would not give it back with the same type.
     """
+    if type(value) in (list, dict) and _is_plain(value):
+        return value
+    return _converted(value)
+
+
+def _is_plain(value: object) -> bool:
+    """Whether `_converted` has nothing to convert or refuse.
+
+    This checks all items of one depth together, which is much faster than a call for each.
+    """
+    items = [value]
+    count = 0
+    for _ in range(MAX_DEPTH + 1):
+        types = set(map(type, items))
+        if not types <= _JSON_TYPES or not _are_numbers_valid(items, types):
+            return False
+        lists = _of_type(list, items, types)
+        dicts = _of_type(dict, items, types)
+        count += sum(map(len, lists + dicts))
+        if count > MAX_VALUE_BYTES:  # a list that contains itself could fill the memory
+            return False
+        if not set(map(type, chain.from_iterable(dicts))) <= {str}:
+            return False
+        items = [*chain.from_iterable(lists), *chain.from_iterable(map(dict.values, dicts))]
+        if not items:
+            return True
+    return False
+
+
+def _are_numbers_valid(items: list[Any], types: set[type]) -> bool:
+    largest = max(map(abs, _of_type(int, items, types)), default=0)
+    return all(map(isfinite, _of_type(float, items, types))) and bool(largest < _TOO_LARGE)
+
+
+def _of_type(kind: type, items: list[Any], types: set[type]) -> list[Any]:
+    """The items of one type. `types` has the types of all items."""
+    if kind not in types:
+        return []
+    return items if len(types) == 1 else [item for item in items if type(item) is kind]
+
+
+def _converted(value: object, depth: int = 0) -> object:
     if depth > MAX_DEPTH:
         raise CommandError(f"a value contains itself, or is nested more than {MAX_DEPTH} deep")
     if type(value) is str:
@@ -129,15 +174,15 @@ def as_json_value(value: object, depth: int = 0) -> object:
             raise CommandError(f"the number {value} can't be stored; use a finite number or None")
         return value
     if type(value) is list:
-        return [as_json_value(item, depth + 1) for item in value]
+        return [_converted(item, depth + 1) for item in value]
     if type(value) is dict:
-        return {text_key(key): as_json_value(item, depth + 1) for key, item in value.items()}
+        return {text_key(key): _converted(item, depth + 1) for key, item in value.items()}
     if type(value).__module__ == "numpy":
         if isinstance(value, str):
             return str(value)
         for convert in (as_bool, as_int, as_float):
             if (scalar := convert(value)) is not None:
-                return as_json_value(scalar)
+                return _converted(scalar)
     raise CommandError(
         f"a value of type {type(value).__name__} can't be stored or sent; {_advice(value)}"
     )

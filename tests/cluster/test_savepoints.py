@@ -28,7 +28,7 @@ from raftcore.fuzz.workload import RandomRun
 from raftcore.statemachine.store import Store
 from raftcore.trace.trace import KEYFRAME_EVERY, Trace
 from raftcore.vocabulary import actions as act
-from raftcore.vocabulary.errors import ControlError
+from raftcore.vocabulary.errors import ControlError, RuleError
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 EVERY = 300
@@ -234,8 +234,35 @@ def my_vote(me: NodeState, request: RequestVote) -> RequestVoteReply:
     return election.answer_request_vote(me, request)
 
 
-def count_keys(store: Store) -> int:
-    return len(store)
+def counter(steps: list[int]) -> Cluster:
+    """A run whose command adds the last of these steps, and whose invariant comes and goes."""
+
+    def add(store: Store) -> None:
+        store["count"] = store.get("count", 0) + steps[-1]
+
+    invariants = {"is_low": lambda store: store["count"] % 40 < 20}
+    cluster = Cluster(3, 2, commands=[add], invariants=invariants)
+    cluster.start_workload(requests=["ADD", "GET count"], rate=80)
+    cluster.act(act.Crash(900, "S1"))
+    cluster.act(act.Restart(1_900, "S1"))
+    cluster.run_to(2_000)
+    return cluster
+
+
+def test_forks_with_commands_and_invariants_equal_replays():
+    fork = counter([1])
+    for at_ms in (2_000, 2_400, 1_800, 1_000):
+        fork = checked_fork(fork, at_ms)
+    assert fork.violations
+
+
+def test_a_changed_command_is_noticed_after_a_savepoint():
+    steps = [1]
+    cluster = counter(steps).fork()
+    cluster.client().run("ADD")
+    steps.append(2)
+    with pytest.raises(RuleError, match="ADD"):
+        cluster.fork()
 
 
 def test_swapped_rules_are_replayed_from_the_savepoint_before_the_swap():
@@ -251,8 +278,6 @@ def test_swapped_rules_are_replayed_from_the_savepoint_before_the_swap():
     "options",
     [
         {"rules": Rules(answer_request_vote=my_vote)},
-        {"commands": [count_keys]},
-        {"invariants": [count_keys]},
         {"checks": "full"},
         {"trace": False},
     ],

@@ -333,5 +333,15 @@ def test_a_scenario_repeats_with_the_function_from_another_cell() -> None:
     assert again.trace.to_bytes() == cluster.trace.to_bytes()
 
 
+@pytest.mark.parametrize("message", ["bad byte at 0x1F", "at 0x1F> at 0xDEADBEEF, at 0xDEADBEEF"])
+def test_a_refusal_keeps_its_hexadecimal_numbers(message: str) -> None:
+    def refuse(_store):
+        raise Refused(f"{object()} {message}")
+
+    with pytest.raises(Refused) as refusal:
+        bank([refuse]).client().run("REFUSE")
+    assert str(refusal.value) == f"<object object> {message}"
+
+
 def test_other_scenarios_have_no_new_field() -> None:
     assert "application" not in Cluster(commands=[]).scenario.to_json()

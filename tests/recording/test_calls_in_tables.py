@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from helpers.answers import answer_to
 
+from raftcore import Cluster
 from raftcore.checks import check, history
 from raftcore.recording import Recording
 from tests.helpers.transfers import open_bank
@@ -29,7 +30,7 @@ def test_a_table_has_arguments_answers_and_changes(run: Recording, name: str) ->
     calls = getattr(run, name).query("function == 'TRANSFER'")
     assert json.loads(calls["arguments"].iloc[0]) == ["ada", "bo", "30"]
     assert list(calls["result"]) == ["70", "not enough money"]
-    assert list(calls["changes"].map(json.loads)) == [{"ada": "70", "bo": "130"}, {}]
+    assert list(calls["changes"].map(json.loads)) == [{"ada": 70, "bo": 130}, {}]
     assert list(calls["took_effect"]) == [True, False]
 
 
@@ -48,3 +49,10 @@ def test_a_jepsen_history_has_the_calls(run: Recording, tmp_path: Path) -> None:
     run.to_edn(path)
     expected = ':type :ok, :f :call, :value ["TRANSFER" "ada" "bo" "30"], :result "70",'
     assert expected in path.read_text(encoding="utf-8")
+
+
+def test_changes_are_decoded_once() -> None:
+    values = {"list": [1, {"a": "2"}], "digits": "12", "brackets": "[1]", "word": "Oslo"}
+    cluster = Cluster(3, commands={"fill": lambda store: store.update(values)})
+    cluster.client().run("FILL")
+    assert json.loads(cluster.recording.operations["changes"].iloc[-1]) == values

@@ -49,9 +49,10 @@ def test_a_bad_change_in_place_names_its_key() -> None:
         store.changes()
 
 
-def test_a_copy_is_independent_of_the_store() -> None:
+@pytest.mark.parametrize("copy_of", [copy, lambda store: store.copy()])
+def test_a_copy_is_independent_of_the_store(copy_of) -> None:
     store = Store({"ada": "1"})
-    before = copy(store)
+    before = copy_of(store)
     store["ada"] += 1
     before["bo"] = 5
     assert before["ada"] == 1

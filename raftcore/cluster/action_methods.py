@@ -216,7 +216,10 @@ class ActionMethods(ABC):
         self._act_now(actions.SetTimers(0.0, remaining_ms))
 
     def set_clock_rate(self, server: ServerId, rate: float) -> None:
-        """Make the server's clock advance `rate` milliseconds for each simulated one."""
+        """Make the server's clock advance `rate` milliseconds for each simulated one.
+
+        This does not affect `store.now_ms` in your own commands.
+        """
         self._act_now(actions.SetClockRate(0.0, server, rate))
 
     def take_snapshot(self, server: ServerId) -> None:

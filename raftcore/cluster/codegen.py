@@ -142,7 +142,7 @@ def _run_lines(
         if action.at_ms > clock_ms:
             clock_ms = action.at_ms
             yield f"cluster.run_to({clock_ms!r})"
-        call = f"cluster.{_call(action, rule_names)}"
+        call = f"cluster.{action_call(action, rule_names)}"
         if place in refused:
             yield f"with suppress({refused[place].__name__}):  # not possible with correct rules"
             yield INDENT + call
@@ -194,7 +194,7 @@ def _value(value: object) -> str:
     return repr(value.value if isinstance(value, ReadMode) else value)
 
 
-def _call(action: Action, rule_names: RuleNames) -> str:
+def action_call(action: Action, rule_names: RuleNames) -> str:
     """The Cluster method call for this action, with optional fields passed by keyword."""
     method = method_name(type(action))
     if isinstance(action, act.Partition):

@@ -25,6 +25,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
 from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
+from raftcore.vocabulary.scalars import as_bool
 from raftcore.vocabulary.values import encode_value
 
 T = TypeVar("T")
@@ -44,6 +45,8 @@ EVERY_SERVER = "*"
 
 MAX_KEYS_SHOWN = 6
 """How many keys the sentence about a violated invariant quotes."""
+
+_WRONG_TYPE = "must return True, False or None"
 
 
 # ---- the arguments of Cluster
@@ -315,7 +318,7 @@ class StoreInvariants:
             values.append("…")
         if values:
             sentence += f", with {', '.join(values)}"
-        if name not in self._holds:
+        if name not in self._holds and not problem.startswith(_WRONG_TYPE):
             sentence += (
                 ". This was its first check; if the store is not set up yet, make it return True "
                 "until then"
@@ -327,12 +330,14 @@ def _problem(invariant: Function, store: Store) -> str:
     """How an invariant fails, or "" if it holds. One that only asserts returns None."""
     try:
         answer = invariant(store)
-        holds = answer is None or bool(answer)
     except (MissingKeyError, RuleError):
         raise
     except Exception as error:  # noqa: BLE001  it is reported as a violation
         return describe_error(error)
-    return "" if holds else f"returned {_message(answer)}"
+    holds = True if answer is None else as_bool(answer)
+    if holds is None:
+        return f"{_WRONG_TYPE}, but returned {_message(answer)} ({type(answer).__name__})"
+    return "" if holds else "returned False"
 
 
 # ---- errors

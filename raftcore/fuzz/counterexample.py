@@ -1,6 +1,7 @@
 """A failure that a hunt has found, as text, as a cluster, as code and as a test."""
 
 from contextlib import suppress
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -12,20 +13,28 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
+from raftcore.custom_rules.determinism import NONDETERMINISTIC
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.fuzz.runner import (
-    LINEARIZABILITY,
-    REFUSALS,
-)
+from raftcore.fuzz.application import custom_properties
+from raftcore.fuzz.failure import is_endless
+from raftcore.fuzz.run_statistics import ALL_PROPERTIES
+from raftcore.fuzz.runner import FINAL_PROPERTIES, LINEARIZABILITY, REFUSALS
+from raftcore.fuzz.story import Step, describe_action, describe_store, numbered, steps_of
 from raftcore.vocabulary.actions import SetDisk
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import RaftLabError, RuleError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
+
+# how much of a long story the end of a cell shows
+FIRST_LINES = 8
+LAST_LINES = 22
 
 
 @public_class
 class Counterexample(Struct, frozen=True):
     """A failure that `hunt` has found and shrunk.
+
+    Printing it replays the run, and lists its commands, answers and faults, and the final store.
 
     Attributes:
         seed: The seed of the run that failed.
@@ -104,10 +113,40 @@ class Counterexample(Struct, frozen=True):
         return f"{imports}\n{extra_import}\n\n{header}\n{body}\n"
 
     def __str__(self) -> str:
-        return (
-            f"seed {self.seed}: {self.diagnosis}\n{counted(len(self.scenario.actions), 'action')}, "
-            f"shrunk from {self.actions}"
-        )
+        actions = counted(len(self.scenario.actions), "action")
+        heading = f"seed {self.seed}: {self.diagnosis}\n{actions}, shrunk from {self.actions}"
+        return "\n".join([heading, *self._story()])
+
+    def _repr_pretty_(self, printer: Any, _cycle: bool) -> None:
+        lines = str(self).splitlines()
+        if len(lines) > FIRST_LINES + LAST_LINES + 1:
+            lines[FIRST_LINES:-LAST_LINES] = ["... print() shows all steps"]
+        printer.text("\n".join(lines))
+
+    def _story(self) -> list[str]:
+        """The steps of a replay and its final store, or why there are none."""
+        name = self.violation.property
+        if name == NONDETERMINISTIC:  # its sentence says that the run can't be repeated
+            return []
+        if is_endless(name):  # a replay would run into the limit again
+            return numbered(Step(one.at_ms, describe_action(one)) for one in self.scenario.actions)
+        try:
+            cluster = self.cluster()
+        except RaftLabError as error:
+            return [f"The replay could not start: {error}"]
+        with cluster:
+            story = [*numbered(steps_of(cluster.trace)), describe_store(cluster.view)]
+            again = [one.sentence for one in cluster.violations if one.property == name]
+        # a replay makes only the checks that happen during a run
+        checked = {*ALL_PROPERTIES, *custom_properties(self.rules)} - set(FINAL_PROPERTIES)
+        if name not in checked or self.violation.sentence.startswith(tuple(again)):
+            return story
+        if again:
+            return [f"This failure does not repeat exactly. In a replay, {again[0]}", *story]
+        return [
+            "This failure does not repeat: a replay had no such violation.",
+            "Look for a global variable, a clock or random numbers in your code.",
+        ]
 
 
 def _refused_by_raft(scenario: Scenario, rules: Rulebook) -> Refused:

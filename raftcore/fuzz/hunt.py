@@ -188,9 +188,9 @@ def hunt(
         outcome = _outcome(found) if found else ""
         lines = totals, counts.exception, str(exclusions), outcome
         show("\n".join(line for line in lines if line))
-    is_plain_pass = not (found or wanted or exclusions.ignored)
-    if is_plain_pass and on_progress is None:
-        _warn_about_application(counts, book.invariants)
+    if found is None and on_progress is None:
+        checked = [name for name in book.invariants if name not in exclusions.ignored]
+        _warn_about_application(counts, [name for name in checked if wanted in (None, name)])
     return found
 
 
@@ -199,6 +199,8 @@ def _warn_about_application(counts: RunStatistics, invariants: Iterable[str]) ->
     caller = 4  # above this function, hunt, and its decorator
     if counts.exception:
         warnings.warn(counts.exception, stacklevel=caller)
+    for sentence in counts.commands.warnings():
+        warnings.warn(sentence, stacklevel=caller)
     for name in invariants:
         if not counts.properties[name]:
             warnings.warn(

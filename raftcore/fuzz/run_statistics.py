@@ -8,6 +8,7 @@ from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import checks_all_step_rules, possibly_hidden, unchecked_invariants
 from raftcore.fuzz.abstract_states import AbstractState
+from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
 from raftcore.vocabulary.facts import Facts
@@ -34,6 +35,7 @@ class RunStatistics:
         states: The abstract states of all runs.
         growth: The number of runs and of states, after each run that reached a new state.
         exception: The first exception in a custom command, with its seed, or "".
+        commands: What the clients of an application have done.
     """
 
     def __init__(self, known: Facts = Facts.ALL, custom_properties: Iterable[str] = ()) -> None:
@@ -47,6 +49,7 @@ class RunStatistics:
         self.states: set[AbstractState] = set()
         self.growth = [(0, 0)]
         self.exception = ""
+        self.commands = CommandCoverage()
 
     def add(self, seed: int, result: RunResult) -> None:
         self.runs += 1
@@ -54,6 +57,8 @@ class RunStatistics:
         self.undecided += result.undecided
         if result.exception and not self.exception:
             self.exception = f"with seed {seed}, {result.exception}; that is not a violation"
+        if result.commands:
+            self.commands.add(result.commands)
         if result.failure:
             self.failed.append((seed, result.failure))
         if not result.states <= self.states:
@@ -76,6 +81,9 @@ class RunStatistics:
 
         `wanted`: the only property that was checked, or None for all.
         """
+        return "\n".join([self._verdict(wanted), *self.commands.lines()])
+
+    def _verdict(self, wanted: str | None) -> str:
         runs = counted(self.runs, "run")
         unknown = f", {self.undecided:,} undecided" if self.undecided else ""
         skipped = self.not_checked

@@ -39,6 +39,7 @@ from raftcore.fuzz.application import (
     run_setup,
 )
 from raftcore.fuzz.availability import LivenessResult, check_while_connected
+from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.liveness_after_heal import check_after_heal
@@ -92,6 +93,7 @@ class RunResult(Struct, frozen=True):
         states: The abstract states that a guided run has reached.
         exception: The first exception in a custom command, or None. It is not a violation.
         observed_rules: The rules for which the steps of opaque nodes were checked.
+        commands: What the clients of an application have done, or None without one.
     """
 
     failure: Failure | None
@@ -101,6 +103,7 @@ class RunResult(Struct, frozen=True):
     states: frozenset[AbstractState] = frozenset()
     exception: str | None = None
     observed_rules: tuple[str, ...] = ()
+    commands: CommandCoverage | None = None
 
     @property
     def verdict(self) -> str:
@@ -148,7 +151,14 @@ def run_seed(
     except RuleError as error:
         mistake = RuleError(f"seed {seed}: {error}")
         raise mistake.with_traceback(rule_frames(error.__traceback__)) from None
-    return replace(result, states=frozenset(run.states))
+    return replace(result, states=frozenset(run.states), commands=_coverage(run.cluster))
+
+
+def _coverage(cluster: Cluster) -> CommandCoverage | None:
+    scenario = cluster.scenario
+    if not scenario.application:
+        return None
+    return CommandCoverage.of(cluster.trace, (one.source.rule for one in scenario.commands))
 
 
 def with_long_timeout(rules: AnyRules) -> Rulebook:

@@ -3,6 +3,7 @@
 from itertools import count
 from typing import Literal
 
+import numpy as np
 import pytest
 from helpers.answers import answer_to
 from helpers.needs import needs_pysyncobj
@@ -247,6 +248,23 @@ def test_an_invariant_is_reported_each_time_it_turns_false(invariant) -> None:
     assert [violation.index for violation in cluster.violations] == [indexes[0], indexes[3]]
     assert cluster.violations[0].sentence == Mentions("SET bo 1 … bo = 1")
     assert check_trace(cluster.trace) == cluster.violations
+
+
+@pytest.mark.parametrize(
+    "answer", [[False], [], "negative", 1, 0, (False, "why"), iter([False]), all, np.array([True])]
+)
+def test_an_invariant_must_return_a_boolean_or_none(answer) -> None:
+    cluster = bank(invariants={"mine": lambda _store: answer, "numpy": lambda _store: np.True_})
+    assert violated(cluster) == ["mine"]
+    assert type(answer).__name__ in cluster.violations[0].sentence
+
+
+def test_the_time_of_an_entry_ignores_clock_rates_as_the_reference_says() -> None:
+    cluster = Cluster(size=3, commands={"now": lambda store: store.now_ms})
+    cluster.set_clock_rate(cluster.run_until_elected(), 2)
+    cluster.run_for(1_000)
+    sent_ms = cluster.now_ms
+    assert sent_ms < cluster.client().run("NOW") < cluster.now_ms
 
 
 def test_a_key_that_is_lost_after_the_setup_violates_the_invariant() -> None:

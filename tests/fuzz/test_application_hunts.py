@@ -55,6 +55,7 @@ def test_a_correct_bank_passes_and_each_history_is_decided() -> None:
     messages: list[str] = []
     assert hunt_bank(seeds=range(15, 30), on_progress=messages.append) is None
     assert "undecided" not in messages[-1]
+    assert "TRANSFER" in messages[-1]
     assert "money_is_kept" not in messages[-1]
 
 
@@ -66,9 +67,9 @@ def test_without_a_setup_the_summary_names_the_exception_and_the_idle_invariant(
 
 
 def test_an_exception_and_an_idle_invariant_are_warnings_at_the_call() -> None:
-    with pytest.warns(UserWarning, match="KeyError|money_is_kept") as caught:
+    with pytest.warns(UserWarning, match="KeyError|TRANSFER|money_is_kept") as caught:
         assert hunt_bank(setup=[], on_progress=None) is None
-    assert [warning.filename for warning in caught] == [__file__] * 2
+    assert [warning.filename for warning in caught] == [__file__] * 3
 
 
 def test_a_nondeterministic_command_is_not_blamed_on_raft() -> None:

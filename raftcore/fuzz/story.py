@@ -1,0 +1,112 @@
+"""Tells a run as numbered steps: who sent what and got what, and which faults happened.
+
+A command is listed at the time when it took effect, so the steps explain the store. One that no
+server has executed is listed at the time when it was sent.
+"""
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, short_repr
+from raftcore.cluster.client_calls import short_command
+from raftcore.cluster.codegen import action_call
+from raftcore.custom_rules.rule_code import RuleNames
+from raftcore.fuzz.sent_commands import Execution, SentCommand, sent_commands
+from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Action, MessageAction, Submit
+from raftcore.vocabulary.commands import Call, Changes, Get
+from raftcore.vocabulary.events import Acted, MessageSent
+
+_LONG_DECIMAL = re.compile(r"\d+\.\d{4,}")
+
+
+class Step(NamedTuple):
+    """One line of a story."""
+
+    at_ms: float
+    text: str
+
+
+def steps_of(trace: Trace) -> list[Step]:
+    """The commands and the other actions of a run, in order."""
+    texts = dict(_action_texts(trace))
+    for sent in sent_commands(trace):
+        texts.update(_command_texts(sent))
+    return [Step(trace[position].at_ms, texts[position]) for position in sorted(texts)]
+
+
+def numbered(steps: Iterable[Step]) -> list[str]:
+    """A line for each step, with its number and time."""
+    return [
+        f"{number:>3}. {step.at_ms:>7,.0f} ms  {step.text}" for number, step in enumerate(steps, 1)
+    ]
+
+
+def describe_action(action: Action) -> str:
+    """An action as the call of a Cluster method, with rounded numbers."""
+    call = action_call(action, RuleNames(True, None))
+    return _short(_LONG_DECIMAL.sub(lambda number: str(round(float(number[0]), 3)), call))
+
+
+def describe_store(view: ClusterView) -> str:
+    """The store of the server that has applied the most entries."""
+    server = max(view.servers.values(), key=lambda server: server.last_applied)
+    contents = _values(tuple(sorted(server.encoded_store.items())))
+    return f"The store of {server.id} at the end: {contents or 'empty'}"
+
+
+def _action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
+    messages: dict[int, MessageSent] = {}
+    for position, event in enumerate(trace):
+        if type(event) is MessageSent:
+            messages[event.id] = event
+        elif type(event) is Acted and not isinstance(event.action, Submit):
+            text = describe_action(event.action)
+            if isinstance(event.action, MessageAction):
+                sent = messages[event.action.message]
+                text += f": {type(sent.message).__name__} from {sent.source} to {sent.target}"
+            yield position, text
+
+
+def _command_texts(sent: SentCommand) -> Iterator[tuple[int, str]]:
+    request = f"{sent.invoked.client}: {short_command(sent.invoked.command)}"
+    main = sent.execution or Execution(sent.position)
+    yield main.position, f"{request} -> {_outcome(sent)}{_effect(main)}"
+    for other in sent.executions.values():
+        if other is not main and other.changes:
+            yield other.position, f"{request}, another copy of the same request{_effect(other)}"
+
+
+def _outcome(sent: SentCommand) -> str:
+    result = sent.result
+    unanswered = "the client gave up" if sent.answer else "no answer yet"
+    if result is None:
+        return unanswered
+    command = sent.invoked.command
+    if result.ok:
+        text = "absent" if isinstance(command, Get) and result.value is None else "ok"
+    else:
+        text = "refused" if isinstance(command, Call) and not sent.has_raised else "failed"
+    if result.value is not None:
+        text += f": {_short(result.value)}"
+    return text if result is sent.answer else f"{text} ({unanswered})"
+
+
+def _effect(execution: Execution) -> str:
+    return f"; now {_values(execution.changes)}" if execution.changes else ""
+
+
+def _values(changes: Changes) -> str:
+    texts = [
+        _short(f"{key} is absent" if value is None else f"{key} = {value}")
+        for key, value in changes[:MAX_ITEMS]
+    ]
+    if len(changes) > MAX_ITEMS:
+        texts.append(f"and {len(changes) - MAX_ITEMS:,} more")
+    return ", ".join(texts)
+
+
+def _short(text: str) -> str:
+    return short_repr(text.replace("\n", r"\n"), LONGEST_VALUE, show=str)

@@ -1,0 +1,115 @@
+"""What a hunt tells: the steps of a counterexample, and the commands that it covered."""
+
+import re
+from collections import Counter
+from typing import Any
+
+import pytest
+from IPython.lib.pretty import pretty
+
+from raftcore import Cluster, Refused
+from raftcore.fuzz import hunt, silent
+from raftcore.fuzz.command_coverage import CommandCoverage
+from raftcore.fuzz.guided_run import run_type_of
+from raftcore.fuzz.story import steps_of
+from raftcore.vocabulary.events import Acted
+from tests.helpers.transfers import SETUP, money_is_kept, open_bank, transfer
+
+
+def burn(store: Any) -> None:
+    store["ada"] -= 7
+
+
+def test_a_counterexample_has_its_commands_and_the_final_store() -> None:
+    found = hunt(
+        commands=[burn],
+        invariants=[money_is_kept],
+        setup=SETUP,
+        requests=["BURN"],
+        cores=1,
+        on_progress=silent,
+    )
+    assert re.findall(r"\d\. .* C\d+: (.*) ->", str(found)) == [*SETUP, "BURN"]
+    assert str(found).endswith("ada = 93, bo = 100")
+    assert "repeat" not in str(found)
+    assert pretty(found) == str(found)
+
+
+@pytest.mark.parametrize("sessions", [True, False])
+def test_the_steps_explain_the_store_despite_retries(sessions: bool) -> None:
+    def add(store: Any) -> Any:
+        store["n"] = store.get("n", 0) + 1
+        return store["n"]
+
+    cluster = Cluster(size=3, commands=[add], client_sessions=sessions, loss=0.2)
+    cluster.start_workload(requests=["ADD", "GET n"], rate=20)
+    cluster.run_for(5_000)
+    value = 0
+    for _, text in steps_of(cluster.trace):
+        if "n = " in text:
+            value += 1
+            assert text.endswith(f"n = {value}")
+        if answer := re.search(r"ok: (\d+)", text):
+            assert int(answer[1]) == value
+    assert value == max(server.kv_store["n"] for server in cluster.servers.values())
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_each_fault_of_a_random_run_is_a_step(seed: int) -> None:
+    run = run_type_of(seed)(seed)
+    run.run(lambda: False)
+    trace = run.cluster.trace
+    faults = [one for one in trace if type(one) is Acted and not hasattr(one.action, "command")]
+    told = [step for step in steps_of(trace) if not step.text.startswith("C")]
+    assert [step.at_ms for step in told] == [fault.at_ms for fault in faults]
+
+
+def test_a_failure_that_does_not_repeat_says_so() -> None:
+    seen = set()
+
+    def visit(_store: Any) -> bool:
+        is_first = not seen
+        seen.add(1)
+        return is_first
+
+    found = hunt(commands=[visit], requests=["VISIT"], size=3, seeds=1, cores=1, on_progress=silent)
+    assert found is not None
+    assert not found.cluster().violations
+    assert "not repeat" in str(found)
+
+
+def test_each_command_counts_once_with_its_outcome() -> None:
+    cluster = open_bank()
+    for arguments in "ada bo 1", "ada bo 500", "ada bo 600", "nobody bo 1":
+        cluster.submit(f"TRANSFER {arguments}")
+    cluster.run_for(1_000)
+    cluster.submit("GET ada")
+    assert CommandCoverage.of(cluster.trace, []).outcomes == Counter(
+        {
+            ("SET", "succeeded"): 2,
+            ("TRANSFER", "succeeded"): 1,
+            ("TRANSFER", "refused"): 2,
+            ("TRANSFER", "raised"): 1,
+            ("GET", "unknown"): 1,
+        }
+    )
+
+
+@pytest.mark.parametrize("wanted", [None, "Deterministic Commands"])
+def test_a_hunt_warns_of_each_command_that_no_client_succeeded_with(wanted: str | None) -> None:
+    def once(store: Any) -> None:
+        if "done" in store:
+            raise Refused
+        store["done"] = True
+
+    with pytest.warns(UserWarning, match="never succeeded") as caught:
+        hunt(
+            commands={"transfer": transfer, "once": once, "unsent": burn, "prepare": burn},
+            setup=[*SETUP, "ONCE", "PREPARE"],
+            requests=["TRANSFER ada bo 1", "ONCE", "CAS ada no 1"],
+            wanted=wanted,
+            seeds=4,
+            cores=1,
+        )
+    verbs = [re.findall("[A-Z]{3,}", str(warning.message)) for warning in caught]
+    assert verbs == [["CAS"], ["ONCE"], ["UNSENT"]]

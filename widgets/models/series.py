@@ -46,9 +46,9 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
 from widgets.models.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
-from widgets.models.thinning import thinned
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
+from widgets.thinning import thinned
 
 Direction: TypeAlias = tuple[Address, Address]
 Step: TypeAlias = tuple[float, Index | None]

@@ -3,11 +3,11 @@
 from typing import Any
 
 from raftcore.trace.run import Run
-from widgets.models.thinning import thinned
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.text.narration import beginning
+from widgets.thinning import thinned
 from widgets.views.narration.narration import narration_of, narration_span_ms
 
 MAX_SENTENCES = 1_000

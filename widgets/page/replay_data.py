@@ -33,12 +33,12 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from widgets.models.stores import StoreKeys
-from widgets.models.thinning import thinned
 from widgets.page.patches import Patch, patch, rounded
 from widgets.play.frame import Frame
 from widgets.text.events import event_kind, event_participants, event_text
 from widgets.text.format import clip
 from widgets.text.messages import message_text
+from widgets.thinning import thinned
 from widgets.views.base import ViewState
 from widgets.views.event_feed.event_feed import (
     MAX_LINES_PER_KIND,

@@ -20,9 +20,9 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
-from widgets.models.thinning import thinned
 from widgets.play.run_checker import ViolationReport
 from widgets.play.trace_reader import TraceReader
+from widgets.thinning import thinned
 
 NotableKind: TypeAlias = Literal[
     "election",

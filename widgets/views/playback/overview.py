@@ -14,7 +14,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
 from widgets.models.samples import Span
-from widgets.models.thinning import Values, thinned
+from widgets.thinning import Values, thinned
 
 MAX_TERMS = 200
 ROLE_EVENTS: EventTypes = frozenset({RoleChanged, Crashed, Halted})

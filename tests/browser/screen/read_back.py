@@ -43,9 +43,10 @@ def _logs(rows: dict[str, Reading], view: ClusterView) -> Iterator[str]:
     if rows.keys() != view.servers.keys():
         yield f"log: there are rows for {list(rows)}"
         return
+    columns = {cell["last"] for row in rows.values() for cell in row["cells"] if "term" in cell}
     for name, row in rows.items():
         yield from _entries(row["cells"], view.servers[name])
-        yield from _commit_bar(row, view.servers[name])
+        yield from _commit_bar(row, view.servers[name], columns)
 
 
 def _entries(cells: list[Reading], server: ServerView) -> Iterator[str]:
@@ -72,10 +73,14 @@ def _shows_write(cell: Reading, write: Set) -> bool:
     return all(_stands_for(label, text) for label, text in pairs if label)
 
 
-def _commit_bar(row: Reading, server: ServerView) -> Iterator[str]:
-    """The bar follows the cell that ends at the commit index. A crashed server has none."""
+def _commit_bar(row: Reading, server: ServerView, columns: set[int]) -> Iterator[str]:
+    """The bar follows the cell that ends at the commit index. A crashed server has none.
+
+    That cell is empty if a wrong rule has deleted committed entries.
+    """
     bars = row["bars"]
-    has_place = any(cell["last"] == server.commit_index for cell in row["cells"])
+    ends = {cell["last"] for cell in row["cells"]}
+    has_place = server.commit_index in ends | columns
     if bars != ([server.commit_index] if server.alive and has_place else []):
         yield f"commit: {server.id} is at {server.commit_index}, and has bars after {bars}"
 

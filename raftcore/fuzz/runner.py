@@ -151,12 +151,13 @@ def run_seed(
     except RuleError as error:
         mistake = RuleError(f"seed {seed}: {error}")
         raise mistake.with_traceback(rule_frames(error.__traceback__)) from None
-    return replace(result, states=frozenset(run.states), commands=_coverage(run.cluster))
+    commands = _coverage(run.cluster, Rulebook.of(rules))
+    return replace(result, states=frozenset(run.states), commands=commands)
 
 
-def _coverage(cluster: Cluster) -> CommandCoverage | None:
+def _coverage(cluster: Cluster, book: Rulebook) -> CommandCoverage | None:
     scenario = cluster.scenario
-    if not scenario.application:
+    if not (scenario.application or book.programs):
         return None
     return CommandCoverage.of(cluster.trace, (one.source.rule for one in scenario.commands))
 

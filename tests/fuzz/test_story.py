@@ -113,3 +113,16 @@ def test_a_hunt_warns_of_each_command_that_no_client_succeeded_with(wanted: str 
         )
     verbs = [re.findall("[A-Z]{3,}", str(warning.message)) for warning in caught]
     assert verbs == [["CAS"], ["ONCE"], ["UNSENT"]]
+
+
+def test_the_commands_of_client_programs_are_steps() -> None:
+    async def worker(client: Any) -> None:
+        await client.set("n", await client.get("n", 0) + 1)
+
+    cluster = Cluster(size=3)
+    cluster.start_workload(worker, clients=1)
+    cluster.run_for(2_000)
+    start, read, write = steps_of(cluster.trace)
+    assert "worker" in start.text
+    assert "GET n" in read.text
+    assert write.text.endswith("n = 1")

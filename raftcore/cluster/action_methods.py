@@ -110,7 +110,7 @@ class ActionMethods(ABC):
         self._act_now(load)
 
     def stop_workload(self) -> None:
-        """Stop the workload. Its clients still finish the commands that were submitted."""
+        """Stop the workload and end its programs. Commands that were submitted still finish."""
         self._act_now(actions.StopWorkload(0.0))
 
     def start_nemesis(

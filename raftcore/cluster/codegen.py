@@ -124,6 +124,7 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     yield from dict.fromkeys(map(rule_names.definition, custom))
     functions = [*(command.source for command in scenario.commands), *scenario.invariants]
     yield from dict.fromkeys(map(rule_names.function_definition, functions))
+    yield from map(rule_names.program_definition, scenario.programs)
 
 
 def _run_lines(
@@ -201,6 +202,9 @@ def action_call(action: Action, rule_names: RuleNames) -> str:
         return f"{method}({', '.join(map(repr, action.groups))})"
     if isinstance(action, act.Submit):
         return _submit_call(action)
+    if isinstance(action, act.StartWorkload) and action.programs:
+        programs = ", ".join(map(rule_names.of_program, action.programs))
+        return f"{method}([{programs}], clients={action.clients!r})"
     arguments = []
     for field in fields(type(action))[1:]:  # the first one is at_ms
         value = getattr(action, field.name)

@@ -81,9 +81,10 @@ class Wait:
         self.line = _running_line()
 
     def __await__(self) -> Generator["Wait", Completed | None, Any]:
+        if 0 < self._runner.cancelled_waits < MAX_CANCELLED_WAITS:
+            self._runner.cancelled_waits += 1
+            raise GeneratorExit  # a closed coroutine must not suspend, not even in `finally`
         try:
-            if 0 < self._runner.cancelled_waits < MAX_CANCELLED_WAITS:
-                raise GeneratorExit  # a closed coroutine must not suspend, not even in `finally`
             answer = yield self
         except GeneratorExit:
             self._runner.cancelled_waits += 1

@@ -75,12 +75,13 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
     ) -> "SharedRun":
         """Describe the run up to `at_ms`. Raises ControlError if it can't be shared."""
         past = run.scenario.until(at_ms)
-        if past.application:
-            raise ControlError(
-                "this run uses your own commands or invariants, which a link can't carry; "
-                "copy the run as code instead"
-            )
         actions = (*past.actions, *_scheduled_actions(requests, at_ms))
+        scenario = replace(past, actions=actions)
+        if scenario.application or scenario.programs:
+            raise ControlError(
+                "this run uses your own commands, invariants or client programs, which a link "
+                "can't carry; copy the run as code instead"
+            )
         swapped = (
             name for action in actions if isinstance(action, SwapRules) for name in action.rules
         )
@@ -90,7 +91,6 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
                     f"this run uses {name.display_name}, which a link can't carry; "
                     "copy the run as code instead"
                 )
-        scenario = replace(past, actions=actions)
         try:
             check_scenario(scenario)  # a scheduled action may name a server that will not exist
         except ConfigError as error:
@@ -146,8 +146,8 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
             raise FileError(
                 f"{OTHER_VERSION}, and this one can't read it: {shortened(error)}"
             ) from None
-        if scenario.application:
-            raise FileError(f"{OTHER_VERSION}: it names custom commands or invariants")
+        if scenario.application or scenario.programs:
+            raise FileError(f"{OTHER_VERSION}: it names custom commands, invariants or programs")
         return replace(shared, scenario=scenario)
 
 

@@ -146,6 +146,16 @@ class RuleNames:
             return self.definition(function)
         return f"# Define {self.of_function(function)} first. It was {function.display_name}."
 
+    def of_program(self, name: str) -> str:
+        """The name of a client program. As for a command, only a trusted one keeps its own."""
+        keeps_name = self._trusted and is_dotted_name(name)
+        safe_name = f"my_{name}" if name.isidentifier() else "my_program"
+        return self._reserve(name if keeps_name else safe_name, f"the program {name}")
+
+    def program_definition(self, name: str) -> str:
+        """A comment that asks for a client program, of which a scenario has only the name."""
+        return f"# Define {self.of_program(name)} first. It was the client program {name!r}."
+
     def _reserve(self, name: str, meaning: str) -> str:
         """Take the first of "name", "name_2", "name_3" … that means nothing else."""
         unique = name

@@ -12,7 +12,7 @@ from msgspec.structs import force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import BriefTuple, numbered_lines, short_repr, shortened, summary
-from raftcore.vocabulary.actions import Action, CreateServer, SetConfig
+from raftcore.vocabulary.actions import Action, CreateServer, SetConfig, StartWorkload
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import Config, check_config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
@@ -78,6 +78,12 @@ class Scenario(
     def invariants(self) -> tuple[CustomRule, ...]:
         """The names of the user's invariants."""
         return () if self.application is UNSET else self.application.invariants
+
+    @property
+    def programs(self) -> tuple[str, ...]:
+        """The names of the client programs that the actions start, each once."""
+        workloads = [action for action in self.actions if isinstance(action, StartWorkload)]
+        return tuple(dict.fromkeys(name for one in workloads for name in one.programs or ()))
 
     @property
     def has_fates(self) -> bool:

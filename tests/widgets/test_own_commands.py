@@ -143,6 +143,19 @@ def test_changing_the_rate_of_a_load_keeps_its_requests():
     assert set(cluster.servers["S1"].kv_store) == {"cash", "spent"}
 
 
+def test_client_programs_have_a_check_from_their_start_on():
+    async def spender(client):
+        await client.call("spend", 500)
+
+    cluster = shop("SET cash 100")
+    assert "Client Programs" not in checks_that_are("holds", cluster)
+    cluster.start_workload(spender)
+    assert "Client Programs" in checks_that_are("holds", cluster)
+    cluster.run_for(1_000)
+    assert checks_that_are("broken", cluster) == {"Client Programs"}
+    assert checks_that_are("broken", cluster.recording) == {"Client Programs"}
+
+
 def test_a_live_plot_shows_the_command_and_the_keys_that_it_changed():
     cluster = shop("SET cash 100", "SPEND 30")
     plot = LivePlot(cluster)

@@ -35,7 +35,7 @@ type KernelCommand =
   | { type: "ReleaseMessage"; message: number }
   | { type: "DelayMessage"; message: number; by_ms: number }
   | { type: "SetTimers"; remaining_ms: Record<string, number> }
-  | { type: "StartWorkload"; clients?: number; rate?: number; read_share?: number; keys?: number; requests?: unknown[] }
+  | { type: "StartWorkload"; clients?: number; rate?: number; read_share?: number; keys?: number; requests?: unknown[]; programs?: string[] }
   | { type: "StopWorkload" }
   | { type: "StartNemesis"; kinds?: ("crash" | "pause" | "partition" | "loss" | "delay")[]; every_ms?: number; duration_ms?: number | null; leader_share?: number }
   | { type: "StopNemesis" }
@@ -580,6 +580,7 @@ interface RecipeState {
 Attributes:
     frame: The frame's number.
     workload_rate, nemesis_every_ms: 0 while none is running.
+    has_programs: Whether the workload consists of client programs, which have no rate.
     seed: In decimal digits, or "" if it is not shown.
     recipe: The name of the recipe that the run began with, or "". */
 interface PlaybackState {
@@ -591,6 +592,7 @@ interface PlaybackState {
   playing: boolean;
   speed: number;
   workload_rate: number;
+  has_programs: boolean;
   nemesis_every_ms: number;
   seed: string;
   recipe: string;

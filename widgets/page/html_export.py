@@ -137,7 +137,8 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
             "cluster = Cluster.from_scenario(Scenario.load('run.json')"
             f"{', node=…' if checked.has_nodes else ''}"
             f"{', commands=…' if run.scenario.commands else ''}"
-            f"{', invariants=…' if run.scenario.invariants else ''}); "
+            f"{', invariants=…' if run.scenario.invariants else ''}"
+            f"{', workload=…' if run.scenario.programs else ''}); "
             f"cluster.run_to({run.now_ms!r})"
         ),
         repeatable="hidden" if run.scenario.live else "",

@@ -324,6 +324,7 @@ class ReplayController {
       playing,
       speed,
       workload_rate: 0,
+      has_programs: false,
       nemesis_every_ms: 0,
       seed: "", // the title has it
       recipe: "",

@@ -1,13 +1,14 @@
-"""The checks of a user's commands and invariants, and from when on a run has exercised them."""
+"""The checks of a user's application, and from when on a run has exercised them."""
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from math import inf
 
 from msgspec import Struct
 
-from raftcore.checks.invariants.commands import DeterministicCommands
+from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
+from raftcore.vocabulary.actions import StartWorkload
 from raftcore.vocabulary.basic_types import Index
-from raftcore.vocabulary.events import Called, Event, InvariantChecked
+from raftcore.vocabulary.events import Acted, Called, Event, InvariantChecked
 from raftcore.vocabulary.scenario import Scenario
 
 
@@ -27,9 +28,13 @@ class ApplicationChecks:
             self._names.append(DeterministicCommands.name)
         self._first_positions: dict[str, int] = {}
         self._last_called: Index = 0
+        self._programs_position: float = inf
+        """Where the first client program started."""
 
-    def absorb(self, events: Iterable[Event], first_position: int) -> None:
+    def absorb(self, events: Sequence[Event], first_position: int) -> None:
         """Read the next events of the trace."""
+        if self._programs_position == inf:
+            self._programs_position = first_position + _start_of_programs(events)
         if len(self._first_positions) == len(self._names):
             return
         for position, event in enumerate(events, first_position):
@@ -43,7 +48,18 @@ class ApplicationChecks:
 
     def at(self, position: int) -> tuple[ApplicationCheck, ...]:
         """The checks after this many events."""
-        return tuple(
+        checks = tuple(
             ApplicationCheck(name, self._first_positions.get(name, inf) < position)
             for name in self._names
         )
+        if self._programs_position < position:
+            return (*checks, ApplicationCheck(CLIENT_PROGRAMS, is_exercised=True))
+        return checks
+
+
+def _start_of_programs(events: Sequence[Event]) -> float:
+    """The position of the first of these events that starts client programs, or infinity."""
+    for position, event in enumerate(events):
+        if type(event) is Acted and type(event.action) is StartWorkload and event.action.programs:
+            return position
+    return inf

@@ -225,7 +225,7 @@ class ClusterAdapter(RunAdapter):
                         cluster.act(replace(action, at_ms=now_ms + action.at_ms))
                     else:
                         simulation_of(cluster).act_now(action)
-            case StartWorkload() if command.requests is UNSET:
+            case StartWorkload() if command.requests is UNSET and command.programs is UNSET:
                 simulation_of(cluster).act_now(self._with_latest_requests(command))
             case HoldMessages():
                 cluster.run_for(0)  # after a step, some may still arrive at this very moment

@@ -239,9 +239,9 @@ class RunChecker(TraceReader[_Savepoint]):
         )
 
     def inherit(self, parent: Self, shared: int) -> None:
-        """A run with custom commands or invariants is read from the start, as it is simulated."""
-        scenario = self.run.scenario
-        if not scenario.commands and not scenario.invariants:
+        """A run with a user's application is read from the start, as it is simulated."""
+        scenario = parent.run.scenario
+        if not scenario.application and not scenario.programs:
             super().inherit(parent, shared)
 
     def _savepoint(self) -> _Savepoint:

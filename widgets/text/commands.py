@@ -272,6 +272,9 @@ def action_text(action: actions.Action) -> str:
         case actions.SwapRules():
             rules = ", ".join(map(rule_text, action.rules)) or "Raft's own rules"
             return f"use {rules} on {action.server or 'all servers'}"
+        case actions.StartWorkload() if action.programs:
+            clients = "1 client" if action.clients == 1 else f"{action.clients} clients"
+            return f"run {', '.join(dict.fromkeys(action.programs))} on {clients}"
         case actions.StartWorkload():
             return f"start a load of {action.rate:g} commands a second"
         case actions.StopWorkload():

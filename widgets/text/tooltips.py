@@ -52,6 +52,8 @@ LINEARIZABILITY = (
     "made to time out early: otherwise Raft does not guarantee them (thesis 6.4.1)."
 )
 
+OWN_PROGRAMS = "None of your client programs fails an assert or ends with an exception."
+
 OWN_INVARIANT = (
     "Your own invariant, which Raft does not guarantee. It is checked after each change of the "
     "store, unless it reads a missing key."

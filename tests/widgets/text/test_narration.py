@@ -34,6 +34,7 @@ SILENT = (
     ev.Departed,
     ev.Called,
     ev.InvariantChecked,
+    ev.ProgramFailed,
 )
 """Events that only accompany others."""
 

@@ -4,7 +4,7 @@ from raftcore.checks.coverage import Situation
 from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
-from raftcore.checks.invariants.commands import DeterministicCommands
+from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
@@ -19,7 +19,7 @@ from widgets.play.run_checker import LINEARIZABLE, CheckReport, UncheckedLeaseRe
 from widgets.text.error_text import violation_text
 from widgets.text.events import event_text
 from widgets.text.format import clip
-from widgets.text.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVARIANT
+from widgets.text.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVARIANT, OWN_PROGRAMS
 from widgets.views.base import View
 from widgets.views.checks.state import (
     ChecksState,
@@ -34,6 +34,8 @@ MAX_SHOWN = 3
 
 MAY_STOP = "If the lab has to stop checking a server, the Events tab says so."
 STEPS_ROW = "Figures 2 and 13"
+
+ABOUT_APPLICATION = {DeterministicCommands.name: DETERMINISM, CLIENT_PROGRAMS: OWN_PROGRAMS}
 
 PRIVATE_STATE: InvariantState = {
     "name": "Private state",
@@ -85,7 +87,7 @@ def checked_properties(checked: CheckReport) -> tuple[type[Invariant | StateInva
 
 
 def application_row(check: ApplicationCheck, broken: set[str]) -> InvariantState:
-    about = DETERMINISM if check.name == DeterministicCommands.name else OWN_INVARIANT
+    about = ABOUT_APPLICATION.get(check.name, OWN_INVARIANT)
     if check.name in broken:
         return {"name": check.name, "about": about, "state": "broken"}
     return {"name": check.name, "about": about, "state": "holds" if check.is_exercised else "idle"}

@@ -6,6 +6,9 @@ import { makeSelect } from "./speed.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
+/** The level of a load of client programs, which have no rate. */
+export const PROGRAMS = -1;
+
 /** A choice of numbers, in which 0 is off. */
 class LevelSelect {
   /**
@@ -49,7 +52,7 @@ export function loadSelect(send) {
     "Load",
     PLAYBACK.load,
     [0, 5, 20, 50],
-    (rate) => `${Number(rate.toFixed(3))}/s`,
+    (rate) => (rate === PROGRAMS ? "programs" : `${Number(rate.toFixed(3))}/s`),
     (rate) => send(rate ? { type: "StartWorkload", rate } : { type: "StopWorkload" }),
   );
 }

@@ -9,7 +9,7 @@ import { shareTabStop } from "../../js/tab_stop.js";
 import { PLAYBACK } from "../../text/views.js";
 import { confirmFrames } from "./confirm_frames.js";
 import { makeHelp } from "./help.js";
-import { faultsSelect, loadSelect } from "./load_and_faults.js";
+import { faultsSelect, loadSelect, PROGRAMS } from "./load_and_faults.js";
 import { MaximiseButton } from "./maximise.js";
 import { Recipes } from "./recipes.js";
 import { Scrubber } from "./scrubber.js";
@@ -114,7 +114,7 @@ class PlaybackBar {
       PLAYBACK.back,
     );
     this.speed.update(state.speed);
-    this.load.update(state.workload_rate, state.can_continue);
+    this.load.update(state.has_programs ? PROGRAMS : state.workload_rate, state.can_continue);
     this.faults.update(state.nemesis_every_ms, state.can_continue);
     this.opener.classList.toggle("rl-on", Boolean(state.workload_rate || state.nemesis_every_ms));
     this.scrubber.update(state);

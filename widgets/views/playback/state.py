@@ -24,6 +24,7 @@ class PlaybackState(TypedDict):
     Attributes:
         frame: The frame's number.
         workload_rate, nemesis_every_ms: 0 while none is running.
+        has_programs: Whether the workload consists of client programs, which have no rate.
         seed: In decimal digits, or "" if it is not shown.
         recipe: The name of the recipe that the run began with, or "".
     """
@@ -36,6 +37,7 @@ class PlaybackState(TypedDict):
     playing: bool
     speed: float
     workload_rate: float
+    has_programs: bool
     nemesis_every_ms: float
     seed: str
     recipe: str

@@ -209,7 +209,19 @@ class _RefusingLoop:
 
     def __getattr__(self, name: str) -> NoReturn:
         self._report(_running_line())
+        _close_unstarted_coroutines()
         raise RuntimeError("a client program has no event loop")
+
+
+def _close_unstarted_coroutines() -> None:
+    """Close what the program is passing to asyncio, or Python warns that it was never awaited."""
+    for frame, _ in walk_stack(inspect.currentframe()):
+        if frame.f_globals.get("__name__", "").partition(".")[0] not in ("asyncio", "raftcore"):
+            return
+        for value in frame.f_locals.values():
+            for one in value if isinstance(value, tuple) else [value]:
+                if inspect.iscoroutine(one) and not one.cr_running and not one.cr_suspended:
+                    one.close()
 
 
 @contextmanager

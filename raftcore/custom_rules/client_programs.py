@@ -3,7 +3,7 @@
 import inspect
 from collections.abc import Mapping
 from functools import partial
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from raftcore._support.arguments import takes_one_argument
 from raftcore._support.reprs import short_repr
@@ -45,7 +45,7 @@ def name_programs(
     return programs, tuple(names)
 
 
-def _with_names(workload: object) -> list[tuple[str, Function]]:
+def _with_names(workload: Any) -> list[tuple[str, Function]]:
     if isinstance(workload, Mapping):
         return list(workload.items())
     functions = workload if isinstance(workload, list | tuple) else [workload]

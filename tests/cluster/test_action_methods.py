@@ -12,7 +12,7 @@ from helpers.needs import needs_posix
 
 from raftcore import Cluster
 from raftcore.cluster.action_methods import ActionMethods
-from raftcore.vocabulary.actions import Action, SetDisk, Submit, method_name
+from raftcore.vocabulary.actions import Action, SetDisk, StartWorkload, Submit, method_name
 
 
 def public_methods(kind: type) -> set[str]:
@@ -54,6 +54,9 @@ def test_the_method_of_an_action_takes_its_fields(kind: type[Action]) -> None:
     fields = list(kind.__struct_fields__[1:])
     if kind is Submit:  # its client is optional, so the command comes first
         fields[:2] = "command", "client"
+    if kind is StartWorkload:  # the method takes functions, and the action has their names
+        fields.remove("programs")
+        fields.insert(0, "workload")
     assert named[1:] == fields
 
 

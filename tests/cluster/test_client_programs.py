@@ -282,7 +282,7 @@ def test_a_mistake_is_an_error_with_its_line_with_or_without_an_event_loop(progr
     "workload, options",
     [
         (take, {}),
-        (lambda client: None, {}),
+        (lambda _client: None, {}),
         (["SET x 1"], {}),
         ([], {}),
         (partial(counter, 1), {}),

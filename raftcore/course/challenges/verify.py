@@ -69,6 +69,7 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
             checks=False,
             commands=commands,
             invariants=rulebook.invariants,
+            workload=rulebook.programs or None,
         )
         attempt = Attempt(start, replayed)
         judged = _judge(attempt, replayed, end_ms)

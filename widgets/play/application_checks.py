@@ -22,6 +22,8 @@ class ApplicationCheck(Struct, frozen=True):
 class ApplicationChecks:
     """Finds the first verdict of each invariant, and the first command that ran a second time."""
 
+    __slots__ = ("_first_positions", "_last_called", "_names", "_programs_position")
+
     def __init__(self, scenario: Scenario) -> None:
         self._names = [invariant.rule for invariant in scenario.invariants]
         if scenario.commands:

@@ -7,6 +7,7 @@ from typing import Self
 from msgspec import UNSET, Struct
 from msgspec.structs import replace
 
+from raftcore._support.copying import copy_state
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.linearizability.client_history import (
@@ -155,6 +156,7 @@ class CheckReport(Struct, frozen=True):
 class _Savepoint(Struct, frozen=True):
     history: HistorySavepoint
     fault_count: int
+    application: ApplicationChecks
 
 
 class RunChecker(TraceReader[_Savepoint]):
@@ -238,19 +240,16 @@ class RunChecker(TraceReader[_Savepoint]):
             application=self._application.at(position) if has_invariants else (),
         )
 
-    def inherit(self, parent: Self, shared: int) -> None:
-        """A run with a user's application is read from the start, as it is simulated."""
-        scenario = parent.run.scenario
-        if not scenario.application and not scenario.programs:
-            super().inherit(parent, shared)
-
     def _savepoint(self) -> _Savepoint:
-        return _Savepoint(self._history.savepoint(), self._liveness.fault_count)
+        return _Savepoint(
+            self._history.savepoint(), self._liveness.fault_count, copy_state(self._application)
+        )
 
     def _restore(self, parent: Self, savepoint: _Savepoint) -> None:
         self._history.inherit(parent._history, savepoint.history, self._trace)
         self._history_checker.inherit(parent._history_checker)
         self._liveness.inherit(parent._liveness, savepoint.fault_count)
+        self._application = copy_state(savepoint.application)
 
     def _absorb(self, batch: Sequence[Event]) -> None:
         self._history.absorb(batch)

@@ -11,7 +11,12 @@ from msgspec.structs import force_setattr, replace
 from raftcore._support.copying import copy_state
 from raftcore._support.reprs import BriefTuple, shortened
 from raftcore.checks.leases import LEASE_EVENTS, LeasePolicy, is_read
-from raftcore.checks.linearizability.executions import CommandId, Execution, Executions
+from raftcore.checks.linearizability.executions import (
+    CommandId,
+    Execution,
+    Executions,
+    ExecutionsSavepoint,
+)
 from raftcore.checks.reference_kv import observed_value
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.trace.run import Run, require_run
@@ -114,6 +119,9 @@ class HistorySavepoint(Struct, frozen=True):
 
     position: int
     leases: LeasePolicy
+    executions: ExecutionsSavepoint
+    collects_executions: bool
+    assigned: int
 
 
 class ClientHistory:
@@ -138,7 +146,10 @@ class ClientHistory:
         self._position = 0
         """The position in the trace of the next event."""
         self._operations: list[Operation] = []
-        self._executions = Executions() if has_calls else None
+        self._executions = Executions()
+        self._collects_executions = has_calls
+        self._assigned: list[tuple[int, Execution]] = []
+        """Each execution that an unanswered operation got, with its place in `_operations`."""
         self._numbers: dict[CommandId, int] = {}
         """The place of each command in `_operations`, if executions are collected."""
         self._initial_entries: dict[tuple[Index, Term], int] = {}
@@ -161,14 +172,19 @@ class ClientHistory:
         return tuple(self._operations[:count])
 
     def savepoint(self) -> HistorySavepoint:
-        return HistorySavepoint(self._position, copy_state(self._leases))
+        return HistorySavepoint(
+            self._position,
+            copy_state(self._leases),
+            self._executions.savepoint(),
+            self._collects_executions,
+            len(self._assigned),
+        )
 
     def inherit(self, parent: Self, savepoint: HistorySavepoint, trace: Trace) -> None:
         """Make this new history what `parent` was at a savepoint, sharing the answered operations.
 
-        `trace` must have the parent's events up to there, and no custom commands.
+        `trace` must have the parent's events up to there.
         """
-        assert self._executions is None
         position = savepoint.position
         self._position = position
         self._leases = copy_state(savepoint.leases)
@@ -177,20 +193,28 @@ class ClientHistory:
         self._initial_entries = {
             entry: number for entry, number in parent._initial_entries.items() if number < begun
         }
-        for operation in parent._operations[:begun]:
+        self._executions.inherit(parent._executions, savepoint.executions)
+        self._collects_executions = savepoint.collects_executions
+        self._assigned = parent._assigned[: savepoint.assigned]
+        self._numbers = {key: number for key, number in parent._numbers.items() if number < begun}
+        executions = dict(self._assigned)
+        for number, operation in enumerate(parent._operations[:begun]):
             began = int(operation.began)
             was_open = operation.ended >= position
             if was_open and type(call := trace[began]) is Invoked:
                 self._begin(began, call)
             else:
                 self._operations.append(operation)
+            if was_open:
+                execution = executions.get(number)
+                self._operations[number] = replace(self._operations[number], execution=execution)
 
     def absorb(self, events: Iterable[Event]) -> None:
         """Read the next events of the trace."""
         position = self._position - 1
         relevant = frozenset(self.EVENT_TYPES)
         for position, event in enumerate(events, self._position):
-            if self._executions and (executed := self._executions.absorb(event)):
+            if self._collects_executions and (executed := self._executions.absorb(event)):
                 self._add_execution(*executed)
             if type(event) not in relevant:
                 continue
@@ -218,13 +242,14 @@ class ClientHistory:
         number = self._numbers.get((entry.client_id, entry.sequence_num), initial)
         if number is not None and self._operations[number].ok is None:
             self._operations[number] = replace(self._operations[number], execution=execution)
+            self._assigned.append((number, execution))
         elif execution.changes:  # no operation explains this change, or the results that follow it
-            self._executions = None
+            self._collects_executions = False
 
     def _begin(self, position: int, call: Invoked) -> None:
         assert not isinstance(call.command, OpenSession)  # opening a session has no Invoked event
         self._open[call.client, call.sequence_num] = len(self._operations), call.at_ms
-        if self._executions:
+        if self._collects_executions:
             self._numbers[call.client, call.sequence_num] = len(self._operations)
         is_stale = is_read(call.command, ReadMode.STALE, self._reads)
         self._operations.append(Operation(call.client, call.command, position, stale=is_stale))
@@ -233,7 +258,7 @@ class ClientHistory:
         number, sent_ms = self._open.pop((answer.client, answer.sequence_num))
         operation = self._operations[number]
         is_unplaced_read = isinstance(answer.command, Get) and operation.execution is None
-        if self._executions and is_unplaced_read:
+        if self._collects_executions and is_unplaced_read:
             operation = replace(operation, execution=Execution(answer.index, ()))
         is_exempt = self._leases.is_exempt(answer.command, sent_ms)
         if is_exempt:

@@ -1,6 +1,7 @@
 """Finds where in the log each client command was executed, and with which result."""
 
-from typing import TypeAlias
+from itertools import islice
+from typing import Self, TypeAlias
 
 from msgspec import Struct
 
@@ -27,6 +28,15 @@ class Execution(Struct, frozen=True):
     answer: tuple[bool, str | None] | None = None
 
 
+class ExecutionsSavepoint(Struct, frozen=True):
+    """The state of `Executions`, with the lengths of the collections that only grow."""
+
+    log_events: int
+    applied: int
+    called: tuple[Called, ...]
+    is_consistent: bool
+
+
 class Executions:
     """Collects the execution of each command.
 
@@ -36,6 +46,8 @@ class Executions:
 
     def __init__(self) -> None:
         self._entries: dict[ServerId, dict[Index, Entry]] = {}
+        self._log_events: list[Event] = []
+        """The events from which `_entries` was built."""
         self._called: dict[ServerId, Called] = {}
         """The result of each server's function, until its Applied event."""
         self._first_applied: dict[Index, tuple[CommandId, Execution]] = {}
@@ -43,6 +55,24 @@ class Executions:
         self._executed: dict[CommandId, Execution] = {}
         self._is_consistent = True
         """False once servers disagree, an entry is unknown, or a command takes effect twice."""
+
+    def savepoint(self) -> ExecutionsSavepoint:
+        return ExecutionsSavepoint(
+            len(self._log_events),
+            len(self._first_applied),
+            tuple(self._called.values()),
+            self._is_consistent,
+        )
+
+    def inherit(self, parent: Self, savepoint: ExecutionsSavepoint) -> None:
+        """Make this new collection what `parent` was at a savepoint."""
+        for event in (*parent._log_events[: savepoint.log_events], *savepoint.called):
+            self.absorb(event)
+        self._first_applied = dict(islice(parent._first_applied.items(), savepoint.applied))
+        for command_id, execution in self._first_applied.values():
+            if execution.changes or command_id not in self._executed:
+                self._executed[command_id] = execution
+        self._is_consistent = savepoint.is_consistent
 
     def absorb(self, event: Event) -> tuple[Entry, Execution] | None:
         """Read the next event. If it is the execution of a command, return that with its entry."""
@@ -59,6 +89,7 @@ class Executions:
         return None
 
     def _add_entries(self, event: EntriesAppended | Started | Restarted, first: Index) -> None:
+        self._log_events.append(event)
         self._entries.setdefault(event.server, {}).update(enumerate(event.entries, first))
 
     def _apply(self, event: Applied) -> tuple[Entry, Execution] | None:

@@ -27,11 +27,19 @@ def many_savepoints(monkeypatch):
     monkeypatch.setattr(trace_reader, "SAVEPOINT_EVERY", 97)
 
 
-def eventful(seed: int) -> Cluster:
+def add(store):
+    store["count"] = store.get("count", 0) + 1
+    return store["count"]
+
+
+COUNTER = {"commands": [add], "invariants": {"is_positive": lambda store: store["count"] > 0}}
+
+
+def eventful(seed: int, **application) -> Cluster:
     """A run with faults, unanswered commands and exempt lease reads."""
     config = replace(PRODUCTION, reads=ReadMode.LEASE, client_limit_ms=600)
-    cluster = Cluster(size=3, seed=seed, config=config)
-    cluster.start_workload(rate=40)
+    cluster = Cluster(size=3, seed=seed, config=config, **application)
+    cluster.start_workload(rate=40, requests=["ADD", "GET count"] if application else None)
     cluster.start_nemesis(every_ms=900)
     cluster.run_for(1_500)
     cluster.set_clock_rate("S2", 1.5)
@@ -41,8 +49,8 @@ def eventful(seed: int) -> Cluster:
     return cluster
 
 
-def replay_of(cluster: Cluster) -> Cluster:
-    replay = Cluster.from_scenario(cluster.scenario)
+def replay_of(cluster: Cluster, **application) -> Cluster:
+    replay = Cluster.from_scenario(cluster.scenario, **application)
     replay.run_to(cluster.now_ms)
     assert replay.trace.to_bytes() == cluster.trace.to_bytes()
     return replay
@@ -63,9 +71,12 @@ def computed(branch: Branch) -> dict[str, object]:
 
 
 @pytest.mark.parametrize("seed", range(2))
-def test_forks_of_forks_equal_their_replays_after_all_have_continued(seed, many_savepoints):
+@pytest.mark.parametrize("application", [{}, COUNTER])
+def test_forks_of_forks_equal_their_replays_after_all_have_continued(
+    seed, application, many_savepoints
+):
     chance = Random(seed)
-    head = Playhead(eventful(seed))
+    head = Playhead(eventful(seed, **application))
     assert computed(head.main.branch)["exempt reads"]
     for _ in range(3):
         head.go_to(chance.uniform(0.4, 1.0) * head.main.branch.run.now_ms)
@@ -76,7 +87,7 @@ def test_forks_of_forks_equal_their_replays_after_all_have_continued(seed, many_
             branch.run.run_for(700)
             computed(branch)
     for branch in head.branches:
-        assert computed(branch) == computed(Branch(1, replay_of(branch.run)))
+        assert computed(branch) == computed(Branch(1, replay_of(branch.run, **application)))
 
 
 def shown(lab: Lab) -> dict[str, object]:

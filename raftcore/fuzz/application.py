@@ -1,4 +1,4 @@
-"""What a hunt needs for a user's own commands and invariants.
+"""What a hunt needs for a user's own commands, invariants and client programs.
 
 Setup commands prepare the store, such as a bank's accounts. Requests may rely on them, so they run
 before any fault, and shrinking must leave them complete.
@@ -7,16 +7,19 @@ before any fault, and shrinking must leave them complete.
 from collections.abc import Sequence
 from contextlib import suppress
 
-from raftcore.checks.invariants.commands import DeterministicCommands
+from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
 from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
 from raftcore.custom_rules.application import CommandSet
+from raftcore.custom_rules.client_programs import AnyPrograms
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.statemachine.command_text import format_command, parse_commands
 from raftcore.trace.trace import Trace
+from raftcore.vocabulary.actions import StartWorkload, Submit
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.errors import ConditionNotReached, RuleError
+from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, RuleError
 from raftcore.vocabulary.events import Called, Completed, InvariantChecked, Invoked
+from raftcore.vocabulary.scenario import Scenario
 
 SETUP_CLIENT = "C100"
 
@@ -29,19 +32,43 @@ def checked_commands(argument: str, given: object, book: Rulebook) -> tuple[Comm
     return commands
 
 
+def checked_programs(workload: AnyPrograms, clients: int | None) -> StartWorkload | None:
+    """The action that starts these client programs, or None without any. Raises ConfigError."""
+    if workload is None:
+        if clients is not None:
+            raise ConfigError("clients needs a client program to run, such as workload=worker")
+        return None
+    with Cluster(size=1) as cluster:
+        cluster.start_workload(workload, clients=clients)
+        return programs_in(cluster.scenario)
+
+
+def programs_in(scenario: Scenario) -> StartWorkload | None:
+    """The action that starts the client programs, if there is one."""
+    starts = (action for action in scenario.actions if isinstance(action, StartWorkload))
+    return next((start for start in starts if start.programs), None)
+
+
+def has_application(scenario: Scenario) -> bool:
+    """Whether the run has custom commands, invariants or client programs."""
+    return bool(scenario.application or programs_in(scenario))
+
+
 def custom_properties(book: Rulebook) -> list[str]:
-    """The names of the properties that only a run with these commands and invariants has."""
+    """The names of the properties that only a run with this application has."""
     names = list(book.invariants)
     if book.commands:
         names.append(DeterministicCommands.name)
+    if book.programs:
+        names.append(CLIENT_PROGRAMS)
     return names
 
 
-def exercised_custom_properties(trace: Trace) -> list[str]:
+def exercised_custom_properties(cluster: Cluster) -> list[str]:
     """Those of `custom_properties` that this run has put to the test."""
-    names = set()
+    names = {CLIENT_PROGRAMS} if programs_in(cluster.scenario) else set()
     called: set[Index] = set()
-    for event in trace:
+    for event in cluster.trace:
         if type(event) is InvariantChecked:
             names.add(event.name)
         elif type(event) is Called:
@@ -74,6 +101,14 @@ def run_setup(cluster: Cluster, commands: Sequence[Command]) -> None:
             raise RuleError(f"{what} got no answer, although there were no faults")
         if not one.answer.ok:
             raise RuleError(f"{what} must succeed, but it failed with {one.answer.value!r}")
+
+
+def count_steps(cluster: Cluster, until_ms: float) -> int:
+    """The number of commands that clients began, and of faults, up to this time."""
+    actions = cluster.scenario.until(until_ms).actions
+    faults = sum(not isinstance(action, Submit | StartWorkload) for action in actions)
+    commands = sum(type(event) is Invoked and event.at_ms <= until_ms for event in cluster.trace)
+    return commands + faults
 
 
 def count_setup(trace: Trace) -> int:

@@ -1,5 +1,6 @@
 """A failed random run, and the signature by which a replay is recognised as the same failure."""
 
+import re
 import traceback
 from collections.abc import Iterator
 from typing import TypeGuard
@@ -7,6 +8,7 @@ from typing import TypeGuard
 from msgspec import Struct
 
 from raftcore.checks.causes import Cause
+from raftcore.checks.invariants.commands import CLIENT_PROGRAMS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.trace import Trace
@@ -15,6 +17,9 @@ from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
 from raftcore.vocabulary.errors import NEVER_RETURNS, RUNAWAY, RuleError
 from raftcore.vocabulary.events import Event, PreVoteStarted, RoleChanged, TimerSet
 from raftcore.vocabulary.scenario import Scenario
+
+_EXCEPTION_AND_LINE = re.compile(r"raised \w+|\(line \d+, in \w+\)")
+"""What tells the failures of client programs apart. Their clients and messages may differ."""
 
 
 class Failure(Struct, frozen=True):
@@ -30,6 +35,7 @@ class Failure(Struct, frozen=True):
         expired_timers: The election timers that ran out by themselves, as actions for the shrinker.
         cause: What probably led to a node's failure.
         setup_count: The number of setup commands that succeeded before any other client began.
+        steps: The number of commands and faults up to the violation.
     """
 
     scenario: Scenario
@@ -40,6 +46,7 @@ class Failure(Struct, frozen=True):
     expired_timers: tuple[TimeOut, ...]
     cause: Cause | None = None
     setup_count: int = 0
+    steps: int = 0
 
     @property
     def kind(self) -> str:
@@ -54,6 +61,8 @@ class Failure(Struct, frozen=True):
 
         Two failures with the same signature count as the same failure.
         """
+        if self.violation.property == CLIENT_PROGRAMS:
+            return self.kind, tuple(_EXCEPTION_AND_LINE.findall(self.violation.sentence))
         return self.kind, self.evidence_kinds
 
     @property

@@ -17,6 +17,7 @@ from raftcore.checks.liveness.convergence import ANSWERED
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules, repeat_run
 from raftcore.custom_rules.application import AnyCommands, AnyInvariants
+from raftcore.custom_rules.client_programs import AnyPrograms
 from raftcore.custom_rules.determinism import (
     NONDETERMINISTIC,
     Suspects,
@@ -26,10 +27,16 @@ from raftcore.custom_rules.determinism import (
 )
 from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
-from raftcore.fuzz.application import checked_commands, custom_properties
+from raftcore.fuzz.application import (
+    checked_commands,
+    checked_programs,
+    count_steps,
+    custom_properties,
+)
+from raftcore.fuzz.application_runs import application_run_type
 from raftcore.fuzz.counterexample import Counterexample
 from raftcore.fuzz.exclusions import Exclusions, check_property
-from raftcore.fuzz.failure import Failure
+from raftcore.fuzz.failure import Failure, is_endless
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import run_type_of
 from raftcore.fuzz.hunt_progress import hunt_progress
@@ -42,6 +49,7 @@ from raftcore.fuzz.runner import (
 )
 from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
+from raftcore.fuzz.shrink_programs import shrink_programs
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -85,6 +93,8 @@ def hunt(
     invariants: AnyInvariants = None,
     setup: Iterable[Command | str] = (),
     requests: Iterable[Command | str] = (),
+    workload: AnyPrograms = None,
+    clients: int | None = None,
 ) -> Counterexample | None:
     """Run random clusters until a check fails, and shrink the failure.
 
@@ -118,11 +128,14 @@ def hunt(
             rule that does not return or causes an endless run still ends the hunt.
         ignore: Properties whose violations do not count, for example because of a known bug.
         min_size: The minimum number of servers, in each run and in the shrunk failure.
-        commands: Your own commands, as for `Cluster`. They need `requests`.
-        invariants: Your own invariants of the store, as for `Cluster`. They need `requests` too.
+        commands: Your own commands, as for `Cluster`. They need `requests` or `workload`.
+        invariants: Your own invariants of the store, as for `Cluster`. They need one of those too.
         setup: Commands that prepare the store before any fault, such as ["SET ada 100"]. Shrinking
             keeps them.
         requests: The commands that clients draw from at random, such as ["TRANSFER ada bo 30"].
+        workload: In place of `requests`, a client program or a list of them, as for
+            `Cluster.start_workload`.
+        clients: The number of clients that run `workload`. Shrinking may lower it.
 
     Returns:
         The shortest failure, or None if no check failed.
@@ -138,13 +151,17 @@ def hunt(
         >>> hunt(faults="crashes", seeds=2, cores=1, on_progress=silent) is None
         True
     """
-    book = Rulebook.of(rules, node, commands, invariants)
+    book = Rulebook.of(rules, node, commands, invariants, workload)
     custom = custom_properties(book)
     requests = checked_commands("requests", requests, book)
-    if custom and not requests:
+    programs = checked_programs(workload, clients)
+    if programs and requests:
+        raise ConfigError("a hunt takes either requests or a workload; leave one of them out")
+    if custom and not (requests or programs):
         raise ConfigError(
             "a hunt with your own commands or invariants needs the requests that clients send, "
-            'such as requests=["TRANSFER ada bo 30", "TRANSFER bo ada 500"]'
+            'such as requests=["TRANSFER ada bo 30", "TRANSFER bo ada 500"], or a client '
+            "program, such as workload=worker"
         )
     mix = FaultMix.of(faults)
     limit_s = _check_seconds(seconds)
@@ -165,6 +182,7 @@ def hunt(
         min_size=exclusions.min_size,
         setup=checked_commands("setup", setup, book),
         requests=requests,
+        programs=programs,
     )
     note = single_core_note(work, workers)
     counts = RunStatistics(book.known, custom)
@@ -211,7 +229,11 @@ def _warn_about_application(counts: RunStatistics, invariants: Iterable[str]) ->
 
 
 def _run(seed: int, **chosen: Any) -> RunResult:
-    return run_seed(seed, run_type=run_type_of(seed), **chosen)
+    if chosen["requests"] or chosen["programs"]:
+        run_type = application_run_type(seed, bool(chosen["programs"]), chosen["faults"])
+    else:
+        run_type = run_type_of(seed)
+    return run_seed(seed, run_type=run_type, **chosen)
 
 
 def _failures(
@@ -253,11 +275,19 @@ def _shortest(
             f"shrinking {counted(len(failure.scenario.actions), 'action')}"
         )
         found = minimize(seed, failure, book, show, min_size=min_size)
-        if best is None or len(found.scenario.actions) < len(best.scenario.actions):
+        if best is None or _length(found) < _length(best):
             best = found
-        if len(best.scenario.actions) <= SHORT_ENOUGH:
+        if _length(best) <= SHORT_ENOUGH:
             break
     return best
+
+
+def _length(found: Counterexample) -> int:
+    """The number of actions. The commands of client programs count too."""
+    if found.rules.programs and not is_endless(found.violation.property):
+        with found.cluster() as cluster:
+            return count_steps(cluster, found.violation.at_ms)
+    return len(found.scenario.actions)
 
 
 def _outcome(found: Counterexample) -> str:
@@ -292,7 +322,10 @@ def minimize(
     elif not _fails_again(failure, rules):
         return _nondeterministic(seed, failure, rules, _nondeterministic_rule(failure, rules))
     else:
-        short = shrink(failure, rules, on_progress, max_replays, usual, min_size)
+        if rules.programs:
+            short = shrink_programs(failure, rules, on_progress, min_size)
+        else:
+            short = shrink(failure, rules, on_progress, max_replays, usual, min_size)
         # replays may have failed in the same way by chance
         rule = _nondeterministic_rule(short, rules)
         if rule or not _fails_again(short, rules):

@@ -34,8 +34,10 @@ from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.application import (
     count_setup,
+    count_steps,
     exercised_custom_properties,
     first_exception,
+    has_application,
     run_setup,
 )
 from raftcore.fuzz.availability import LivenessResult, check_while_connected
@@ -48,6 +50,7 @@ from raftcore.fuzz.message_storm import check_message_storm
 from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.fuzz.workload import RandomRun
 from raftcore.trace.run import known_in, observed_rules_in
+from raftcore.vocabulary.actions import StartWorkload
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound
@@ -127,6 +130,7 @@ def run_seed(
     min_size: int = 1,
     setup: Sequence[Command] = (),
     requests: Sequence[Command] = (),
+    programs: StartWorkload | None = None,
 ) -> RunResult:
     """Run a random cluster with faults, heal it, and check it.
 
@@ -143,7 +147,7 @@ def run_seed(
 
     try:
         checks = checks or checks_needed_for(wanted)
-        run = run_type(seed, rules, faults, size, config, checks, min_size, requests)
+        run = run_type(seed, rules, faults, size, config, checks, min_size, requests, programs)
         with run.cluster:
             result = run_and_check(run.cluster, set_up_and_run, wanted, ignored=ignored)
             if result.failure is None and CONVERGENCE in result.properties:
@@ -157,7 +161,7 @@ def run_seed(
 
 def _coverage(cluster: Cluster, book: Rulebook) -> CommandCoverage | None:
     scenario = cluster.scenario
-    if not (scenario.application or book.programs):
+    if not has_application(scenario):
         return None
     return CommandCoverage.of(cluster.trace, (one.source.rule for one in scenario.commands))
 
@@ -286,6 +290,7 @@ def run_and_check(
         tuple(expired_timers(cluster.trace)),
         likely_cause(cluster.trace, found),
         count_setup(cluster.trace),
+        count_steps(cluster, found.at_ms),
     )
     return _result(cluster, wanted, final, failure)
 
@@ -344,8 +349,8 @@ def _result(
     )
     checked = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
     exception = None
-    if cluster.scenario.application:
-        checked += tuple(exercised_custom_properties(cluster.trace))
+    if has_application(cluster.scenario):
+        checked += tuple(exercised_custom_properties(cluster))
         exception = first_exception(cluster.trace)
     properties = tuple(name for name in checked if name not in final.ignored)
     situations = tuple(situation.name for situation in SITUATIONS if situation.name in seen)
@@ -364,10 +369,12 @@ def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) ->
     """Check liveness while a quorum stays connected and after a heal, and update `final`.
 
     If only convergence is wanted, no client asks, so that the scenario has no commands that do not
-    matter. Nor does one with custom commands or invariants, which may not expect the probes' key.
+    matter. Nor does one with an application, which may not expect the probes' key.
     """
+    if cluster.view.workload:
+        cluster.stop_workload()
     checks: list[Callable[[Cluster], LivenessResult]]
-    if wanted == CONVERGENCE or cluster.scenario.application:
+    if wanted == CONVERGENCE or has_application(cluster.scenario):
         checks = [partial(check_after_heal, ask_clients=False)]
     else:
         checks = [check_while_connected, check_after_heal]

@@ -89,8 +89,8 @@ def shrink(
     _shorten(shrinker, usual)
     first_result = shrinker.failure
 
-    shrinker.must_hold_in_raft = not _fails_in_raft(failure, rules)
-    is_false_alarm = shrinker.must_hold_in_raft and _fails_in_raft(first_result, rules)
+    shrinker.must_hold_in_raft = not fails_in_raft(failure, rules)
+    is_false_alarm = shrinker.must_hold_in_raft and fails_in_raft(first_result, rules)
     # explicit timeouts can make the result longer than the original
     is_long = _length(first_result) > min(MAX_ACTIONS_OF_ONE_ATTEMPT, _length(failure))
     if is_false_alarm or is_long:
@@ -121,7 +121,7 @@ def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
     )
 
 
-def _fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
+def fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
     """Whether a final property that custom rules violate is violated with correct rules too.
 
     Raft guarantees those properties only for suitable settings and clocks, and a
@@ -189,18 +189,22 @@ class Shrinker:
         """When the faults end, for a failure of liveness; otherwise the time of the violation."""
         return self.failure.faults_end_ms if self._is_liveness else self.failure.violation.at_ms
 
+    @property
+    def _extra_ms(self) -> float:
+        """How much later a violation of safety may come in a candidate."""
+        return self._timeout_ms
+
     def try_scenario(self, scenario: Scenario, earlier_ms: float = 0.0) -> bool:
         """Replay a candidate. If it fails with the same signature, keep it and return True.
 
-        The faults end `earlier_ms` before those of the failure. A violation of safety may come one
-        election timeout later than it did.
+        The faults end `earlier_ms` before those of the failure.
         """
         is_out_of_budget = self._replays_left <= 0 or self._events_left <= 0
         if is_out_of_budget or scenario.size < self._min_size:
             return False
         until_ms = self._end_ms - earlier_ms
         if not self._is_liveness:
-            until_ms += self._timeout_ms
+            until_ms += self._extra_ms
         encoded = msgpack.encode((scenario, until_ms))
         if encoded in self._refused:
             return False
@@ -210,18 +214,18 @@ class Shrinker:
         )
         self._replays_left -= 1
         self._events_left -= events
-        if shorter is None or not self._is_same_failure(shorter):
+        if shorter is None or not self._may_replace_failure(shorter):
             self._refused.add(encoded)
             return False
         self.failure = shorter
         return True
 
-    def _is_same_failure(self, other: Failure) -> bool:
+    def _may_replace_failure(self, other: Failure) -> bool:
         if other.signature != self.failure.signature:
             return False
         if other.setup_count < self.failure.setup_count:  # even correct commands may fail then
             return False
-        return not (self.must_hold_in_raft and _fails_in_raft(other, self._rules))
+        return not (self.must_hold_in_raft and fails_in_raft(other, self._rules))
 
     def make_timeouts_explicit(self) -> None:
         """Turn the election timeouts that occurred into actions, and make the timers very long.

@@ -22,8 +22,9 @@ from raftcore.fuzz.partial_partition import keep_one_quorum_connected
 from raftcore.fuzz.recovery_faults import RecoveryFaults
 from raftcore.fuzz.split_brain_nemesis import SplitBrainNemesis
 from raftcore.trace.view import LEADERSHIP, ClusterView
+from raftcore.vocabulary.actions import StartWorkload
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
-from raftcore.vocabulary.commands import VERBS, Command, ReadMode
+from raftcore.vocabulary.commands import VERBS, Command, Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
 from raftcore.vocabulary.facts import Facts
@@ -53,6 +54,7 @@ class RandomRun(FaultInjector):
     If `faults`, `size` or `config` is None, the seed draws it. With a Config that has no
     extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft. A drawn size is
     raised to `min_size`. With `requests`, clients write nothing else, and all logs start empty.
+    The same holds for `programs`, which the runs of application_runs.py start.
     """
 
     def __init__(
@@ -65,6 +67,7 @@ class RandomRun(FaultInjector):
         checks: CheckLevel = "full",
         min_size: int = 1,
         requests: Sequence[Command] = (),
+        programs: StartWorkload | None = None,
     ) -> None:
         random = Random(f"random run {seed}")
         book = Rulebook.of(rules)
@@ -79,13 +82,16 @@ class RandomRun(FaultInjector):
         drawn_size = max([drawn_size, min_size, *named_numbers])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
-        has_logs = mix.initial_logs and book.known >= Facts.FIGURE_2 and not requests
+        # some faults need new entries, but only the programs may change the store
+        commands = [Get("x", ReadMode.LOG)] if programs else requests
+        has_logs = mix.initial_logs and book.known >= Facts.FIGURE_2 and not commands
         logs, term = random_logs(Random(f"random run {seed} logs"), size) if has_logs else ({}, 0)
         super().__init__(
             Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),
             random,
-            requests,
+            commands,
         )
+        self._programs = programs
         self._actions = self._weighted_actions(mix)
         if requests:  # they are what is tested, whatever the focus of the run
             self._actions += [self._submit_command] * len(self._actions)
@@ -123,6 +129,10 @@ class RandomRun(FaultInjector):
         self.run_faults(stop)
         if not stop():
             self._apply_last_faults()
+
+    def _start_programs(self) -> None:
+        if self._programs:
+            self.cluster.act(replace(self._programs, at_ms=self.cluster.now_ms))
 
     def _apply_last_faults(self) -> None:
         """Apply the faults whose effect a later election would hide.

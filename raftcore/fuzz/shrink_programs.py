@@ -1,0 +1,131 @@
+"""Shrinks a failure of client programs to a few steps: commands and faults.
+
+Removing a command would give a run that no program produces. So a candidate has fewer faults,
+clients or servers, or less time, and the programs run again. Any such change shifts their commands
+against the faults, so it often works only together with other times or another seed. A random
+search tries these combinations.
+"""
+
+from collections.abc import Callable
+from random import Random
+
+from msgspec.structs import replace
+
+from raftcore.cluster.cluster import AnyRules
+from raftcore.fuzz.application import programs_in
+from raftcore.fuzz.application_runs import AFTER_FAULTS_MS, client_names
+from raftcore.fuzz.failure import Failure
+from raftcore.fuzz.shrink import DEFAULTS, ROUND_TIMES_MS, Shrinker, fails_in_raft
+from raftcore.fuzz.simplifications import (
+    with_fewer_servers,
+    with_rounder_times,
+    with_simpler_actions,
+    with_usual_settings,
+)
+from raftcore.vocabulary.actions import Action, Partition, StartWorkload
+from raftcore.vocabulary.scenario import Scenario
+
+ATTEMPTS_PER_STEP = 10
+"""The search ends when this many candidates for each remaining step have saved none."""
+
+
+def shrink_programs(
+    failure: Failure, rules: AnyRules, on_progress: Callable[[str], object], min_size: int
+) -> Failure:
+    """Return the same failure with at most as many steps. See `shrink` for the arguments."""
+    shrinker = ProgramShrinker(failure, rules, on_progress, min_size=min_size)
+    shrinker.must_hold_in_raft = not fails_in_raft(failure, rules)
+    shrinker.try_each([_without_faults])
+    shrinker.try_each(with_fewer_servers(shrinker.scenario))
+    shrinker.remove_kinds()
+    shrinker.remove_ranges()
+    shrinker.search()
+    shrinker.remove_single_actions()
+    shrinker.try_together(with_usual_settings(DEFAULTS))
+    shrinker.try_together(with_simpler_actions(shrinker.scenario))
+    for grid_ms in ROUND_TIMES_MS:
+        shrinker.try_together(with_rounder_times(grid_ms, shrinker.scenario))
+    return shrinker.failure
+
+
+class ProgramShrinker(Shrinker):
+    """Refuses candidates with more steps, which even one with fewer actions may have."""
+
+    @property
+    def _extra_ms(self) -> float:
+        return AFTER_FAULTS_MS / 2
+
+    def _may_replace_failure(self, other: Failure) -> bool:
+        return other.steps <= self.failure.steps and super()._may_replace_failure(other)
+
+    def search(self) -> None:
+        """Try a few random changes at a time, until they no longer save steps."""
+        random = Random("shrink programs")
+        attempts = 0
+        while self.scenario.actions and attempts < ATTEMPTS_PER_STEP * self.failure.steps:
+            steps = self.failure.steps
+            moved = _with_other_time(self.scenario, random)
+            earlier_ms = self.scenario.actions[-1].at_ms - moved.actions[-1].at_ms
+            candidate = moved
+            for change in random.sample(_CHANGES, random.randint(0, 2)):
+                candidate = change(candidate, random)
+            self.try_scenario(candidate, earlier_ms)
+            attempts = 0 if self.failure.steps < steps else attempts + 1
+
+
+def _without_faults(scenario: Scenario) -> Scenario:
+    """Keep only the setup, and the start of the programs that follows it."""
+    for place, action in enumerate(scenario.actions):
+        if isinstance(action, StartWorkload):
+            return replace(scenario, actions=scenario.actions[: place + 1])
+    return scenario
+
+
+def _with_other_time(scenario: Scenario, random: Random) -> Scenario:
+    """Change the time before one action, mostly to a shorter one. Later actions move with it."""
+    actions = scenario.actions
+    place = random.randrange(len(actions))
+    start_ms = actions[place - 1].at_ms if place else 0.0
+    gap_ms = actions[place].at_ms - start_ms
+    nudge_ms = random.uniform(-0.5, 0.5) * scenario.config.client_retry_ms
+    cut_ms = min(gap_ms, random.choice([gap_ms * random.random(), nudge_ms]))
+    moved = [replace(one, at_ms=max(start_ms, one.at_ms - cut_ms)) for one in actions[place:]]
+    return replace(scenario, actions=(*actions[:place], *moved))
+
+
+def _with_other_seed(scenario: Scenario, random: Random) -> Scenario:
+    return replace(scenario, seed=random.randrange(1_000))
+
+
+def _without_some_actions(scenario: Scenario, random: Random) -> Scenario:
+    actions = scenario.actions
+    start = random.randrange(len(actions))
+    end = start + random.randint(1, 3)
+    return replace(scenario, actions=actions[:start] + actions[end:])
+
+
+def _without_some_servers(scenario: Scenario, random: Random) -> Scenario:
+    simplifications = list(with_fewer_servers(scenario))
+    return random.choice(simplifications)(scenario) if simplifications else scenario
+
+
+def _without_one_client(scenario: Scenario, random: Random) -> Scenario:
+    """Remove the last client, unless its program has no other one. Another gets its partitions."""
+    workload = programs_in(scenario)
+    if workload is None or workload.clients <= len(workload.programs or ()):
+        return scenario
+    *kept, last = client_names(workload)
+    renamed = {last: random.choice(kept)}
+
+    def changed(action: Action) -> Action:
+        if isinstance(action, StartWorkload):
+            return replace(action, clients=len(kept))
+        if isinstance(action, Partition):
+            groups = ({renamed.get(name, name) for name in group} for group in action.groups)
+            return replace(action, groups=tuple(tuple(sorted(group)) for group in groups))
+        return action
+
+    return replace(scenario, actions=tuple(map(changed, scenario.actions)))
+
+
+_CHANGES = _with_other_seed, _without_some_actions, _without_some_servers, _without_one_client

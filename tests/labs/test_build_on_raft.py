@@ -109,7 +109,10 @@ def test_the_time_of_the_entry_gives_equal_stores():
 def test_only_the_fencing_token_stops_the_paused_holder(cells: tuple[int, ...], text: str):
     cluster = names_after(code_of(*cells))["cluster"]
     assert cluster.client().get("file") == text
-    assert answer_to(cluster, "ACQUIRE").ok is False, "C2 still holds the lock"
+    assert answer_to(cluster, "ACQUIRE").ok is False, "quick still holds the lock"
+    writes = [done for done in cluster.view.completed if getattr(done.command, "arguments", ())]
+    assert [(done.client, done.ok) for done in writes] == [("C102", True), ("C101", text == "old")]
+    assert not cluster.violations
 
 
 def test_the_examples_of_the_reference_page_run():

@@ -14,7 +14,7 @@ from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartWorkload
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.config import Config
 
-STALLS_MS = (3_000, 15_000, 45_000, 45_000, 90_000, 330_000)
+STALLS_MS = (3_000, 12_000, 33_000, 66_000, 130_000, 310_000)
 """How long clients stall. Each is longer than a common lease."""
 
 HOUR_MS = 3_600_000.0
@@ -72,7 +72,8 @@ class LongRun(RandomRun):
     def _draw(
         _seed: int, random: Random, _rules: Rulebook, _excluded: Collection[str], /
     ) -> tuple[int, Config, FaultMix]:
-        config = Config(heartbeat_ms=1_000, election_timeout_ms=(2_000, 4_000))
+        # a multiple of client_retry_ms, so that shrinking can cut a stall without shifting retries
+        config = Config(heartbeat_ms=900, election_timeout_ms=(2_000, 4_000))
         # in the other runs, a stalled client gives up, and does not learn its command's outcome
         if random.random() < 0.7:
             config = replace(config, client_limit_ms=HOUR_MS, session_timeout_ms=HOUR_MS)

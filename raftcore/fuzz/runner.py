@@ -7,6 +7,7 @@ Invariants are checked during the run, and liveness and linearizability at its e
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from functools import partial
+from math import inf
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -27,7 +28,7 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.state_invariants.base import StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import AnyRules, Cluster
+from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.cluster.cluster_checks import CheckLevel
 from raftcore.custom_rules.errors import rule_frames
 from raftcore.custom_rules.rulebook import Rulebook
@@ -193,9 +194,12 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
 
 
 def counted_replay(
-    scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float
+    scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float, max_commands: float = inf
 ) -> tuple[Failure | None, int]:
-    """Like `replay`, but also return the number of events."""
+    """Like `replay`, but also return the number of events.
+
+    The replay ends early once a workload has sent more than `max_commands`.
+    """
     until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
     start = replace(scenario, actions=(), rules=())
     checks = checks_needed_for(wanted)
@@ -204,7 +208,8 @@ def counted_replay(
         for action in scenario.actions:
             with suppress(*REFUSALS):
                 cluster.act(action)
-        while cluster.now_ms < until_ms and not stop():
+        world = simulation_of(cluster).world
+        while cluster.now_ms < until_ms and world.workload_commands <= max_commands and not stop():
             run_past_refusals(cluster, scenario, min(cluster.now_ms + REPLAY_SLICE_MS, until_ms))
 
     # The rule may have a mistake that the original run did not reach, and a smaller cluster may

@@ -194,6 +194,11 @@ class Shrinker:
         """How much later a violation of safety may come in a candidate."""
         return self._timeout_ms
 
+    @property
+    def _max_commands(self) -> float:
+        """How many commands a candidate's workload may send."""
+        return inf
+
     def try_scenario(self, scenario: Scenario, earlier_ms: float = 0.0) -> bool:
         """Replay a candidate. If it fails with the same signature, keep it and return True.
 
@@ -210,7 +215,7 @@ class Shrinker:
             return False
         self._on_progress(f"shrinking: {counted(len(self.scenario.actions), 'action')}")
         shorter, events = counted_replay(
-            scenario, self._rules, self.failure.violation.property, until_ms
+            scenario, self._rules, self.failure.violation.property, until_ms, self._max_commands
         )
         self._replays_left -= 1
         self._events_left -= events

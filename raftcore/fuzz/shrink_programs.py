@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from raftcore.cluster.cluster import AnyRules
 from raftcore.fuzz.application import programs_in
-from raftcore.fuzz.application_runs import AFTER_FAULTS_MS, client_names
+from raftcore.fuzz.application_runs import AFTER_FAULTS_MS, STALLS_MS, client_names
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.shrink import DEFAULTS, ROUND_TIMES_MS, Shrinker, fails_in_raft
 from raftcore.fuzz.simplifications import (
@@ -25,8 +25,10 @@ from raftcore.fuzz.simplifications import (
 from raftcore.vocabulary.actions import Action, Partition, StartWorkload
 from raftcore.vocabulary.scenario import Scenario
 
-ATTEMPTS_PER_STEP = 10
+ATTEMPTS_PER_STEP = 5
 """The search ends when this many candidates for each remaining step have saved none."""
+
+MAX_ATTEMPTS = 600
 
 
 def shrink_programs(
@@ -37,6 +39,7 @@ def shrink_programs(
     shrinker.must_hold_in_raft = not fails_in_raft(failure, rules)
     shrinker.try_each([_without_faults])
     shrinker.try_each(with_fewer_servers(shrinker.scenario))
+    shrinker.shorten_stalls()
     shrinker.remove_kinds()
     shrinker.remove_ranges()
     shrinker.search()
@@ -53,24 +56,38 @@ class ProgramShrinker(Shrinker):
 
     @property
     def _extra_ms(self) -> float:
-        return AFTER_FAULTS_MS / 2
+        return AFTER_FAULTS_MS
+
+    @property
+    def _max_commands(self) -> float:
+        return self.failure.steps
 
     def _may_replace_failure(self, other: Failure) -> bool:
         return other.steps <= self.failure.steps and super()._may_replace_failure(other)
 
+    def shorten_stalls(self) -> None:
+        """Give each long time without actions the shortest usual length with which it fails."""
+        for place in reversed(range(len(self.scenario.actions))):
+            for kept_ms in (0, *STALLS_MS):
+                if self._try_cut(place, place, kept_ms):
+                    break
+
     def search(self) -> None:
         """Try a few random changes at a time, until they no longer save steps."""
         random = Random("shrink programs")
-        attempts = 0
-        while self.scenario.actions and attempts < ATTEMPTS_PER_STEP * self.failure.steps:
+        last_gain = 0
+        for attempt in range(MAX_ATTEMPTS):
             steps = self.failure.steps
+            if not self.scenario.actions or attempt - last_gain > ATTEMPTS_PER_STEP * steps:
+                return
             moved = _with_other_time(self.scenario, random)
             earlier_ms = self.scenario.actions[-1].at_ms - moved.actions[-1].at_ms
             candidate = moved
             for change in random.sample(_CHANGES, random.randint(0, 2)):
                 candidate = change(candidate, random)
             self.try_scenario(candidate, earlier_ms)
-            attempts = 0 if self.failure.steps < steps else attempts + 1
+            if self.failure.steps < steps:
+                last_gain = attempt
 
 
 def _without_faults(scenario: Scenario) -> Scenario:
@@ -104,6 +121,18 @@ def _without_some_actions(scenario: Scenario, random: Random) -> Scenario:
     return replace(scenario, actions=actions[:start] + actions[end:])
 
 
+def _with_later_start(scenario: Scenario, random: Random) -> Scenario:
+    """Start the programs in place of a later action, and remove the actions in between."""
+    workload = programs_in(scenario)
+    if workload is None:
+        return scenario
+    actions = scenario.actions
+    start = actions.index(workload)
+    end = random.randrange(start, len(actions))
+    later = replace(workload, at_ms=actions[end].at_ms)
+    return replace(scenario, actions=(*actions[:start], later, *actions[end + 1 :]))
+
+
 def _without_some_servers(scenario: Scenario, random: Random) -> Scenario:
     simplifications = list(with_fewer_servers(scenario))
     return random.choice(simplifications)(scenario) if simplifications else scenario
@@ -128,4 +157,10 @@ def _without_one_client(scenario: Scenario, random: Random) -> Scenario:
     return replace(scenario, actions=tuple(map(changed, scenario.actions)))
 
 
-_CHANGES = _with_other_seed, _without_some_actions, _without_some_servers, _without_one_client
+_CHANGES = (
+    _with_other_seed,
+    _with_later_start,
+    _without_some_actions,
+    _without_some_servers,
+    _without_one_client,
+)

@@ -51,7 +51,7 @@ def programs_in(scenario: Scenario) -> StartWorkload | None:
 
 def has_application(scenario: Scenario) -> bool:
     """Whether the run has custom commands, invariants or client programs."""
-    return bool(scenario.application or programs_in(scenario))
+    return bool(scenario.application or scenario.programs)
 
 
 def custom_properties(book: Rulebook) -> list[str]:
@@ -66,7 +66,7 @@ def custom_properties(book: Rulebook) -> list[str]:
 
 def exercised_custom_properties(cluster: Cluster) -> list[str]:
     """Those of `custom_properties` that this run has put to the test."""
-    names = {CLIENT_PROGRAMS} if programs_in(cluster.scenario) else set()
+    names = {CLIENT_PROGRAMS} if cluster.scenario.programs else set()
     called: set[Index] = set()
     for event in cluster.trace:
         if type(event) is InvariantChecked:

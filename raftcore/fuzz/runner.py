@@ -156,11 +156,11 @@ def run_seed(
     except RuleError as error:
         mistake = RuleError(f"seed {seed}: {error}")
         raise mistake.with_traceback(rule_frames(error.__traceback__)) from None
-    commands = _coverage(run.cluster, Rulebook.of(rules))
+    commands = _coverage(run.cluster)
     return replace(result, states=frozenset(run.states), commands=commands)
 
 
-def _coverage(cluster: Cluster, book: Rulebook) -> CommandCoverage | None:
+def _coverage(cluster: Cluster) -> CommandCoverage | None:
     scenario = cluster.scenario
     if not has_application(scenario):
         return None

@@ -1,7 +1,7 @@
 """Counts how the commands of an application ended in a hunt, and how long its runs were."""
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Self
 
 from msgspec import Struct, field
@@ -40,15 +40,18 @@ class CommandCoverage(Struct):
     most_commands: int = 0
 
     @classmethod
-    def of(cls, trace: Trace, verbs: Iterable[str]) -> Self:
-        """The coverage of one run that has these custom commands."""
+    def of(cls, trace: Trace, verbs: Iterable[str], clients: Collection[str] | None = None) -> Self:
+        """The coverage of one run that has these custom commands.
+
+        If `clients` run programs, only they count. Other clients read as part of a fault.
+        """
         run = cls(expected=set(verbs), runs=1, total_ms=trace.end_ms, longest_ms=trace.end_ms)
         for sent in sent_commands(trace):
             verb = format_command(sent.invoked.command).partition(" ")[0]
             run.latest_ms = sent.invoked.at_ms
             if sent.invoked.client == SETUP_CLIENT:
                 run.expected.discard(verb)
-            else:
+            elif clients is None or sent.invoked.client in clients:
                 run.outcomes[verb, _outcome(sent)] += 1
         run.most_commands = run.outcomes.total()
         return run

@@ -39,8 +39,10 @@ from raftcore.fuzz.application import (
     exercised_custom_properties,
     first_exception,
     has_application,
+    programs_in,
     run_setup,
 )
+from raftcore.fuzz.application_runs import client_names
 from raftcore.fuzz.availability import LivenessResult, check_while_connected
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
@@ -164,7 +166,9 @@ def _coverage(cluster: Cluster) -> CommandCoverage | None:
     scenario = cluster.scenario
     if not has_application(scenario):
         return None
-    return CommandCoverage.of(cluster.trace, (one.source.rule for one in scenario.commands))
+    verbs = (one.source.rule for one in scenario.commands)
+    programs = programs_in(scenario)
+    return CommandCoverage.of(cluster.trace, verbs, client_names(programs) if programs else None)
 
 
 def with_long_timeout(rules: AnyRules) -> Rulebook:

@@ -164,6 +164,13 @@ def test_a_correct_application_passes(application: Any) -> None:
     assert search(application, seeds=6) is None
 
 
+def test_the_summary_counts_only_the_commands_of_the_programs() -> None:
+    lines: list[str] = []
+    search(QUEUE, seeds=1, faults=["commands", "reads"], on_progress=lines.append)
+    assert "TAKE" in lines[-1]
+    assert "GET" not in lines[-1]
+
+
 def test_worker_processes_run_a_program_that_they_cannot_import() -> None:
     names: dict[str, Any] = {"__name__": "__main__"}
     exec("async def first(client):\n    assert await client.cas('key', None, 1)", names)

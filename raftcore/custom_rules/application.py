@@ -25,6 +25,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
 from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
+from raftcore.vocabulary.keywords import suggestion
 from raftcore.vocabulary.scalars import as_bool
 from raftcore.vocabulary.values import encode_value
 
@@ -250,8 +251,10 @@ class CommandSet:
         """The result for the first version of a command that raises no CommandError."""
         versions = [verbs[verb] for verbs in self.by_server.values() if verb in verbs]
         if not versions:
+            known = sorted({name for verbs in self.by_server.values() for name in verbs})
+            hint = f" ({suggestion(verb, known)})" if known else ""
             raise CommandError(
-                f"this cluster has no command {verb}; pass its function when you create the "
+                f"this cluster has no command {verb}{hint}; pass its function when you create the "
                 f"cluster: Cluster(commands=[{verb.lower()}])"
             )
         errors = []
@@ -288,7 +291,7 @@ class StoreInvariants:
         """The latest verdict of each invariant that has had one."""
 
     def __call__(
-        self, kv_store: Mapping[str, str], index: Index, at_ms: float
+        self, kv_store: Mapping[str, str], index: Index, at_ms: float, changed: set[str]
     ) -> list[InvariantVerdict]:
         """The verdicts that the entry at this index has changed."""
         if index <= self._checked_index:
@@ -305,14 +308,18 @@ class StoreInvariants:
                 problem = describe_error(error)
             holds = not problem
             if holds != self._holds.get(name):
-                sentence = "" if holds else self._sentence(name, problem, store, kv_store)
+                sentence = "" if holds else self._sentence(name, problem, store, kv_store, changed)
                 verdicts.append(InvariantVerdict(name, holds, sentence))
                 self._holds[name] = holds
         return verdicts
 
-    def _sentence(self, name: str, problem: str, store: Store, kv_store: Mapping[str, str]) -> str:
+    def _sentence(
+        self, name: str, problem: str, store: Store, kv_store: Mapping[str, str], changed: set[str]
+    ) -> str:
         sentence = f"{name} {problem}"
         keys = [key for key in store.used_keys() if key in kv_store]
+        if len(keys) > MAX_KEYS_SHOWN:  # the changed keys are the likely cause
+            keys.sort(key=lambda key: key not in changed)
         values = [f"{key} = {short_repr(kv_store[key], show=str)}" for key in keys[:MAX_KEYS_SHOWN]]
         if len(keys) > MAX_KEYS_SHOWN:
             values.append("…")

@@ -12,6 +12,7 @@ from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, short_repr
 from raftcore.cluster.client_calls import short_command
 from raftcore.cluster.codegen import action_call
 from raftcore.custom_rules.rule_code import RuleNames
+from raftcore.fuzz.changed_parts import Part, changed_parts
 from raftcore.fuzz.sent_commands import Execution, SentCommand, sent_commands
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
@@ -32,8 +33,11 @@ class Step(NamedTuple):
 def steps_of(trace: Trace) -> list[Step]:
     """The commands and the other actions of a run, in order."""
     texts = dict(_action_texts(trace))
-    for sent in sent_commands(trace):
+    commands = sent_commands(trace)
+    for sent in commands:
         texts.update(_command_texts(sent))
+    for position, changes in _effects(commands):
+        texts[position] += f"; now {_values(changes)}"
     return [Step(trace[position].at_ms, texts[position]) for position in sorted(texts)]
 
 
@@ -73,10 +77,10 @@ def _action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
 def _command_texts(sent: SentCommand) -> Iterator[tuple[int, str]]:
     request = f"{sent.invoked.client}: {short_command(sent.invoked.command)}"
     main = sent.execution or Execution(sent.position)
-    yield main.position, f"{request} -> {_outcome(sent)}{_effect(main)}"
+    yield main.position, f"{request} -> {_outcome(sent)}"
     for other in sent.executions.values():
         if other is not main and other.changes:
-            yield other.position, f"{request}, another copy of the same request{_effect(other)}"
+            yield other.position, f"{request}, another copy of the same request"
 
 
 def _outcome(sent: SentCommand) -> str:
@@ -94,8 +98,16 @@ def _outcome(sent: SentCommand) -> str:
     return text if result is sent.answer else f"{text} ({unanswered})"
 
 
-def _effect(execution: Execution) -> str:
-    return f"; now {_values(execution.changes)}" if execution.changes else ""
+def _effects(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Changes]]:
+    """The position of each execution that changed the store, and the parts that it changed."""
+    executions = [one for sent in commands for one in sent.executions.values() if one.changes]
+    store: dict[str, str | None] = {}
+    for execution in sorted(executions, key=lambda one: one.position):
+        parts: list[Part] = []
+        for key, value in execution.changes:
+            parts += changed_parts(key, store.get(key), value)
+            store[key] = value
+        yield execution.position, tuple(parts)
 
 
 def _values(changes: Changes) -> str:

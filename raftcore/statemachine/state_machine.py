@@ -37,8 +37,10 @@ _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 Commands: TypeAlias = Mapping[str, Callable[[Store, Call], CallOutcome]]
 """What runs each custom command, by its verb."""
 
-CheckStore: TypeAlias = Callable[[Mapping[str, str], Index, float], list[InvariantVerdict]]
-"""Takes a store and the index and time of the entry that changed it; returns the new verdicts."""
+CheckStore: TypeAlias = Callable[
+    [Mapping[str, str], Index, float, set[str]], list[InvariantVerdict]
+]
+"""Takes a store and an entry's index, time and changed keys; returns the new verdicts."""
 
 
 class StateMachine:
@@ -152,12 +154,12 @@ class StateMachine:
             self.outcomes[index] = outcome
             reason = None if outcome.ok else failure_reason(command)
             result = Result(outcome.ok, outcome.value, reason=reason)
-            has_changed = bool(outcome.changes)
+            changed = {key for key, _ in outcome.changes}
         else:
             result = execute(self.kv_store, command)
-            has_changed = result.changed_key is not None
-        if self.check_store and has_changed:
-            self.verdicts[index] = self.check_store(self.kv_store, index, entry.at_ms)
+            changed = set() if result.changed_key is None else {result.changed_key}
+        if self.check_store and changed:
+            self.verdicts[index] = self.check_store(self.kv_store, index, entry.at_ms, changed)
         return result
 
     def _call(self, index: Index, entry: Entry, call: Call) -> CallOutcome:

@@ -126,3 +126,49 @@ def test_the_commands_of_client_programs_are_steps() -> None:
     assert "worker" in start.text
     assert "GET n" in read.text
     assert write.text.endswith("n = 1")
+
+
+LONG = "send the welcome email " * 10
+
+
+@pytest.mark.parametrize(
+    "old, new, told",
+    [
+        ({"task": LONG, "by": "ada"}, {"task": LONG, "by": "bo"}, 'x["by"] = bo'),
+        ({"task": LONG}, {"task": LONG, "by": None}, 'x["by"] = null'),
+        ({"task": LONG, "by": None}, {"task": LONG}, 'x["by"] is absent'),
+        ([LONG, {"n": 1}], [LONG, {"n": True}], 'x[1] = {"n":true}'),
+        ([{"task": LONG, "n": 1}], [{"task": LONG, "n": "1"}], 'x[0]["n"] = "1"'),
+        ({"Zoë": [LONG]}, {"Zoë": [LONG, 7]}, 'x["Zoë"][1:] = [7]'),
+        ([LONG, 7], [LONG], "x[1:] = []"),
+        ([7, LONG], [LONG], 'x = ["send'),
+        ([LONG], {"task": LONG}, 'x = {"task":"send'),
+        ([LONG], [LONG], 'x = ["send'),
+        ({"a": 1, "b": 1}, {"a": 1, "b": 2}, 'x = {"a":1,"b":2}'),
+    ],
+)
+def test_a_step_shows_what_changed_in_a_long_value(old: Any, new: Any, told: str) -> None:
+    cluster = Cluster(size=1)
+    client = cluster.client()
+    client.set("x", old)
+    client.set("x", new)
+    assert steps_of(cluster.trace)[-1].text.partition("; now ")[2].startswith(told)
+
+
+@pytest.mark.parametrize("command", ["BURN", "SET ada -2"])
+def test_a_violation_quotes_the_changed_key_of_a_large_store(command: str) -> None:
+    def no_debts(store: Any) -> Any:
+        return min(store.values()) >= 0
+
+    cluster = Cluster(size=1, commands=[burn], invariants=[no_debts])
+    client = cluster.client()
+    for key in *"0123456789", "ada":
+        client.set(key, 5)
+    client.run(command)
+    assert "ada = -2" in cluster.violations[0].sentence
+
+
+@pytest.mark.parametrize("guess", ["tranfser", "pay"])
+def test_the_error_for_an_unknown_command_names_the_known_one(guess: str) -> None:
+    with pytest.raises(ValueError, match="TRANSFER"):
+        open_bank().client().call(guess)

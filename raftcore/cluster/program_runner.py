@@ -4,12 +4,16 @@ What a program raises is a finding, and becomes an event. A program that can't b
 run with a RuleError. docs/decisions/0029-client-programs.md has the reasons.
 """
 
+import gc
 import inspect
+import sys
+import warnings
 from collections.abc import Callable, Coroutine, Generator, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
 from itertools import cycle, islice
 from traceback import walk_stack
+from types import CoroutineType
 from typing import Any, NoReturn, TypeAlias, cast
 
 from raftcore._support.source_lines import is_user_code, line_of
@@ -132,7 +136,10 @@ class ProgramRunner:
             return
         self._wait = None
         try:
-            with _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)):
+            with (
+                _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)),
+                _reporting_unawaited(self._note_mistake),
+            ):
                 outcome = self._limited_advance(answer)
         except RuleError as error:
             raise self._mistake or error from None
@@ -236,6 +243,35 @@ def _without_asyncio(report: Callable[[Line], object]) -> Iterator[None]:
         yield
     finally:
         _set_running_loop(outer)
+
+
+@contextmanager
+def _reporting_unawaited(report: Callable[[str, Line], object]) -> Iterator[None]:
+    """Report each coroutine that is dropped without an await, of which Python would only warn.
+
+    This replaces the function that warns, because changing the filters in each step would make
+    all other warnings repeat.
+    """
+
+    def report_dropped(coroutine: "CoroutineType[object, object, object]") -> None:
+        name = coroutine.__name__
+        line = coroutine.cr_origin[0][:2] if coroutine.cr_origin else None
+        report(f"did not await its call of {name}. Write `await` before the call", line)
+
+    hooks = vars(warnings)
+    warn = hooks["_warn_unawaited_coroutine"]
+    depth = sys.get_coroutine_origin_tracking_depth()
+    was_collecting = gc.isenabled()
+    try:
+        gc.disable()  # or the program is blamed for the garbage of an earlier run
+        sys.set_coroutine_origin_tracking_depth(1)
+        hooks["_warn_unawaited_coroutine"] = report_dropped
+        yield
+    finally:
+        hooks["_warn_unawaited_coroutine"] = warn
+        sys.set_coroutine_origin_tracking_depth(depth)
+        if was_collecting:
+            gc.enable()
 
 
 def _running_line() -> Line:

@@ -219,6 +219,25 @@ async def forgets_forever(client):
         client.get("x")  # here
 
 
+async def forgets_helper(client):
+    claimer(client)  # here
+    await client.get("x")
+
+
+async def asserts_unawaited_helper(client):
+    is_mine = claimer(client)  # here
+    assert is_mine
+
+
+async def uses_unawaited_helper(client):
+    value = claimer(client)  # here
+    await client.set("x", value + 1)
+
+
+async def returns_helper(client):
+    return claimer(client)  # here
+
+
 async def sleeps_in_asyncio(client):
     with suppress(Exception):
         await asyncio.sleep(1)  # here
@@ -260,6 +279,7 @@ async def spins(client):
     [
         *(forgets_last, forgets_sleep, uses_unawaited, forgets_forever, stops_time, spins),
         *(sleeps_in_asyncio, yields_to_asyncio, gathers, gathers_helpers, starts_a_task),
+        *(forgets_helper, asserts_unawaited_helper, uses_unawaited_helper, returns_helper),
         limits_its_wait,
     ],
 )
@@ -276,6 +296,22 @@ def test_a_mistake_is_an_error_with_its_line_with_or_without_an_event_loop(progr
 
     check()
     asyncio.run(as_in_a_notebook())
+
+
+@pytest.mark.filterwarnings("ignore:coroutine 'counter' was never awaited")
+def test_a_helper_that_is_awaited_later_or_is_garbage_of_other_code_is_no_mistake():
+    held = [[counter(None)]]
+    held[0].append(held[0])
+
+    async def patient(client):
+        later = claimer(client)
+        held.clear()
+        await client.sleep(len([[] for _ in range(100_000)]) / 1_000)  # enough for a collection
+        await later
+
+    assert run(patient, 1).client().get("owner") == "C101"
+    assert gc.isenabled()
+    gc.collect()
 
 
 @pytest.mark.parametrize(

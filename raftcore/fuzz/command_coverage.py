@@ -79,6 +79,13 @@ class CommandCoverage(Struct):
 
     def warnings(self) -> list[str]:
         """A sentence for each command that never succeeded."""
+        if self.runs and not self._verbs():
+            return [
+                (
+                    "the clients sent no command, so the hunt has not tested them. Check if an "
+                    "`except` in a client program hides a mistake"
+                )
+            ]
         return [
             f"the command {verb} never succeeded ({self._counts(verb)}), so the hunt has not "
             "tested its effect. Check the setup and what the clients send"

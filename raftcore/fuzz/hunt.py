@@ -40,6 +40,7 @@ from raftcore.fuzz.failure import Failure, is_endless
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import run_type_of
 from raftcore.fuzz.hunt_progress import hunt_progress
+from raftcore.fuzz.outside_state import outside_state
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import (
     RunResult,
@@ -186,6 +187,7 @@ def hunt(
     )
     note = single_core_note(work, workers)
     counts = RunStatistics(book.known, custom)
+    state_before = outside_state(book.programs.values())
     with (
         hunt_progress(counts, on_progress) as show,
         closing(map_seeds(work, numbers, workers)) as runs,
@@ -209,7 +211,19 @@ def hunt(
     if found is None and on_progress is None:
         checked = [name for name in book.invariants if name not in exclusions.ignored]
         _warn_about_application(counts, [name for name in checked if wanted in (None, name)])
+    if found:
+        _warn_about_changes(outside_state(book.programs.values()) - state_before)
     return found
+
+
+def _warn_about_changes(changed: Iterable[tuple[str, str]]) -> None:
+    for name, _ in sorted(changed):
+        warnings.warn(
+            f"the variable {name} has changed during the hunt and is not reset between runs, so "
+            "this failure may come from an earlier run. Keep the state of client programs in "
+            "local variables or in the store",
+            stacklevel=4,  # above this function, hunt, and its decorator
+        )
 
 
 def _warn_about_application(counts: RunStatistics, invariants: Iterable[str]) -> None:

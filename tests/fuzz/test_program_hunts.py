@@ -171,6 +171,50 @@ def test_the_summary_counts_only_the_commands_of_the_programs() -> None:
     assert "GET" not in lines[-1]
 
 
+def test_the_summary_has_the_counts_that_the_programs_saw() -> None:
+    seen = {"succeeded": 0, "refused": 0}
+
+    async def locker(client: Any) -> None:
+        for _ in range(3):
+            try:
+                await client.call("lock")
+                seen["succeeded"] += 1
+            except Refused:
+                seen["refused"] += 1
+
+    lines: list[str] = []
+    application = {"commands": [lock], "workload": locker}
+    search(application, seeds=2, faults=["commands"], on_progress=lines.append)
+    assert all(count and f" {count} {outcome}" in lines[-1] for outcome, count in seen.items())
+
+
+def test_a_hunt_warns_if_a_hidden_mistake_prevents_every_command() -> None:
+    async def careless(client: Any) -> None:
+        with suppress(Exception):
+            await client.set("owner", client.id)
+
+    with pytest.warns(UserWarning, match="no command"):
+        hunt(workload=careless, seeds=1, cores=1)
+
+
+def test_a_failure_names_the_variable_that_carries_state_between_runs() -> None:
+    names_seen: set[str] = set()
+    keys = ["x"]
+
+    def check_is_new(name: str) -> None:
+        assert name not in names_seen
+        names_seen.add(name)
+
+    async def visitor(client: Any) -> None:
+        check_is_new(client.name)
+        with suppress(TimeoutError):
+            await client.get(keys[0])
+
+    with pytest.warns(UserWarning, match="names_seen") as caught:
+        search({"workload": visitor})
+    assert [warning.filename for warning in caught] == [__file__]
+
+
 def test_worker_processes_run_a_program_that_they_cannot_import() -> None:
     names: dict[str, Any] = {"__name__": "__main__"}
     exec("async def first(client):\n    assert await client.cas('key', None, 1)", names)

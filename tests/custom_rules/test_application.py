@@ -267,6 +267,20 @@ def test_the_time_of_an_entry_ignores_clock_rates_as_the_reference_says() -> Non
     assert sent_ms < cluster.client().run("NOW") < cluster.now_ms
 
 
+def test_a_command_that_reads_the_date_passes_until_the_date_changes() -> None:
+    dates = ["2030-01-01"]
+    cluster = Cluster(size=3, commands={"register": lambda store: store.update(day=dates[-1])})
+    cluster.client().run("REGISTER")
+    cluster.run_for(1_000)
+    assert not cluster.violations
+
+    dates.append("2030-01-02")
+    cluster.crash("S1")
+    cluster.restart("S1")
+    cluster.run_for(2_000)
+    assert [one.property for one in cluster.violations] == ["Deterministic Commands"]
+
+
 def test_a_key_that_is_lost_after_the_setup_violates_the_invariant() -> None:
     cluster = bank()
     cluster.client().run("DELETE bo")

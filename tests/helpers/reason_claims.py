@@ -6,12 +6,19 @@ The texts are computed from the trace. These checks read the simulated servers a
 import re
 from collections.abc import Callable, Collection, Iterator
 from functools import cache
+from typing import Any
 
+from helpers.run_history import RunHistory
 from raftcore import Cluster
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
+from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.messages import ClientRequest
 
 PARTS = {
     "<S>": r"(S\d+)",
+    "<C>": r"(C\d+)",
+    "<A>": r"([SC]\d+)",
     "<SS>": r"(no (?:other )?server|S\d+(?:(?:, | and )S\d+)*)",
     "<N>": r"(\d+(?:,\d{3})*)",
     "<OF>": r"(\d+ of \d+(?: \([S\d ]+\))?(?: and \d+ of \d+(?: \([S\d ]+\))?)?)",
@@ -31,7 +38,11 @@ def pairs(text: str) -> list[tuple[int, int]]:
 class Truth:
     """The servers and links now. `me` and `index` are the server and entry that a text is about."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, history: RunHistory, refused: Any = None) -> None:
+        self.history = history
+        self.refused = refused
+        """The request that has just been refused, or the MessageSent of a dropped message."""
+        self.client = ""
         self.world = cluster._world
         self.servers = self.world.servers
         self.state = {name: server.node.state for name, server in self.servers.items()}
@@ -130,6 +141,56 @@ class Truth:
     def is_syncing(self, name: str) -> bool:
         return self.servers[name]._sync_phase != "idle"
 
+    def links(self, name: str) -> list[Link]:
+        link = self.world.network.link
+        return [one for peer in self.servers for one in (link(name, peer), link(peer, name))]
+
+    def cut_since(self, *directions: tuple[str, str]) -> int:
+        return round(max(self.history.cut_ms[direction] for direction in directions))
+
+    def are_groups(self, text: str) -> bool:
+        """Whether these are the voters that each running voter reaches, by some configuration."""
+        said = {frozenset(names(group)) for group in re.findall(r"\(.*?\)", text)}
+        reached = {name: self.reached() for name in self.running if self.about(name)}
+        choices = (frozenset(one.configuration.all_voters) for one in self.state.values())
+        return any(
+            said == {voters & reached[name] for name in voters & self.running} for voters in choices
+        )
+
+    def causes(self, voter: str) -> set[str]:
+        """What was true when this voter refused the candidate that the text is about."""
+        return self.history.causes[voter, self.refused.candidate_id if self.refused else self.me.id]
+
+    @property
+    def request(self) -> ClientRequest:
+        return self.world.clients[self.client]._request
+
+    def flights(self, source: str, target: str) -> list[Any]:
+        """The copies of the client's current request, or the replies to it, on one link."""
+        queued = (call[3] for call in self.world.clock.queue)
+        return [
+            sent
+            for sent in queued
+            if isinstance(sent, MessageSent)
+            and (sent.source, sent.target) == (source, target)
+            and getattr(sent.message, "sequence_num", None) == self.request.sequence_num
+        ]
+
+    def is_due(self, source: str, target: str, at_ms: int) -> bool:
+        return any(round(sent.deliver_at_ms) == at_ms for sent in self.flights(source, target))
+
+    def was_dropped(self, source: str, target: str, reason: str) -> bool:
+        event: Any = self.history.dropped[source, target]
+        return (event.reason.value, event.message.sequence_num) == (
+            reason,
+            self.request.sequence_num,
+        )
+
+    def has_applied(self, name: str) -> bool:
+        sessions = self.servers[name]._machine.sessions.values()
+        wanted = self.client, self.request.sequence_num
+        return any((one.client_id, one.sequence_num) == wanted for one in sessions)
+
 
 Check = Callable[..., object]
 
@@ -141,6 +202,7 @@ STATEMENTS: dict[str, Check] = {
     r"\d,? but is paused": lambda t: t.me.id not in t.running,
     "<OF> must follow it": lambda t, of: t.needs(of) and not t.is_quorum(t.followers()),
     "(?:All . |Both |The )other servers? follow": lambda t: t.others() <= t.supporters(),
+    "No other server follows it": lambda t: not t.others() & t.supporters(),
     "It is the only voter": lambda t: t.me.configuration.all_voters == (t.me.id,),
     "<N> of the <N> other servers": lambda t, some, total: (
         (some, total) == (len(t.others() & t.supporters()), len(t.others()))
@@ -152,7 +214,14 @@ STATEMENTS: dict[str, Check] = {
     r"<S> \(term <N>\) (can|can't) commit": lambda t, s, term, can: (
         t.has_role(s, LEADER, term) and t.can_commit() == (can == "can")
     ),
+    "is transferring its leadership to <S>": lambda t, s: t.me.leader_state.transfer.target == s,
+    "There is no leader with a majority": lambda t: t.world.leader is None,
+    "; <S> leads(?! term)": lambda t, s: t.about(s) and t.world.leader == s,
+    "anything that <S> sent after <N> ms": lambda t, s, ms: (
+        round(t.state[s].leader_state.quorum_heard_ms) == ms
+    ),
     # ---- elections
+    "leave only these groups: ([^.]*)": Truth.are_groups,
     "No leader yet": lambda t: all(t.state[s].role is not LEADER for s in t.alive),
     "No (?:other )?leader (?:is possible|can commit)": Truth.nobody_can_win,
     "A leader needs votes from": Truth.nobody_can_win,
@@ -202,6 +271,58 @@ STATEMENTS: dict[str, Check] = {
     "<S> has the [^.]* in its log at index <N>": lambda t, s, index: (
         t.state[s].commit_index < index <= t.state[s].log.last_index
     ),
+    "<S> can't answer reads until .*? own term <N>": lambda t, s, term: (
+        t.has_role(s, LEADER, term) and t.me.log.term_at(t.me.commit_index) < term
+    ),
+    "The request (for a session |)to <S> is in flight and due at <N>": lambda t, session, s, ms: (
+        t.is_due(t.client, s, ms) and bool(session) == (t.request.sequence_num < 0)
+    ),
+    "<S>'s answer to <C> is in flight and due at <N>": Truth.is_due,
+    r"<S> refused \((.*?)\); its reply, which tells <C> to ask (.*?), is in flight": (
+        lambda t, s, reason, c, whom: any(
+            sent.message.reason == reason and (sent.message.leader_id or "again later") == whom
+            for sent in t.flights(s, c)
+        )
+    ),
+    r"The request to <S> was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(t.client, s, why),
+    r"<S>'s answer was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(s, t.client, why),
+    "<S> has received the request, but ([^.]*)": lambda t, s, why: (
+        s in t.world.clients[t.client]._tried
+        and not t.flights(s, t.client)
+        and {
+            "has crashed": s not in t.alive,
+            "has halted after a disk error": s not in t.alive,
+            "is paused": s in t.alive - t.running,
+            "is waiting for its disk": t.is_syncing(s),
+            "has not answered": s in t.running,
+        }[why]
+    ),
+    "<S> has applied it": Truth.has_applied,
+    "<C> was refused": lambda t, c: (
+        t.world.clients[c]._deadline_ms <= t.world.now_ms + t.world.config.heartbeat_ms
+    ),
+    # ---- refusals and drops
+    "<S> is in a later term than the election": lambda t, s: "later term" in t.causes(s),
+    "<S> has already voted for another candidate in term <N>": lambda t, s, term: (
+        "voted" in t.causes(s) and t.state[s].current_term == term
+    ),
+    "<S>'s log is more up to date than <S>'s": lambda t, s, to: "log" in t.history.causes[s, to],
+    "<S> led a majority, heard from a leader or": lambda t, s: "recent leader" in t.causes(s),
+    "<S> is in a later term than <S>": lambda t, s, leader: (
+        t.refused.leader_id == leader and t.state[s].current_term > t.refused.term
+    ),
+    "<S>'s log ends before index <N>": lambda t, s, index: (
+        t.state[s].log.last_index < index == t.refused.prev_log_index
+    ),
+    "<S> refused the entries.*? at index <N> has a different term": lambda t, s, index: (
+        index == t.refused.prev_log_index
+        and t.state[s].log.term_at(index) != t.refused.prev_log_term
+    ),
+    "<S> was not the leader": lambda t, s: "not leading" in t.history.causes[s, t.client],
+    "<S> was transferring": lambda t, s: "transferring" in t.history.causes[s, t.client],
+    "lost this message from <A> to <A>": lambda t, *pair: pair in t.history.was_lossy,
+    "link from <A> to <A> was cut": lambda t, *pair: t.history.last_cut_ms[pair] >= t.refused.at_ms,
+    "<S> is down": lambda t, s: s not in t.alive,
 }
 """Each check gets the truth and the groups of its pattern."""
 
@@ -212,15 +333,29 @@ PREDICATES: dict[str, Check] = {
     "can't answer it": lambda t, s: not t.carries(s, t.me.id),
     "do(?:es)? not hear it": lambda t, s: not t.carries(t.me.id, s),
     "<has> a (?:slow|lossy) link": lambda t, s: s not in t.reached(),
-    "<has> been cut off from <S>": lambda t, s, to: not t.carries(s, to) and not t.carries(to, s),
-    "<has> received nothing from <S>": lambda t, s, source: not t.carries(source, s),
-    "<has> been unable to reach <S>": lambda t, s, to: not t.carries(s, to),
+    "<has> been cut off from <S> since <N>": lambda t, s, to, ms: (
+        t.cut_since((s, to), (to, s)) == ms
+    ),
+    "<has> received nothing from <S> since <N>": lambda t, s, by, ms: t.cut_since((by, s)) == ms,
+    "<has> been unable to reach <S> since <N>": lambda t, s, to, ms: t.cut_since((s, to)) == ms,
+    "<has> a disk that takes <N> ms": lambda t, s, ms: t.world.disks[s].state.sync_ms == ms,
+    "<has> a link that loses <N>%": lambda t, s, loss: any(
+        one.loss == loss / 100 for one in t.links(s)
+    ),
+    "<has> a link with a delay of up to <N>": lambda t, s, ms: any(
+        one.delay_ms[1] == ms for one in t.links(s)
+    ),
+    r"<has> a clock that runs at ([\d.]+)": lambda t, s, rate: t.state[s].clock_rate == float(rate),
+    "refused because of a later term": lambda t, s: "later term" in t.causes(s),
+    "refused after voting for another": lambda t, s: "voted" in t.causes(s),
+    "refused because of a more up-to-date log": lambda t, s: "log" in t.causes(s),
+    "refused after leading, hearing from": lambda t, s: "recent leader" in t.causes(s),
     "<has> a link to <S> that": lambda t, s, to: not (t.carries(s, to) and t.carries(to, s)),
     "still follows? it": lambda t, s: s in t.followers(),
     "asks? who would vote": lambda t, s: t.state[s].pre_votes,
     "do(?:es)? not follow it": lambda t, s: s not in t.followers(),
     "<has> a more up-to-date log": lambda t, s: s in t.ahead(),
-    "<is> in a later term": lambda t, s: s in t.later(),
+    "<is> in a later term(?! than)": lambda t, s: s in t.later(),
     "voted for another": Truth.voted_for_another,
     "(?:<has> not answered yet|refused (?:after|because))": lambda t, s: (
         s in t.reached() - (t.me.pre_votes or t.me.votes)
@@ -233,11 +368,23 @@ PREDICATES: dict[str, Check] = {
 }
 """What follows a list of servers. Each check is called for each of these servers."""
 
+GENERAL_STATEMENTS = (
+    r"(?:(?:§|[Tt]hesis |Figure )[\d.]+(?:, )?)+",
+    r"Raft retries requests that get no reply\.",
+    r"<C> tries the next server after a timeout\.",
+    r"<S> may lack committed entries\.",
+)
+"""Whole sentences that cite or state a rule, and so say nothing about the run."""
+
+FATES = r"Entry <N> (?:of <S> )?is (?:safe|open)\b.*"
+"""Promises about the future, which the tests of `entry_fate` check."""
+
 
 def _for_each(check: Check) -> Check:
     return lambda truth, servers, *rest: all(check(truth, one, *rest) for one in names(servers))
 
 
+@cache
 def _compile(pattern: str) -> re.Pattern[str]:
     return re.compile(re.sub(r"<\w+>", lambda part: PARTS[part[0]], pattern))
 
@@ -250,6 +397,19 @@ _PATTERNS = {kind: _compile(kind) for kind in CLAIMS}
 def _claims_in(text: str) -> list[tuple[str, re.Match[str]]]:
     found = [(kind, match) for kind in CLAIMS for match in _PATTERNS[kind].finditer(text)]
     return sorted(found, key=lambda claim: claim[1].start())
+
+
+@cache
+def unchecked_sentences(text: str) -> list[str]:
+    """The sentences of a text that match no claim, and are not known to need none."""
+    exempt = _compile("|".join([*GENERAL_STATEMENTS, FATES]))
+    claims = [match.span() for _, match in _claims_in(text)]
+    return [
+        sentence[0]
+        for sentence in re.finditer(r"\S.*?(?:\.(?= )|$)", text)
+        if not any(start < sentence.end() and sentence.start() < end for start, end in claims)
+        and not exempt.fullmatch(sentence[0])
+    ]
 
 
 def verdicts(truth: Truth, text: str) -> Iterator[tuple[str, bool]]:

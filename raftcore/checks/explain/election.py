@@ -379,4 +379,4 @@ def _why_denied(view: ClusterView, voter: ServerView, candidate: ServerView) -> 
             return f"refused, reporting votedFor {voter.voted_for}"
         if voter.log.end > candidate.log.end:
             return "refused, with a more up-to-date log (§5.4.1)"
-    return vote_refused(voter, reason)
+    return vote_refused(reason)

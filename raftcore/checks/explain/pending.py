@@ -102,7 +102,7 @@ def _request_in_flight(view: ClusterView, operation: OperationView) -> str:
 def _arrival(view: ClusterView, sent: MessageSent) -> str:
     if sent.id in view.held_ms:
         return f"is held as message {sent.id}"
-    return f"is in flight and arrives at {sent.deliver_at_ms:,.0f} ms"
+    return f"is in flight and due at {sent.deliver_at_ms:,.0f} ms"
 
 
 def _read_waits(view: ClusterView, operation: OperationView) -> str:
@@ -149,8 +149,8 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
             "answer_repeated_command"
         ):
             return (
-                f"{leader.id} has applied it, but the answer was lost; the session will return it "
-                f"again when {operation.client} retries. Thesis 6.3"
+                f"{leader.id} has applied it, but no answer has arrived; the session will return "
+                f"the answer when {operation.client} retries. Thesis 6.3"
             )
     return ""
 

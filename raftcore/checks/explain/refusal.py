@@ -2,8 +2,7 @@
 
 from collections.abc import Mapping
 
-from raftcore.trace.view import ServerView
-from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import (
     AppendRefused,
@@ -42,7 +41,8 @@ _VOTES_BRIEFLY = {
     Reason.ALREADY_VOTED: "refused after voting for another candidate (§5.2)",
     Reason.LOG_BEHIND: "refused because of a more up-to-date log (§5.4.1)",
     Reason.LEADER_HEARD: (
-        "refused after {activity} within the shortest election timeout (thesis 4.2.3)"
+        "refused after leading, hearing from a leader or starting within the shortest election "
+        "timeout (thesis 4.2.3)"
     ),
 }
 # These say what Raft requires of the leader, since another Raft may not do it.
@@ -75,18 +75,19 @@ _DROPS = {
     ),
     Reason.SERVER_DOWN: "{target} is down. Raft retries requests that get no reply. §5.5",
 }
+# The server may have changed by the time its refusal arrives, hence the past tense.
 _CLIENTS = {
     Reason.NOT_LEADER: (
-        "{server} is not the leader, and only a leader accepts commands; it names the leader if "
+        "{server} was not the leader, and only a leader accepts commands; it names the leader if "
         "it knows one. §8"
     ),
     Reason.TRANSFERRING: (
-        "{server} is transferring its leadership and accepts no new commands, "
-        "so that its successor can catch up. "
+        "{server} was transferring its leadership and accepted no new commands, "
+        "so that its successor could catch up. "
         "Thesis 3.10"
     ),
     Reason.TOO_MANY_REQUESTS: (
-        "{server} already has as many reads waiting for a majority as it can hold; "
+        "{server} already had as many reads waiting for a majority as it can hold; "
         "the client retries. Thesis 6.4"
     ),
     Reason.OVERTAKEN: (
@@ -152,15 +153,9 @@ def why_refused(event: Event) -> str:
     )
 
 
-def vote_refused(voter: ServerView, reason: Reason) -> str:
-    """Why this server refused a vote or a pre-vote, as a predicate."""
-    if voter.role is Role.LEADER:
-        activity = "leading with a majority"
-    elif voter.leader:
-        activity = f"hearing from {voter.leader}"
-    else:
-        activity = "hearing from a leader or starting"
-    return _VOTES_BRIEFLY.get(reason, f"refused: {reason.value}").format(activity=activity)
+def vote_refused(reason: Reason) -> str:
+    """Why a server refused a vote or a pre-vote, as a predicate."""
+    return _VOTES_BRIEFLY.get(reason, f"refused: {reason.value}")
 
 
 def _sentence(

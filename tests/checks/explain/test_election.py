@@ -256,7 +256,7 @@ def test_a_server_that_has_just_heard_from_the_leader_refuses() -> None:
     cluster.time_out("S2")
     cluster.run_for(60)
     assert why_no_leader(cluster.view) == Mentions(
-        "S3 refused … hearing … S1 … shortest … (thesis 4.2.3)"
+        "S3 refused … hearing … leader … shortest … (thesis 4.2.3)"
     )
     run_until_view(cluster, lambda view: view.servers["S3"].leader is None)
     cluster.time_out("S2")

@@ -249,7 +249,7 @@ def test_the_answer_was_lost() -> None:
     cluster.set_link("S1", "C1", up=False)
     ask_s1(cluster, wait_ms=120)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "S1 … applied … lost … session … C1 retries … Thesis 6.3"
+        "S1 … applied … no answer … session … C1 retries … Thesis 6.3"
     )
 
 

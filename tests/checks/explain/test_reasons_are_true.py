@@ -6,11 +6,12 @@ For a longer search, set REASON_RUNS to the number of runs.
 import os
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from random import Random
 
 import pytest
-from helpers.reason_claims import CLAIMS, Truth, verdicts
+from helpers.reason_claims import CLAIMS, Truth, unchecked_sentences, verdicts
+from helpers.run_history import RunHistory
 
 from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.checks import can_win, why_no_leader, why_not_committed, why_pending, why_refused
@@ -18,7 +19,7 @@ from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.events import VoteDenied
+from raftcore.vocabulary.events import Event
 from widgets.text.cluster_status import cluster_status
 
 RUNS = int(os.environ.get("REASON_RUNS", "30"))
@@ -30,8 +31,6 @@ def texts(view: ClusterView) -> Iterator[str]:
     for leader in view.leaders:
         if leader.commit_index < leader.log.last_index:
             yield why_not_committed(view, leader.commit_index + 1, leader.id)
-    for operation in view.waiting[:1]:
-        yield why_pending(view, operation)
 
 
 class Findings:
@@ -40,6 +39,22 @@ class Findings:
     def __init__(self) -> None:
         self.seen: Counter[str] = Counter()
         self.false: dict[str, str] = {}
+        self.history = RunHistory()
+
+    @contextmanager
+    def run(self, size: int, seed: int, config: Config) -> Iterator[tuple[Cluster, str]]:
+        """A new cluster and its leader. Each refusal and drop is checked as it happens."""
+
+        def check_refusal(event: Event, refused: object) -> None:
+            truth = Truth(cluster, self.history, refused)
+            truth.client = getattr(event, "target", "")
+            self._check(cluster, truth, why_refused(event))
+
+        self.history = RunHistory()
+        with self.history.recording():
+            cluster, leader = started(size, seed, config)
+            self.history.on_refusal = check_refusal
+            yield cluster, leader
 
     def watch(self, cluster: Cluster, duration_ms: float) -> None:
         """Run without any action, and check the claims. Elections are sampled more often."""
@@ -47,10 +62,12 @@ class Findings:
         promised: set[tuple[str, ...]] = set()
         while cluster.now_ms < until_ms:
             view = cluster.view
-            truth = Truth(cluster)
+            truth = Truth(cluster, self.history)
             for text in texts(view):
-                for kind, is_true in verdicts(truth, text):
-                    self._note(cluster, kind, is_true, text)
+                self._check(cluster, truth, text)
+            for operation in view.waiting[:1]:
+                truth.client = operation.client
+                self._check(cluster, truth, why_pending(view, operation))
             if (winners := can_win(view)) is not None:
                 promised.add(winners)
             cluster.run_for(min(duration_ms, 10 if truth.asking() else 30))
@@ -58,6 +75,12 @@ class Findings:
                 is_kept = all(cluster.view.last_elected in winners for winners in promised)
                 self._note(cluster, "can_win", is_kept, str(promised))
                 promised.clear()
+
+    def _check(self, cluster: Cluster, truth: Truth, text: str) -> None:
+        for kind, is_true in verdicts(truth, text):
+            self._note(cluster, kind, is_true, text)
+        for sentence in unchecked_sentences(text):
+            self.false.setdefault(sentence, "matches no claim")
 
     def _note(self, cluster: Cluster, kind: str, is_true: bool, text: str) -> None:
         self.seen[kind] += 1
@@ -108,6 +131,8 @@ def possible_actions(cluster: Cluster, random: Random) -> list[Callable[[], obje
         lambda: cluster.set_link(one, other, delay_ms=(2_000, 2_000)),
         lambda: cluster.set_link(one, other, loss=0.99),
         lambda: cluster.set_link(one, other, duplication=0.5, reordering=0.5),
+        lambda: cluster.set_link("C2", leader, loss=0.5),
+        lambda: cluster.set_link(leader, "C3", up=False),
         lambda: cluster.set_disk(one, sync_ms=200),
         lambda: cluster.set_disk(one, sync_fails=True),
         lambda: cluster.set_clock_rate(one, random.choice([0.5, 2])),
@@ -142,12 +167,12 @@ def check_runs(seeds: range) -> Findings:
     for seed in seeds:
         random = Random(seed)
         config = PRODUCTION if seed % 2 else Config()
-        cluster, _ = started(random.choice([2, 3, 3, 4, 5]), seed, config)
-        for _ in range(12):
-            if random.random() < 0.3:
-                repair(cluster)
-            act_at_random(cluster, random)
-            findings.watch(cluster, random.choice([3, 40, 400]))
+        with findings.run(random.choice([2, 3, 3, 4, 5]), seed, config) as (cluster, _):
+            for _ in range(12):
+                if random.random() < 0.3:
+                    repair(cluster)
+                act_at_random(cluster, random)
+                findings.watch(cluster, random.choice([3, 40, 400]))
     return findings
 
 
@@ -181,12 +206,12 @@ def next_elected(cluster: Cluster) -> str | None:
 
 @pytest.mark.parametrize("size", [2, 3])
 def test_a_removed_candidate_has_a_timer_but_no_vote(size: int) -> None:
-    cluster, old = started(size, 1, Config())
-    restart_during_own_removal(cluster, old)
-    cluster.set_timers(dict.fromkeys(cluster.server_ids, 250.0) | {old: 10})
     findings = Findings()
-    for _ in range(100):
-        findings.watch(cluster, 1)
+    with findings.run(size, 1, Config()) as (cluster, old):
+        restart_during_own_removal(cluster, old)
+        cluster.set_timers(dict.fromkeys(cluster.server_ids, 250.0) | {old: 10})
+        for _ in range(100):
+            findings.watch(cluster, 1)
     assert cluster.view.last_elected == old
     assert findings.seen["<S> is a candidate in term <N>"]
     assert not findings.false
@@ -221,36 +246,24 @@ def test_a_stuck_custom_rule_gets_no_promise_and_no_voter_is_blamed(rules: Rules
         text = why_no_leader(cluster.view)
         assert cluster.leader is None
         assert "about to" not in text
-        if not cluster.view.messages and not any(map(Truth(cluster).is_syncing, cluster.servers)):
+        truth = Truth(cluster, RunHistory())
+        if not cluster.view.messages and not any(map(truth.is_syncing, cluster.servers)):
             assert "not answered" not in text
 
 
-def test_the_stated_cause_of_a_refused_vote_holds() -> None:
-    seen = set()
-    for seed in range(6):
-        cluster, leader = started(3, seed, Config(pre_vote=False, leader_guard=False))
-        cluster.isolate(cluster.followers[0])
-        cluster.client().set("x", "2")
-        cluster.crash(leader)
-        cluster.heal()
-        for lead_ms in (0, 50):
-            running = [name for name in cluster.server_ids if name != leader]
-            if cluster.leader is None:
-                cluster.set_timers({running[0]: 1, running[1]: 1 + lead_ms})
-            cluster.run_for(40)
-        for position, event in enumerate(cluster.trace):
-            if isinstance(event, VoteDenied):
-                causes = causes_of_refusal(cluster.trace.view_after(position), event)
-                (stated,) = (cause for cause in causes if cause in why_refused(event))
-                assert causes[stated], f"seed {seed}: {event}"
-                seen.add(stated)
-    assert seen >= {"already voted", "more up to date"}
-
-
-def causes_of_refusal(view: ClusterView, event: VoteDenied) -> dict[str, bool]:
-    voter = view.servers[event.server]
-    return {
-        "later term than": voter.current_term > event.term,
-        "already voted": voter.voted_for not in (None, event.candidate),
-        "more up to date": voter.log.end > view.servers[event.candidate].log.end,
-    }
+def test_the_cause_of_a_refusal_is_not_what_the_voter_heard_afterwards() -> None:
+    findings = Findings()
+    with findings.run(5, 1, PRODUCTION) as (cluster, leader):
+        candidate, voter, third, down = cluster.followers
+        cluster.isolate(leader)
+        for name in (voter, third, down):
+            cluster.crash(name)
+        cluster.restart(voter)
+        cluster.restart(third)
+        cluster.time_out(candidate)
+        findings.watch(cluster, 30)
+        cluster.mend(leader, voter)
+        findings.watch(cluster, 100)
+    assert cluster.view.servers[voter].leader == leader
+    assert voter in cluster.view.servers[candidate].denied
+    assert not findings.false

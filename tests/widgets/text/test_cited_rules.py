@@ -28,6 +28,7 @@ SWITCHES = {
     "client_sessions": r"session|hesis 6\.3",
 }
 COMMITS = r"counts replicas only|once it knows that|about to commit|too old|of its own term\. §"
+PRE_VOTES = r"about to become a candidate|asking for pre-votes .* not answered yet"
 RULES = {
     "advance_commit_index": COMMITS,
     "is_quorum": rf"{COMMITS}|Only a majority|needs (votes|\d)|No leader is possible|can't commit",
@@ -39,6 +40,11 @@ RULES = {
     "answer_repeated_command": r"the session will return",
     "has_lost_majority": SWITCHES["check_quorum"],
     "hears_leader": r"hesis 4\.2\.3",
+    "start_election": r"about to become|candidate in .* not answered yet",
+    "handle_request_vote_reply": r"about to become leader|candidate in .* not answered yet",
+    "start_pre_vote": PRE_VOTES,
+    "handle_pre_vote_reply": PRE_VOTES,
+    "answer_pre_vote": r"asking for pre-votes .* has a more up-to-date log|can win:",
 }
 CITATIONS = SWITCHES | RULES
 """For each switch and rule, the words that claim that servers follow it."""

@@ -167,14 +167,14 @@ class Truth:
 
     def flights(self, source: str, target: str) -> list[Any]:
         """The copies of the client's current request, or the replies to it, on one link."""
-        queued = (call[3] for call in self.world.clock.queue)
+        number = self.request.sequence_num
         return [
-            sent
-            for sent in queued
-            if isinstance(sent, MessageSent)
-            and (sent.source, sent.target) == (source, target)
-            and getattr(sent.message, "sequence_num", None) == self.request.sequence_num
+            sent for sent in self.on_link(source, target) if sent.message.sequence_num == number
         ]
+
+    def on_link(self, source: str, target: str) -> list[Any]:
+        queued = (call[3] for call in self.world.clock.queue if isinstance(call[3], MessageSent))
+        return [sent for sent in queued if (sent.source, sent.target) == (source, target)]
 
     def is_due(self, source: str, target: str, at_ms: int) -> bool:
         return any(round(sent.deliver_at_ms) == at_ms for sent in self.flights(source, target))
@@ -278,6 +278,12 @@ STATEMENTS: dict[str, Check] = {
         t.is_due(t.client, s, ms) and bool(session) == (t.request.sequence_num < 0)
     ),
     "<S>'s answer to <C> is in flight and due at <N>": Truth.is_due,
+    "<S>'s answer to <C>'s request for a session is in flight and due at <N>": lambda t, s, c, ms: (
+        any(
+            sent.message.sequence_num < 0 and round(sent.deliver_at_ms) == ms
+            for sent in t.on_link(s, c)
+        )
+    ),
     r"<S> refused \((.*?)\); its reply, which tells <C> to ask (.*?), is in flight": (
         lambda t, s, reason, c, whom: any(
             sent.message.reason == reason and (sent.message.leader_id or "again later") == whom
@@ -299,7 +305,7 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<S> has applied it": Truth.has_applied,
     "<C> was refused": lambda t, c: (
-        t.world.clients[c]._deadline_ms <= t.world.now_ms + t.world.config.heartbeat_ms
+        t.world.clients[c]._current and not any(t.flights(c, s) for s in t.servers)
     ),
     # ---- refusals and drops
     "<S> is in a later term than the election": lambda t, s: "later term" in t.causes(s),
@@ -376,7 +382,10 @@ GENERAL_STATEMENTS = (
 )
 """Whole sentences that cite or state a rule, and so say nothing about the run."""
 
-FATES = r"Entry <N> (?:of <S> )?is (?:safe|open)\b.*"
+FATES = (
+    r"Entry <N> (?:of <S> )?(?:is safe|is open|is committed, though|will be overwritten).*",
+    r"Never: it conflicts with an entry that every later leader will have\.",
+)
 """Promises about the future, which the tests of `entry_fate` check."""
 
 
@@ -402,7 +411,7 @@ def _claims_in(text: str) -> list[tuple[str, re.Match[str]]]:
 @cache
 def unchecked_sentences(text: str) -> list[str]:
     """The sentences of a text that match no claim, and are not known to need none."""
-    exempt = _compile("|".join([*GENERAL_STATEMENTS, FATES]))
+    exempt = _compile("|".join([*GENERAL_STATEMENTS, *FATES]))
     claims = [match.span() for _, match in _claims_in(text)]
     return [
         sentence[0]

@@ -72,7 +72,10 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
             and operation.needs(reply.sequence_num)
         ):
             if reply.is_answer or reply.is_unknown:
-                return f"{sent.source}'s answer to {operation.client} {_arrival(view, sent)}. §8"
+                what = "'s request for a session" if reply.sequence_num < 0 else ""
+                return (
+                    f"{sent.source}'s answer to {operation.client}{what} {_arrival(view, sent)}. §8"
+                )
             assert reply.reason  # a refusal has one
             redirect = f"ask {reply.leader_id}" if reply.leader_id else "ask again later"
             where = "held" if sent.id in view.held_ms else "in flight"
@@ -171,7 +174,7 @@ def _refused(view: ClusterView, operation: OperationView) -> str:
     match operation.latest:
         case MessageDelivered(message=ClientReply(is_answer=False)) if view.leader is not None:
             return (
-                f"{operation.client} was refused and is about to retry. "
+                f"{operation.client} was refused and waits to retry. "
                 f"{why_refused(operation.latest)}"
             )
     return ""

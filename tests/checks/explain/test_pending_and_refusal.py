@@ -305,7 +305,7 @@ def test_a_client_retries_after_a_refusal() -> None:
     )
     cluster.run_for(10)
     assert why_pending(cluster.view, waiting(cluster.view)) == Mentions(
-        "C1 … refused … about … retry … S1 … transferring … no … Thesis 3.10"
+        "C1 … refused … waits … retry … S1 … transferring … no … Thesis 3.10"
     )
     cluster.run_for(50)
     assert "The request to S" in why_pending(cluster.view, waiting(cluster.view))

@@ -7,6 +7,7 @@ run with a RuleError. docs/decisions/0029-client-programs.md has the reasons.
 import gc
 import inspect
 import sys
+import threading
 import warnings
 from collections.abc import Callable, Coroutine, Generator, Iterator
 from contextlib import contextmanager, suppress
@@ -42,6 +43,9 @@ MAX_STEPS_PER_MS = 1_000
 
 MAX_CANCELLED_WAITS = 100
 """A loop with a bare `except:` survives every cancellation, so in the end it stays suspended."""
+
+STEP_LOCK = threading.RLock()
+"""A step replaces a hook of the whole process, and a lab may play while a cell runs programs."""
 
 NOT_AWAITED = (
     "did not await a call of its client. Write `await client.…` for each call, one at a time; "
@@ -137,6 +141,7 @@ class ProgramRunner:
         self._wait = None
         try:
             with (
+                STEP_LOCK,
                 _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)),
                 _reporting_unawaited(self._note_mistake),
             ):

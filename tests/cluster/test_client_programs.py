@@ -5,6 +5,7 @@ import gc
 import inspect
 import signal
 import sys
+import threading
 import warnings
 from contextlib import suppress
 from functools import partial
@@ -347,3 +348,29 @@ def test_a_run_continues_after_an_interrupt_within_a_program():
         cluster.run_for(1_000)
     cluster.run_for(1_000)
     assert cluster.client().get("x") == 1
+
+
+@needs_an_operating_system
+def test_programs_in_two_threads_leave_the_warning_about_a_missing_await_intact():
+    second_began = threading.Event()
+    first_ended = threading.Event()
+
+    def run(program):
+        cluster = Cluster(size=1)
+        cluster.start_workload(program, clients=1)
+        cluster.run_for(1)
+
+    async def first(_client):
+        thread.start()
+        second_began.wait(0.3)  # in vain, unless the two steps overlap
+
+    async def second(_client):
+        second_began.set()
+        first_ended.wait(30)
+
+    thread = threading.Thread(target=run, args=[second])
+    run(first)
+    first_ended.set()
+    thread.join()
+    with pytest.warns(RuntimeWarning, match="counter"):
+        counter(None)

@@ -21,6 +21,7 @@ from raftcore.vocabulary.events import (
     Crashed,
     Event,
     MessageDelivered,
+    QuorumHeard,
     ServerEvent,
     Synced,
     TimerSet,
@@ -74,6 +75,11 @@ class ReplayedServer:
     def _cause(self, event: Event) -> None:
         """Let happen what led to this event."""
         if isinstance(event, Synced):
+            # A heartbeat that waited for the sync is sent microseconds after it, and that time
+            # decides whether the next one is due before or after a request.
+            following = next(islice(self._expected, 1, None), None)
+            if isinstance(following, QuorumHeard | TimerSet):
+                self.now_ms = following.at_ms
             self._disk.finish_sync()
         elif isinstance(event, TransferStarted):
             self.server.receive(ProposeTransfer(event.target))

@@ -169,6 +169,8 @@ def partition_joint_configuration(cluster: Cluster) -> None:
     """
     begin_joint_configuration(cluster, ("S3", "S4", "S5"))
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
+    cluster.crash("S1")  # as the leader, it would complete the change with the old voters alone
+    cluster.restart("S1")
     cluster.time_out("S2")
     cluster.time_out("S4")
     settle(cluster)
@@ -280,10 +282,10 @@ MEMBERSHIP = (
         number="21",
         name="One majority in a joint configuration",
         description=(
-            "In a joint configuration, one of the two majorities is enough to elect a leader."
+            "In a joint configuration, one of the two majorities is enough to elect and commit."
         ),
         property="Election Safety",
-        violates_first=("Joint Quorum",),
+        violates_first=("Joint Quorum", "Committed Is Durable"),
         seen_in="camunda#60086",
         rules=Rules(is_quorum=either_majority),
         trigger=partition_joint_configuration,

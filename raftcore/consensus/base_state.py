@@ -4,7 +4,8 @@ The methods in the last section let the lab change a running server's clock and 
 """
 
 from abc import abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 from math import inf
 
@@ -28,6 +29,7 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Envelope, Message
 from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.quorum import is_quorum, quorum_index
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -68,6 +70,9 @@ class BaseState:
     commit_index: Index = field(init=False)
     progress: dict[ServerId, Progress] = field(init=False)
 
+    # `Rules.is_quorum`, which the node puts here so that every other rule counts with it
+    quorum_rule: Callable[[Configuration, AbstractSet[ServerId]], bool] = is_quorum
+
     # the clock; the durations are those of `config`, in simulated time
     now_ms: float = 0.0
     deadline_ms: float = 0.0  # of the election timeout, or of a leader's next heartbeat
@@ -93,7 +98,7 @@ class BaseState:
     # pre-vote (thesis 9.6)
     pre_votes: set[ServerId] = field(default_factory=set)  # not empty while it asks for them
     asked_ms: float = 0.0  # identifies the attempt in replies, so it is never rescaled
-    withdrew_pre_vote: bool = False  # see answer_pre_vote
+    withdrew_pre_vote: bool = False  # see withdraw_pre_vote
 
     # leaders
     leader_state: LeaderState | None = None
@@ -116,6 +121,21 @@ class BaseState:
         progress = self.progress[follower]
         known = progress.next_index, progress.match_index, progress.state
         self.emit(ProgressChanged(self.now_ms, self.id, follower, *known))
+
+    # ---- quorums
+
+    def is_quorum(self, servers: AbstractSet[ServerId]) -> bool:
+        """Whether these servers can decide, in this server's configuration (§5.2, §6)."""
+        return self.quorum_rule(self.configuration, servers)
+
+    def quorum_index(self, reached: Mapping[ServerId, Index]) -> Index:
+        """The highest index that a quorum has reached, given that of each server (§5.3)."""
+        if self.quorum_rule is is_quorum:  # sorting gives the same result faster
+            return quorum_index(self.configuration, reached)
+        for index in sorted(set(reached.values()), reverse=True):
+            if self.is_quorum({server for server in reached if reached[server] >= index}):
+                return index
+        return 0
 
     # ---- snapshots (§7) and membership (§6)
 

@@ -3,7 +3,7 @@
 from typing import Protocol, assert_never
 
 from raftcore.consensus.extensions.membership import start_change
-from raftcore.consensus.extensions.pre_vote import refuse_pre_vote
+from raftcore.consensus.extensions.pre_vote import refuse_pre_vote, withdraw_pre_vote
 from raftcore.consensus.extensions.reads import confirm_rounds, start_early_reads, start_round
 from raftcore.consensus.extensions.transfer import (
     mark_as_transferred,
@@ -188,13 +188,15 @@ def _answer_pre_vote(node: HookedNode, request: PreVote) -> None:
         reply = node.rules.answer_pre_vote(me, request)
     if reply:
         me.send(candidate, reply)
+    if reply and reply.vote_granted:
+        withdraw_pre_vote(me, candidate)
     if reply and reply.reason:
         me.emit(VoteDenied(me.now_ms, me.id, candidate, term, reply.reason, pre_vote=True))
 
 
 def _count_pre_votes(node: HookedNode) -> None:
     me = node.state
-    if me.pre_votes and node.rules.is_quorum(me.configuration, me.pre_votes):
+    if me.pre_votes and me.is_quorum(me.pre_votes):
         node.rules.start_election(me)
         node.count_votes()
 

@@ -79,6 +79,7 @@ class RaftNode:
     def step(self, stimulus: Stimulus, now_ms: float) -> Ready:
         """Process one stimulus at `now_ms`, and return what the server must do."""
         self.state.now_ms = now_ms
+        self.state.quorum_rule = self.rules.is_quorum
         self._dispatch(stimulus)
         return self._output.build()
 
@@ -158,7 +159,7 @@ class RaftNode:
     def count_votes(self) -> None:
         """Become the leader once a majority has voted for this candidate."""
         me = self.state
-        if me.role is CANDIDATE and self.rules.is_quorum(me.configuration, me.votes):
+        if me.role is CANDIDATE and me.is_quorum(me.votes):
             self.rules.start_leading(me)
             hooks.on_elected(me)
             self.replicate()

@@ -19,7 +19,6 @@ from raftcore.vocabulary.messages import (
     ClientRequest,
     Entry,
 )
-from raftcore.vocabulary.quorum import quorum_index
 from raftcore.vocabulary.reasons import STALE_TERM, Reason
 
 # ---- follower
@@ -193,6 +192,6 @@ def advance_commit_index(me: NodeState) -> None:
         return
     reached = {peer: progress.match_index for peer, progress in me.progress.items()}
     reached[me.id] = me.synced_index
-    index = quorum_index(me.configuration, reached)
+    index = me.quorum_index(reached)
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_to(index)

@@ -59,6 +59,45 @@ class Rules(Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     call the state's methods (`me.vote_for(…)`). Only leadership must start with
     `me.become_leader()` and end with `me.step_down()` or `me.become_follower(term)`.
 
+    A rule of an extension is called only if the cluster's `Config` turns that extension on, or an
+    action uses it. The lab's checks always judge a run by the paper's rules.
+
+    Attributes:
+        start_election: Starts a term as a candidate: after an election timeout, a successful
+            pre-vote, or a TimeoutNow (§5.2).
+        answer_request_vote: Grants or refuses a vote, unless `hears_leader` has refused it (§5.2).
+        handle_request_vote_reply: Counts a vote (§5.2).
+        is_quorum: Tells whether these servers can decide: in elections, pre-votes, commits, reads,
+            leases and check-quorum (§5.2, §6). The servers may include some without a vote. Your
+            other rules follow it if they call `me.is_quorum` or `me.quorum_index`.
+        start_leading: Takes over after winning an election (§8).
+        hears_leader: Tells whether to refuse a vote or a pre-vote because there is a leader. The
+            built-in rule says no without `leader_guard` (thesis 4.2.3).
+        start_pre_vote: Asks for pre-votes after an election timeout, with `pre_vote` (thesis 9.6).
+        answer_pre_vote: Grants or refuses a pre-vote, unless `hears_leader` has refused it.
+        handle_pre_vote_reply: Counts a pre-vote.
+        answer_timeout_now: Tells whether the target of a leadership transfer starts an election
+            (thesis 3.10).
+        advance_transfer: Continues a transfer on the leader, after each heartbeat and reply.
+        answer_client_request: Takes a client's command, or a read with the mode "log" (§5.3, §8).
+        start_append_entries: Sends a follower the entries that it lacks (§5.3).
+        start_heartbeat: Sends a follower a heartbeat (§5.2).
+        answer_append_entries: Takes entries or a heartbeat, and sets a follower's commit index.
+        handle_append_entries_reply: Updates nextIndex and matchIndex (§5.3).
+        advance_commit_index: Sets a leader's commit index, after a reply or a sync (§5.4.2).
+        take_snapshot: Compacts the log, once the state machine has made a snapshot (§7).
+        answer_install_snapshot: Takes a chunk of a snapshot (Figure 13).
+        handle_install_snapshot_reply: Sends the next chunk, or goes back to entries (§7).
+        why_no_change: Says why a membership change can't start, or returns "" (§6).
+        advance_change: Takes the next step of a membership change on the leader (§6).
+        is_removed: Tells a leader at each heartbeat whether to step down because it was removed. It
+            does not decide who may start an election (thesis 4.2.2).
+        answer_read: Takes a read with any mode other than "log" (thesis 6.4).
+        has_lost_majority: Tells a leader at each heartbeat whether to step down because it is cut
+            off. The built-in rule says no without `check_quorum` (thesis 6.2).
+        answer_repeated_command: Recognizes a repeated command as its entry is applied, with
+            `client_sessions` (thesis 6.3).
+
     Raises:
         ConfigError: A value is not callable, or does not accept the rule's arguments.
     """

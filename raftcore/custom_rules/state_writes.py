@@ -23,9 +23,10 @@ READ_ONLY_FIELDS = (
     "max_timeout_ms",
     "now_ms",
     "min_timeout_ms",
+    "quorum_rule",
     "timeout_range_ms",
 )
-"""Fields that rules must not write: the server's name, configuration and clock."""
+"""Fields that rules must not write: the server's name, settings and clock."""
 
 _WRITABLE_FIELDS = tuple(name for name in STATE_FIELDS if name not in READ_ONLY_FIELDS)
 

@@ -40,7 +40,7 @@ _TIME_FIELDS = {
     "max_timeout_ms",
     "lease_ms",
 }
-_CONSTANT_FIELDS = {"config", "draw"}
+_CONSTANT_FIELDS = {"config", "draw", "quorum_rule"}
 _TRANSFER_FIELDS = {"first_round", "transfer_target"}  # a model has no leadership transfers
 _STATE = tuple(
     slot

@@ -86,7 +86,7 @@ def lead(me: NodeState) -> None:
 
 def changes(me: NodeState, act: Callable[[NodeState], None]) -> dict[str, object]:
     """The new values of the fields that `act` changes. The log is not compared."""
-    fields = [name for name in STATE_FIELDS if name not in ("log", "draw")]
+    fields = [name for name in STATE_FIELDS if name not in ("log", "draw", "quorum_rule")]
     before = {name: deepcopy(getattr(me, name)) for name in fields}
     act(me)
     return {name: getattr(me, name) for name in fields if getattr(me, name) != before[name]}
@@ -297,7 +297,9 @@ def test_new_server_has_the_initial_values_of_figure_2() -> None:
         "withdrew_pre_vote": False,
     }
     assert {
-        name: getattr(me, name) for name in STATE_FIELDS if name not in ("log", "draw")
+        name: getattr(me, name)
+        for name in STATE_FIELDS
+        if name not in ("log", "draw", "quorum_rule")
     } == expected
 
 

@@ -50,12 +50,18 @@ def test_one_link_completes_the_joint_change(waited_ms: int):
     )
 
 
-def test_either_majority_elects_two_leaders():
+@pytest.mark.parametrize("side", ["S1 S2", "S1 S3", "S2 S3", "S1 S2 S3", "S1 S2 S4", "S1 S2 S5"])
+def test_either_majority_shows_two_leaders_of_one_term(side: str):
     cluster = cluster_of(LAB, 3)
     assert cluster.violations == ()
-    cluster.partition(["S1", "S2"], ["S3", "S4", "S5"])
+    old_majority = set(side.split())
+    cluster.partition(old_majority, set(cluster.server_ids) - old_majority)
     cluster.run_for(800)
-    assert "Election Safety" in {violation.property for violation in cluster.violations}
+    first, second, *_ = cluster.violations
+    assert (first.property, second.property) == ("Joint Quorum", "Election Safety")
+    leaders = cluster.fork(second.at_ms).view.leaders
+    assert sorted(leader.id in old_majority for leader in leaders) == [False, True]
+    assert len({leader.current_term for leader in leaders}) == 1
 
 
 def test_a_removed_server_disturbs_only_without_protection(capsys):

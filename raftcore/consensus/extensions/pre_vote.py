@@ -1,6 +1,7 @@
 """Pre-vote (thesis 9.6): a server asks whether it would win before it starts a new term."""
 
 from raftcore.consensus.state import NodeState
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import PreVoteStarted, PreVoteWithdrawn, VoteCounted
 from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.reasons import Reason
@@ -25,26 +26,35 @@ def answer_pre_vote(me: NodeState, request: PreVote) -> PreVoteReply:
     """Answer whether this server would grant the vote.
 
     Answering does not change its term, its vote or its timer.
-
-    If this server is asking for pre-votes too, it withdraws in favor of the lower server name,
-    since two candidates may split the vote (§5.2). It does so once per term: the other server may
-    not reach a majority, and this one may be the only server that can. The thesis has no such rule.
-    It only affects when a server stands for election, never who it votes for.
     """
-    reason = None
-    if request.next_term < me.current_term:
-        reason = Reason.STALE_TERM
-    elif request.next_term == me.current_term and me.voted_for not in (None, request.candidate_id):
-        reason = Reason.ALREADY_VOTED
-    elif me.log.is_ahead_of(request.last_log_index, request.last_log_term):
-        reason = Reason.LOG_BEHIND
-    elif me.pre_votes and request.candidate_id < me.id and not me.withdrew_pre_vote:
-        me.pre_votes = set()
-        me.withdrew_pre_vote = True
-        me.emit(PreVoteWithdrawn(me.now_ms, me.id, request.candidate_id, me.current_term + 1))
+    reason = why_no_pre_vote(me, request)
     return PreVoteReply(
         me.current_term, request.next_term, me.id, reason is None, reason, request.asked_ms
     )
+
+
+def why_no_pre_vote(me: NodeState, request: PreVote) -> Reason | None:
+    """Why this server would refuse its vote in the next term; None if it would grant it."""
+    if request.next_term < me.current_term:
+        return Reason.STALE_TERM
+    if request.next_term == me.current_term and me.voted_for not in (None, request.candidate_id):
+        return Reason.ALREADY_VOTED
+    if me.log.is_ahead_of(request.last_log_index, request.last_log_term):
+        return Reason.LOG_BEHIND
+    return None
+
+
+def withdraw_pre_vote(me: NodeState, candidate_id: ServerId) -> None:
+    """After granting a pre-vote, stop asking for pre-votes if the candidate has the lower name.
+
+    Two candidates may split the vote (§5.2). A server withdraws once per term: the other one may
+    not reach a majority, and this one may be the only server that can. The thesis has no such rule.
+    It only affects when a server stands for election, never who it votes for.
+    """
+    if me.pre_votes and candidate_id < me.id and not me.withdrew_pre_vote:
+        me.pre_votes = set()
+        me.withdrew_pre_vote = True
+        me.emit(PreVoteWithdrawn(me.now_ms, me.id, candidate_id, me.current_term + 1))
 
 
 def refuse_pre_vote(me: NodeState, request: PreVote, reason: Reason) -> PreVoteReply:

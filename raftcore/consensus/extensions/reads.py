@@ -16,7 +16,6 @@ from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.events import QuorumHeard, ReadStarted
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
-from raftcore.vocabulary.quorum import is_quorum, quorum_index
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -92,7 +91,7 @@ def start_round(me: NodeState) -> None:
 
 def confirm_rounds(me: NodeState, leader_state: LeaderState) -> None:
     """Release reads and extend the lease, up to the latest round that a majority has answered."""
-    confirmed_round = quorum_index(me.configuration, leader_state.answered)
+    confirmed_round = me.quorum_index(leader_state.answered)
     while leader_state.reads and leader_state.reads[0].round <= confirmed_round:
         me.reads.append(leader_state.reads.popleft().request)
     heard_ms = None
@@ -129,4 +128,4 @@ def has_lost_majority(me: NodeState) -> bool:
     if not me.config.check_quorum or me.leader_state is None:
         return False
     is_unheard = me.now_ms - me.leader_state.quorum_heard_ms >= me.max_timeout_ms
-    return is_unheard and not is_quorum(me.configuration, (me.id,))
+    return is_unheard and not me.is_quorum({me.id})

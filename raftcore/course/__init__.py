@@ -9,11 +9,12 @@ from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
+from raftcore.course.challenges.challenge import GoalMissed
 from raftcore.course.classroom.assignment_notebooks import check_criterion, check_part
 from raftcore.course.grading import EXERCISES, Criterion, Exercise, Report
 from raftcore.course.grading.exercise import PLAIN
 from raftcore.course.predictions import QUESTIONS, score
-from raftcore.course.predictions.answers import Answer, Number
+from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import crash_some, leader_of
 from raftcore.course.project import grade_part as grade_project
@@ -32,10 +33,14 @@ __all__ = [
     "QUESTIONS",
     "Answer",
     "ChallengeSpec",
+    "Choice",
     "Criterion",
     "Exercise",
+    "GoalMissed",
     "Number",
+    "Order",
     "Report",
+    "Several",
     "check_criterion",
     "check_part",
     "cluster_with_leader",

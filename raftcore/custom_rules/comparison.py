@@ -3,8 +3,9 @@
 The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as
 without it. The comparison covers what the rule returns, the state of Figure 2, the log, and the
 messages and events that it adds. Two correct rules may differ in the reason for a refusal, in the
-hints about where to try next (end of §5.3), in how far they lower `next_index`, and in the order of
-messages to different servers: these do not count as differences.
+hints about where to try next (end of §5.3), in how far they lower `next_index`, in the time that a
+leader gives a new entry, and in the order of messages to different servers: these do not count as
+differences.
 
 A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
 """
@@ -271,10 +272,10 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
         and log.changed_from != start.written_from
     )
     yield "wrote the log from index", log.changed_from if rewritten else start.new_index
-    yield (
-        f"left me.log.after({start.new_index - 1}, {start.entry_count}) =",
-        log.after(max(start.new_index - 1, log.base_index), start.entry_count),
-    )
+    written = log.after(max(start.new_index - 1, log.base_index), start.entry_count)
+    if me.role is LEADER:
+        written = tuple(replace(entry, at_ms=0.0) for entry in written)
+    yield f"left me.log.after({start.new_index - 1}, {start.entry_count}) =", written
     if start.refused:
         follower, next_index = start.refused
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index

@@ -1,4 +1,4 @@
-"""Fills in the fields that Figure 2 does not have, for the rules of the nine exercises.
+"""Fills in the fields that Figure 2 does not have, for the rules that can be exercises.
 
 - Replies also say which request and heartbeat round they answer, and why they refuse.
 - A follower notes when it has heard its leader, and a candidate forgets that leader.
@@ -11,10 +11,16 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.consensus.extensions.pre_vote import why_no_pre_vote
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.inferred_events import ReportedState
 from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, SNAPSHOT, ServerId
-from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+)
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -44,7 +50,9 @@ def complete(
             return _complete_append_reply(me, arguments[0], answer)
         case "handle_append_entries_reply":
             _count_answer(me, arguments[0], before)
-        case "answer_read":
+        case "answer_pre_vote" if answer:
+            return _complete_pre_vote(me, arguments[0], answer)
+        case "answer_read" | "answer_client_request":
             return _complete_refusal(me, answer)
         case "answer_install_snapshot":
             return _complete_snapshot_reply(me, arguments[0], answer)
@@ -112,9 +120,9 @@ def _complete_snapshot_reply(
 
 
 def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply | None:
-    """Add why a read is refused: the server does not lead (§8), or hands over (thesis 3.10).
+    """Add why a request is refused: the server does not lead (§8), or hands over (thesis 3.10).
 
-    Any other refusal keeps no reason. It then counts as the read's result, which the checks report.
+    Any other refusal keeps no reason. It then counts as the result, which the checks report.
     """
     if reply is None or reply.ok or reply.reason:
         return reply
@@ -136,3 +144,11 @@ def _complete_vote(
     if me.log.is_ahead_of(request.last_log_index, request.last_log_term):
         return replace(reply, reason=Reason.LOG_BEHIND)
     return reply
+
+
+def _complete_pre_vote(me: NodeState, request: PreVote, reply: PreVoteReply) -> PreVoteReply:
+    """Say which attempt the reply answers, and why it refuses."""
+    reply = replace(reply, asked_ms=reply.asked_ms or request.asked_ms)
+    if reply.vote_granted or reply.reason:
+        return reply
+    return replace(reply, reason=why_no_pre_vote(me, request))

@@ -194,10 +194,11 @@ def test_a_refused_read_gets_the_reason_that_the_server_has() -> None:
     assert reason(me) is Reason.TRANSFERRING
 
 
-def test_a_rule_without_an_exercise_is_not_completed() -> None:
+def test_a_refused_command_gets_its_reason() -> None:
     me = follower()
     request, reply = ClientRequest("C1", 1, Get("x")), ClientReply("C1", 1, "S1", False)
-    assert complete(me, "answer_client_request", (request,), reply, reported_state(me)) is reply
+    completed = complete(me, "answer_client_request", (request,), reply, reported_state(me))
+    assert completed.reason is Reason.NOT_LEADER
 
 
 # ---- leaders

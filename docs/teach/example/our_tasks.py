@@ -7,7 +7,6 @@ from raftcore.actions import Crash
 from raftcore.course import (
     CHALLENGES,
     EXERCISES,
-    PLAIN,
     Answer,
     ChallengeSpec,
     Criterion,
@@ -85,15 +84,12 @@ CHALLENGES["New leader"] = ChallengeSpec(
 # ---- an exercise: see docs/teach/exercises.md
 
 
-def is_leader(call):
-    return call.me.leader_state is not None
-
-
 def is_alone(call):
-    return (
-        is_leader(call)
-        and call.me.now_ms - call.me.leader_state.quorum_heard_ms >= call.me.max_timeout_ms
-    )
+    return call.me.now_ms - call.me.leader_state.quorum_heard_ms >= call.me.max_timeout_ms
+
+
+def always(_call):
+    return True
 
 
 EXERCISES["10"] = Exercise(
@@ -111,8 +107,7 @@ EXERCISES["10"] = Exercise(
             is_alone,
         ),
         Criterion(
-            "Otherwise stay leader", "a majority has answered {me.id}", "thesis 6.2", 5, is_leader
+            "Otherwise stay leader", "a majority has answered {me.id}", "thesis 6.2", 5, always
         ),
     ),
-    config=PLAIN.replace(check_quorum=True),
 )

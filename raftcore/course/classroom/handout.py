@@ -13,6 +13,7 @@ from raftcore.course.classroom.lab_archive import how_to_start, lab_archive
 from raftcore.course.classroom.pages import slug
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.grading.recorded_calls import recorded_calls
 from raftcore.course.predictions.saved_answers import FILE_NAME
 from raftcore.course.project import PARTS
 from raftcore.vocabulary.errors import ConfigError
@@ -85,6 +86,7 @@ def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, 
         if (original := f"exercises/{_notebook_name(exercise)}") in labs:
             copies.append(original)
         else:
+            recorded_calls(exercise, 0)  # reports a faulty criterion before the class meets it
             made[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
     if assignment.questions or assignment.challenges:
         made[HOMEWORK] = homework_cells(assignment, imports)

@@ -1,15 +1,21 @@
 """What an exercise is: a rule to write, and the criteria by which a solution gets its points."""
 
-from collections.abc import Callable
-from typing import Any
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
 
 from msgspec import Struct
-from msgspec.structs import replace
+from msgspec.structs import force_setattr, replace
 
-from raftcore._support.reprs import summary
+from raftcore._support.reprs import short_repr, summary
+from raftcore.course.grading.suitable_rules import SUITABLE, UNSUITABLE
 from raftcore.custom_rules.difference_text import Effects
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
-from raftcore.vocabulary.config import FIGURE_2, Config
+from raftcore.vocabulary.config import FIGURE_2, Config, check_config
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.validation import as_list
+
+Settings = TypeVar("Settings", Config, FaultMix)
 
 PLAIN = replace(FIGURE_2, client_sessions=True)
 """Figure 2, and client sessions, without which a repeated command is applied twice."""
@@ -33,8 +39,8 @@ PLAIN_FAULTS = FaultMix(
 class RecordedCall(Struct, frozen=True, eq=False):
     """A call of Raft's own rule in a random run.
 
-    me: a copy of the server's state, or for exercise 07 a client's session.
-    request: the message or entry, if the rule is given one.
+    me: the rule's first argument, which is usually a copy of the server's state.
+    request: its second argument, such as a message, or None.
     expected: its outcome.
     seed: of the run.
     useful: the effects that the given function does not have.
@@ -57,10 +63,11 @@ class Criterion(Struct, frozen=True):
     Attributes:
         name: The title in the report.
         because: Why Raft does this, as the end of a sentence. The placeholders {me…} and {request…}
-            refer to the server's state and the message.
+            refer to the rule's first and second argument.
         section: The relevant section of the paper or the thesis.
         points: What the criterion is worth.
-        applies: Tells whether a recorded call tests it. A call counts for the first that applies.
+        applies: Tells whether a recorded call tests it, from the rule's arguments in `call.me` and
+            `call.request`. A call counts for the first criterion that applies.
         effects: If not empty, only these effects are compared, in every call to which the criterion
             applies, and they count for no other criterion.
     """
@@ -80,7 +87,7 @@ def always(_call: RecordedCall) -> bool:
     return True
 
 
-class Exercise(Struct, frozen=True, kw_only=True):
+class Exercise(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     """A rule that a student writes.
 
     Attributes:
@@ -90,9 +97,14 @@ class Exercise(Struct, frozen=True, kw_only=True):
         section: The relevant section of the paper or the thesis.
         given: The starter cell, with imports and a stub. The stub alone earns no points.
         criteria: What points are given for.
-        config: The settings of the clusters in which a solution is tested.
-        faults: The faults in those clusters.
+        config: The settings of the clusters in which a solution is tested. An extension that the
+            rule needs is turned on.
+        faults: The faults in those clusters. A kind that the rule needs is added.
         variations: Functions that each derive another test case from a recorded call's arguments.
+
+    Raises:
+        ConfigError: The rule is unknown or can't be an exercise, `given` does not define it, or
+            another argument has the wrong type.
     """
 
     number: str
@@ -105,11 +117,45 @@ class Exercise(Struct, frozen=True, kw_only=True):
     faults: FaultMix = PLAIN_FAULTS
     variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
 
+    def __post_init__(self) -> None:
+        _check_rule(self.rule)
+        if f"def {self.rule}(" not in self.given:
+            raise ConfigError(f"given must be starter code that has a line def {self.rule}(…):")
+        criteria = as_list(self.criteria)
+        if criteria is None or not all(isinstance(one, Criterion) for one in criteria):
+            raise ConfigError(
+                f"criteria={short_repr(self.criteria)} must be a list, such as [Criterion(…)]"
+            )
+        force_setattr(self, "criteria", tuple(criteria))
+        force_setattr(self, "variations", tuple(self.variations))
+        needs = SUITABLE[self.rule]
+        force_setattr(self, "config", _turned_on(check_config(self.config), needs.settings))
+        force_setattr(self, "faults", _turned_on(self.faults, dict.fromkeys(needs.faults, 1)))
+
     def __repr__(self) -> str:
         return summary(self, "number", "title", "rule")
 
     def given_names(self) -> dict[str, Any]:
         """The names that the given cell defines."""
         names: dict[str, Any] = {}
-        exec(self.given, names)  # noqa: S102  a text of this project
+        exec(self.given, names)  # noqa: S102  the teacher's own text
         return names
+
+
+def _check_rule(rule: str) -> None:
+    if rule in SUITABLE:
+        return
+    if rule in UNSUITABLE:
+        problem = (
+            f"{rule} can't be an exercise: {UNSUITABLE[rule]}, and students would have to do that "
+            "exactly as the lab does"
+        )
+    else:
+        problem = f"there is no rule {short_repr(rule)}"
+    raise ConfigError(f"{problem}. Choose from {', '.join(SUITABLE)}")
+
+
+def _turned_on(settings: Settings, values: Mapping[str, Any]) -> Settings:
+    """A copy with these values for the fields that are 0 or False."""
+    missing = {name: value for name, value in values.items() if not getattr(settings, name)}
+    return replace(settings, **missing)

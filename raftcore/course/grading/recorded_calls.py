@@ -10,17 +10,20 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import replace
 
-from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.course.grading.sentences import reason_of
+from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.custom_rules.comparison import RuleCall, differences
 from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import RAFT
 from raftcore.custom_rules.state_copy import copy_state
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.guided_run import GuidedRun
-from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import ConfigError, RuleError
+from raftcore.vocabulary.messages import Entry
 
 RECORDED_RUNS = (30, 200)
 """The minimum and maximum number of runs to record. The minimum is exceeded only while a criterion
@@ -47,14 +50,21 @@ def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
     """Calls for each criterion. A different seed takes them from different runs.
 
     Those with the shortest logs and the lowest terms come first, and among them usual cases before
-    special cases.
+    special cases. Raises ConfigError if a criterion is faulty, or applies to no call.
     """
+    if not exercise.criteria:
+        raise ConfigError(f"exercise {exercise.number} has no criteria; give it at least one")
+    _given_rule(exercise)  # inside a run, an error in the starter code would look like Raft's
     cases: Cases = defaultdict(list)
     least, most = RECORDED_RUNS
     for number in range(most):
-        if number >= least and _covers_all(exercise, cases):
+        if number >= least and min(_count_calls(exercise, cases).values()) >= FEW_CALLS:
             break
         _record_run(exercise, 1_000 * seed + number, cases)
+    for criterion, count in _count_calls(exercise, cases).items():
+        if count == 0:
+            advice = "check its function, and put it before any criterion that takes the same calls"
+            raise _faulty(exercise, criterion, f"gets none of the calls in {most} runs; {advice}")
     calls = [call for group in cases.values() for call in group]
     return tuple(sorted(calls, key=partial(_complexity, exercise)))
 
@@ -67,27 +77,22 @@ def _complexity(exercise: Exercise, call: RecordedCall) -> tuple[int, int, int]:
     return length, term, -exercise.criteria.index(case) if case else 0
 
 
-def _covers_all(exercise: Exercise, cases: Cases) -> bool:
-    """Whether each criterion can be judged by some call."""
-    counts = Counter[Criterion]()
+def _count_calls(exercise: Exercise, cases: Cases) -> dict[Criterion, int]:
+    """The number of calls by which each criterion is judged."""
+    counts = dict.fromkeys(exercise.criteria, 0)
     for alike in filter(None, cases.values()):
-        special = [
-            criterion
-            for criterion in exercise.criteria
-            if criterion.effects and criterion.applies(alike[0])
-        ]
-        counts.update(
-            {
-                criterion: len(alike)
-                for criterion in (case_of(exercise, alike[0]), *special)
-                if criterion
-            }
-        )
-    return all(counts[criterion] >= FEW_CALLS for criterion in exercise.criteria)
+        case = case_of(exercise, alike[0])
+        for criterion in exercise.criteria:
+            if criterion == case or (criterion.effects and criterion.applies(alike[0])):
+                counts[criterion] += len(alike)
+    return counts
 
 
 def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
     """The first criterion that applies to the whole call; None if the exercise omits the case."""
+    skips = SUITABLE[exercise.rule].skips
+    if skips and skips(call.me):
+        return None
     return next(
         (
             criterion
@@ -98,25 +103,60 @@ def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
     )
 
 
+def _applies(exercise: Exercise, criterion: Criterion, call: RecordedCall) -> bool:
+    """Whether the criterion applies. Raises ConfigError if its function raises anything."""
+    try:
+        return bool(criterion.applies(call))
+    except Exception as error:  # noqa: BLE001  the teacher's code may raise anything
+        problem = f"raised {type(error).__name__}: {error}"
+        raise _faulty(exercise, criterion, f"{problem}; it must work for every call") from None
+
+
+def _check_sentence(exercise: Exercise, criterion: Criterion, call: RecordedCall) -> None:
+    """Fill in the placeholders now, and not only when a student gets this call wrong."""
+    try:
+        reason_of(criterion, call)
+    except (AttributeError, LookupError, ValueError) as error:
+        problem = f"has a placeholder that can't be filled in: {type(error).__name__}: {error}"
+        advice = "use {me…} and {request…}, and write other braces twice"
+        raise _faulty(exercise, criterion, f"{problem}; {advice}") from None
+
+
+def _faulty(exercise: Exercise, criterion: Criterion, problem: str) -> ConfigError:
+    return ConfigError(f"in exercise {exercise.number}, the criterion {criterion.name!r} {problem}")
+
+
 def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
     correct = getattr(RAFT, exercise.rule)
-    received: dict[ServerId | Index, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
+    received: dict[object, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
+    variations = (*exercise.variations, *SUITABLE[exercise.rule].variations)
+    is_predicate = rule_types(exercise.rule)[1] is bool
     seen = Counter[tuple[int, ...]]()
+    mistakes: list[ConfigError] = []
 
     def keep(variation: int, me: Any, message: Any) -> None:
         call = RecordedCall(me, message, {}, seed, frozenset())
-        kind = variation, *(criterion.applies(call) for criterion in exercise.criteria)
+        applying = (_applies(exercise, criterion, call) for criterion in exercise.criteria)
+        is_true = is_predicate and correct(*call.arguments)  # one of the answers may be rare
+        kind = variation, is_true, *applying
         seen[kind] += 1
-        if seen[kind] in KEPT and case_of(exercise, call):
+        if seen[kind] in KEPT and (case := case_of(exercise, call)):
+            _check_sentence(exercise, case, call)
             cases[kind].append(_with_effects(exercise, call))
 
-    def record(me: Any, *request: Any) -> Any:
-        late = received[me.id if isinstance(me, NodeState) else request[0].session_id]
+    def keep_all(me: Any, *request: Any) -> None:
+        late = received[_receiver(me, request)]
         for message in (*request, *late) or (None,):
             keep(0, me, message)
-        for variation, vary in enumerate(exercise.variations, start=1):
+        for variation, vary in enumerate(variations, start=1):
             keep(variation, *vary(me, next(iter(request), None)))
         late.extend(request)
+
+    def record(me: Any, *request: Any) -> Any:
+        try:
+            keep_all(me, *request)
+        except ConfigError as mistake:  # the run would report it as a mistake of the rule
+            mistakes.append(mistake)
         return correct(me, *request)
 
     rules: dict[str, Any] = {exercise.rule: record}
@@ -128,6 +168,15 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
         recorded_config(exercise, seed),
         checks=False,
     ).run()
+    if mistakes:
+        raise mistakes[0]
+
+
+def _receiver(me: Any, request: tuple[Any, ...]) -> object:
+    """Who may be given this request again: a server, a session, or for a quorum anyone."""
+    if isinstance(me, NodeState):
+        return me.id
+    return request[0].session_id if isinstance(request[0], Entry) else None
 
 
 def recorded_faults(exercise: Exercise) -> FaultMix:
@@ -158,10 +207,17 @@ def _with_effects(exercise: Exercise, call: RecordedCall) -> RecordedCall:
 
 @cache
 def _given_rule(exercise: Exercise) -> Callable[..., Any]:
-    """The given function, completed and validated as a solution is."""
+    """The given function, completed as a solution is. Where it fails, it returns None."""
     rules: dict[str, Any] = {exercise.rule: exercise.given_names()[exercise.rule]}
-    rule: Callable[..., Any] = getattr(guarded(Rules(**rules)), exercise.rule)
-    return rule
+    rule = getattr(guarded(Rules(**rules)), exercise.rule)
+
+    def until_error(*arguments: Any) -> Any:
+        try:
+            return rule(*arguments)
+        except RuleError:  # a stub may be just `pass`
+            return None
+
+    return until_error
 
 
 def _lasting_copy(me: Any) -> Any:

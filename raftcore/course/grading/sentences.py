@@ -1,5 +1,6 @@
 """The sentence about a call in which a solution behaved differently from Raft's own rule."""
 
+from collections.abc import Set as AbstractSet
 from string import Formatter
 from typing import Any
 
@@ -11,12 +12,17 @@ from raftcore.custom_rules.difference_text import Effects, difference_text
 
 def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:
     """Describe a wrong call: the server, what the function did, what Raft does, and why."""
-    because = InWords().format(criterion.because, me=call.me, request=call.request)
+    because = reason_of(criterion, call)
     who = f"On {call.me.id}, your function" if isinstance(call.me, NodeState) else "Your function"
     return (
         f"{who} {difference_text(call.request, call.expected, actual, effect)}, "
         f"because {because} ({criterion.section})."
     )
+
+
+def reason_of(criterion: Criterion, call: RecordedCall) -> str:
+    """Why Raft behaves as it does in this call."""
+    return InWords().format(criterion.because, me=call.me, request=call.request)
 
 
 class InWords(Formatter):
@@ -27,6 +33,8 @@ class InWords(Formatter):
     """
 
     def format_field(self, value: Any, format_spec: str) -> str:
+        if isinstance(value, AbstractSet):
+            value = sorted(value) or None  # the order of a set differs between processes
         if isinstance(value, list | tuple):
             groups = [value] if all(isinstance(group, str) for group in value) else value
             return ", and one of ".join(map(join_with_and, groups))

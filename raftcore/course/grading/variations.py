@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.state_copy import copy_state
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, Entry
@@ -29,6 +30,24 @@ def _configured(me: NodeState, configuration: Configuration) -> NodeState:
     me.configuration = me.log.configuration = configuration
     me.log.configurations[-1] = me.log.configuration_index, configuration
     return me
+
+
+def among_two_groups(
+    configuration: Configuration, servers: frozenset[ServerId]
+) -> tuple[Configuration, frozenset[ServerId]]:
+    """The first three voters are being replaced by the last three."""
+    voters = configuration.all_voters
+    return Configuration(voters[:3], voters[-3:]), servers
+
+
+def with_voter_demoted(
+    configuration: Configuration, servers: frozenset[ServerId]
+) -> tuple[Configuration, frozenset[ServerId]]:
+    """The last voter is only a learner, unless it is the only one."""
+    voters = configuration.all_voters
+    if len(voters) == 1:
+        return configuration, servers
+    return Configuration(voters[:-1], learners=voters[-1:]), servers
 
 
 def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:

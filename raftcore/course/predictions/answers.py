@@ -9,21 +9,28 @@ from math import isfinite
 from typing import TypeAlias
 
 from msgspec import Struct
+from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
 from raftcore.checks.format import join_with_and
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import as_float
+from raftcore.vocabulary.validation import as_list
 
 GivenAnswer: TypeAlias = str | float | tuple[str, ...]
 
 
 class Choice(Struct, frozen=True, kw_only=True):
-    """One of several options, such as a server.
+    """The answer to a multiple-choice question with one right option.
 
-    reason: why it is right, with a section. facts: what you need to know to find it.
+    Attributes:
+        right: The correct option.
+        why: Maps each wrong option to a sentence about the mistake that leads to it.
+        reason: Why the correct option is correct.
+        facts: What the student needs to know, shown with the question.
 
-    why: by option. The options are those in `why`, and the right one.
+    Raises:
+        ConfigError: An option is not a string.
     """
 
     right: str
@@ -31,16 +38,27 @@ class Choice(Struct, frozen=True, kw_only=True):
     reason: str
     facts: str = ""
 
+    def __post_init__(self) -> None:
+        _check_strings([self.right, *self.why])
+
     @property
     def options(self) -> tuple[str, ...]:
         """The options, in an order that does not reveal the right one."""
         return tuple(sorted({self.right, *self.why}))
 
     def parse(self, given: object) -> str:
-        """The answer. Raises ConfigError if it is not an option."""
+        """Check a student's answer, and return it.
+
+        Args:
+            given: One of the options.
+
+        Raises:
+            ConfigError: It is not an option.
+        """
         return _option(given, self.options)
 
     def is_right(self, given: GivenAnswer) -> bool:
+        """Whether the given answer is the correct one."""
         return given == self.right
 
     def remark(self, given: GivenAnswer) -> str:
@@ -49,27 +67,50 @@ class Choice(Struct, frozen=True, kw_only=True):
 
     @property
     def solution(self) -> str:
+        """The correct answer as text."""
         return self.right
 
 
 class Several(Struct, frozen=True, kw_only=True):
-    """All options that apply; there may be none. why: for each option, why it applies or not."""
+    """The answer to a multiple-choice question with any number of right options.
+
+    Attributes:
+        right: The options that apply. There may be none.
+        why: Maps every option to a sentence about why it applies or does not.
+        reason: Why the correct answer is correct.
+        facts: What the student needs to know, shown with the question.
+
+    Raises:
+        ConfigError: An option is not a string, or `why` lacks one of `right`.
+    """
 
     right: tuple[str, ...]
     why: Mapping[str, str]
     reason: str
     facts: str = ""
 
+    def __post_init__(self) -> None:
+        force_setattr(self, "right", _explained(self.right, self.why))
+
     @property
     def options(self) -> tuple[str, ...]:
+        """The options, in the order of `why`."""
         return tuple(self.why)
 
     def parse(self, given: object) -> tuple[str, ...]:
-        """The chosen options, in their order. Raises ConfigError."""
+        """Check a student's answer, and return its options in their usual order.
+
+        Args:
+            given: A list of options.
+
+        Raises:
+            ConfigError: One of them is unknown or repeated.
+        """
         chosen = _options(given, self.options)
         return tuple(option for option in self.options if option in chosen)
 
     def is_right(self, given: GivenAnswer) -> bool:
+        """Whether the given answer is the correct one."""
         return set(_texts(given)) == set(self.right)
 
     def remark(self, given: GivenAnswer) -> str:
@@ -79,6 +120,7 @@ class Several(Struct, frozen=True, kw_only=True):
 
     @property
     def solution(self) -> str:
+        """The correct answer as text."""
         return (
             join_with_and(option for option in self.options if option in self.right)
             if self.right
@@ -142,12 +184,25 @@ class Number(Struct, frozen=True, kw_only=True):
 
 
 class Order(Struct, frozen=True, kw_only=True):
-    """The order in which things happen. why: for each of them, why it is in that position."""
+    """The answer to a question about the order in which things happen.
+
+    Attributes:
+        right: The things, in the correct order.
+        why: Maps each of them to a sentence about why it has its position.
+        reason: Why the correct order is correct.
+        facts: What the student needs to know, shown with the question.
+
+    Raises:
+        ConfigError: An option is not a string, or `why` lacks one of `right`.
+    """
 
     right: tuple[str, ...]
     why: Mapping[str, str]
     reason: str
     facts: str = ""
+
+    def __post_init__(self) -> None:
+        force_setattr(self, "right", _explained(self.right, self.why))
 
     @property
     def options(self) -> tuple[str, ...]:
@@ -156,7 +211,14 @@ class Order(Struct, frozen=True, kw_only=True):
         return ordered if ordered != self.right else ordered[::-1]
 
     def parse(self, given: object) -> tuple[str, ...]:
-        """The order. Raises ConfigError if something is missing."""
+        """Check a student's answer, and return it.
+
+        Args:
+            given: A list of all options.
+
+        Raises:
+            ConfigError: An option is missing, unknown or repeated.
+        """
         ordered = _options(given, self.options)
         if len(ordered) != len(self.right):
             raise ConfigError(
@@ -165,6 +227,7 @@ class Order(Struct, frozen=True, kw_only=True):
         return ordered
 
     def is_right(self, given: GivenAnswer) -> bool:
+        """Whether the given answer is the correct one."""
         return _texts(given) == self.right
 
     def remark(self, given: GivenAnswer) -> str:
@@ -181,6 +244,7 @@ class Order(Struct, frozen=True, kw_only=True):
 
     @property
     def solution(self) -> str:
+        """The correct answer as text."""
         return "; ".join(f"{place}. {what}" for place, what in enumerate(self.right, 1))
 
 
@@ -198,6 +262,24 @@ def yes_or_no(is_so: bool, *, reason: str, not_yes: str, not_no: str, facts: str
 
 
 Answer: TypeAlias = Choice | Several | Number | Order
+
+
+def _check_strings(options: Iterable[object]) -> None:
+    for option in options:
+        if not isinstance(option, str):
+            raise ConfigError(f'the option {short_repr(option)} must be a string, such as "3"')
+
+
+def _explained(right: object, why: Mapping[str, str]) -> tuple[str, ...]:
+    """The right options as a tuple. Raises ConfigError unless `why` has all of them."""
+    options = as_list(right)
+    if options is None:
+        raise ConfigError(f'right={short_repr(right)} must be a list of options, such as ["S1"]')
+    _check_strings([*options, *why])
+    for option in options:
+        if option not in why:
+            raise ConfigError(f"why has no sentence for {option!r}; it needs one for every option")
+    return tuple(options)
 
 
 def _texts(given: GivenAnswer) -> tuple[str, ...]:

@@ -4,7 +4,6 @@ from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import (
     PLAIN,
-    PLAIN_FAULTS,
     Criterion,
     Exercise,
     RecordedCall,
@@ -108,6 +107,5 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
             ("left me.leader_id =", TIMER),
         ),
     ),
-    config=replace(PLAIN, snapshot_every=5, snapshot_chunk_bytes=10),
-    faults=replace(PLAIN_FAULTS, snapshots=1),
+    config=replace(PLAIN, snapshot_chunk_bytes=10),
 )

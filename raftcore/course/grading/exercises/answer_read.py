@@ -1,9 +1,7 @@
 """Exercise 08: a leader answers reads without writing them to its log (ReadIndex, thesis 6.4)."""
 
-from msgspec.structs import replace
-
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
-from raftcore.course.grading.exercise import PLAIN_FAULTS, Criterion, Exercise, RecordedCall
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.vocabulary.commands import ReadMode
 
 
@@ -57,5 +55,4 @@ ANSWER_READ = Exercise(
         Criterion("First commit an entry of your own term", EARLY, "thesis 6.4", 5, is_early),
         Criterion("Wait for a heartbeat round", ROUND, "thesis 6.4", 6, is_read_index),
     ),
-    faults=replace(PLAIN_FAULTS, reads=1),
 )

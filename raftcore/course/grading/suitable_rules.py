@@ -1,0 +1,73 @@
+"""Which rules can be an exercise, and what the runs that grade each of them need.
+
+A rule is suitable if a student can write it from the paper or the thesis. The others would have to
+copy details of our implementation to earn their points.
+"""
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from msgspec import Struct
+
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.variations import among_two_groups, with_voter_demoted
+
+
+class Needs(Struct, frozen=True, kw_only=True):
+    """What it takes for runs to call a rule, and to compare it fairly.
+
+    Attributes:
+        settings: The values for fields of Config that are off in an exercise.
+        faults: The kinds of faults that must occur.
+        variations: Functions that derive calls which random runs rarely produce.
+        skips: Tells from the server's state that a call is a special case, which is not compared.
+    """
+
+    settings: Mapping[str, Any] = {}
+    faults: tuple[str, ...] = ()
+    variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
+    skips: Callable[[Any], bool] | None = None
+
+
+def is_transferring(me: NodeState) -> bool:
+    return bool(me.leader_state and me.leader_state.transfer)
+
+
+def is_sole_voter(me: NodeState) -> bool:
+    return me.is_quorum({me.id})
+
+
+SUITABLE = {
+    "start_election": Needs(),
+    "answer_request_vote": Needs(),
+    "handle_request_vote_reply": Needs(),
+    "is_quorum": Needs(variations=(among_two_groups, with_voter_demoted)),
+    "start_leading": Needs(),
+    "answer_pre_vote": Needs(settings={"pre_vote": True}),
+    "answer_client_request": Needs(skips=is_transferring),
+    "answer_append_entries": Needs(),
+    "handle_append_entries_reply": Needs(),
+    "advance_commit_index": Needs(),
+    "answer_install_snapshot": Needs(settings={"snapshot_every": 5}, faults=("snapshots",)),
+    "is_removed": Needs(faults=("membership",)),
+    "answer_read": Needs(faults=("reads",)),
+    "has_lost_majority": Needs(settings={"check_quorum": True}, skips=is_sole_voter),
+    "answer_repeated_command": Needs(settings={"client_sessions": True}),
+}
+
+_ATTEMPTS = "it must tell attempts for the same term apart by their times"
+
+UNSUITABLE = {
+    "hears_leader": "on a leader, it must count heartbeat rounds and extend the lease",
+    "start_pre_vote": _ATTEMPTS,
+    "handle_pre_vote_reply": _ATTEMPTS,
+    "answer_timeout_now": "it must compare the numbers of heartbeat rounds",
+    "advance_transfer": "it must send and start numbered heartbeat rounds",
+    "start_append_entries": "it must limit, batch and number the messages in flight",
+    "start_heartbeat": "it must number heartbeats, and repeat a snapshot's chunks",
+    "take_snapshot": "it must choose which entries to keep for slow followers",
+    "handle_install_snapshot_reply": "it must tell late replies from lost chunks by their rounds",
+    "why_no_change": "it must validate the request, and know of changes that are not in the log",
+    "advance_change": "it must time the rounds in which new servers catch up",
+}
+"""What each of the other rules has to do, in a way that only our implementation defines."""

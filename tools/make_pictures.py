@@ -163,7 +163,9 @@ def photograph_story(browser: Browser) -> None:
     """An exported story, at the step in which only one of two leaders can commit."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "story.html")
-        raft_in_five_minutes().to_html(path)
+        story = raft_in_five_minutes()
+        # With links, the page has the button "Open the whole lab", which the README names.
+        story.to_html(path, links=["lab/"] * len(story.steps))
         page = browser.new_page(viewport=LAPTOP, device_scale_factor=1.25, reduced_motion="reduce")
         page.goto(f"{path.as_uri()}#19")
         page.locator("[data-arrived] p[data-current]", has_text="Two leaders do no harm").wait_for()

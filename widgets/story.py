@@ -91,12 +91,13 @@ class Story:
     def to_html(self, path: str | Path, *, links: Sequence[str] | None = None) -> None:
         """Export the story as one HTML page, which needs no kernel, server or network.
 
-        Each step has its own URL, such as "story.html#3".
+        Each step has its own URL, such as "story.html#3". The page can't change the run, so it
+        shows the steps' tasks only if `links` lead to a lab in which the reader can do them.
 
         Args:
             path: The file to write. An existing file is replaced atomically.
-            links: For each step, the URL to which "Open the whole lab" leads. By default, it opens
-                the page's own replay of the run.
+            links: For each step, the URL to which "Open the whole lab" leads. Without them, the
+                button is "Open the replay", and shows the run with all its views.
 
         Raises:
             ConfigError: The path is invalid, or there is not exactly one link for each step.
@@ -104,7 +105,10 @@ class Story:
         """
         target = check_path(path)
         state = caption_state(StoryProgress(self.title, self.steps), arrived=False)
-        if links is not None:
+        if links is None:
+            for step in state["steps"]:
+                step["task"] = ""
+        else:
             listed = as_list(links)
             if listed is None or len(listed) != len(self.steps):
                 raise ConfigError(
@@ -157,11 +161,14 @@ class StoryLab(Lab):
 
 
 def _steps_svg(run: Run, story: StoryProgress) -> str:
-    """The title, and each step's caption above the parts that the step shows."""
+    """The title, and each step's caption above the parts that the step shows.
+
+    Tasks are left out, since whoever sees this picture has no kernel to do them with.
+    """
     parts = [text_svg([story.title])]
     for number, step in enumerate(story.steps, start=1):
         heading = f"Step {number} of {len(story.steps)}, at {step.at_ms:,.0f} ms"
-        parts.append(text_svg(filter(None, [heading, step.caption, step.task])))
+        parts.append(text_svg([heading, step.caption]))
         view = run.trace.view_at(step.at_ms)
         beside = []
         if "logs" in step.show or "match_index" in step.show:

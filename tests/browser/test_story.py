@@ -74,6 +74,7 @@ def test_an_exported_story(browser: Browser, tmp_path: Path):
         page.goto(f"{path.as_uri()}#2")
         expect_step(page, "S2 leads.", "ring", "log")
         expect(page.get_by_role("link")).to_have_attribute("href", "lab/#b")
+        expect(page.locator("p[data-current]")).to_contain_text("Crash it.")
         assert errors == []
 
 
@@ -83,6 +84,7 @@ def test_a_story_in_a_notebook_leads_into_the_live_lab(notebook: Page):
     page.locator(".rl-lab-runs").click()
     page.keyboard.press("ArrowRight")
     expect_step(page, "S2 leads.", "ring", "log")
+    expect(page.locator("p[data-current]")).to_contain_text("Crash it.")
     expect(page.locator(".server.highlighted")).to_have_attribute("data-server", "S2")
     button(page, "story-leave").click()
     server(page, "S2").click()

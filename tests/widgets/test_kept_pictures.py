@@ -29,7 +29,7 @@ CELLS = {
     **{f"a {name}": f"{name}(runs[5])" for name in VIEWS},
     "story": (
         "told = Cluster(seed=3); told.client().set('tea', 'green')\n"
-        "last = Step(told.now_ms, 'The tea is stored.', show=['stores', 'plot'], task='Drink.')\n"
+        "last = Step(told.now_ms, 'The tea is stored.', show=['stores', 'plot'])\n"
         "Story('A write', told, [Step(0, 'Nobody leads yet.'), last])"
     ),
     "challenge": "Challenge('Two leaders')",
@@ -66,7 +66,7 @@ def test_the_picture_is_that_of_the_last_state(pictures: Pictures, cell: str):
         ("a live plot", ["Logs", "kvStore", "milk", "oat", "Commit index", "2,000 ms"]),
         ("a live plot of a function", ["| seconds |", "| 2 |", "2,000 ms"]),
         ("a live plot that fails", ["ZeroDivisionError"]),
-        ("story", ["A write", "Nobody leads yet.", "The tea is stored.", "Drink.", "green"]),
+        ("story", ["A write", "Nobody leads yet.", "The tea is stored.", "green"]),
         ("challenge", ["Two leaders", "0 of ", "Logs"]),
     ],
 )

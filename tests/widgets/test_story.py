@@ -82,6 +82,13 @@ def test_the_reader_continues_the_run_at_the_step_and_the_story_stays(cluster: C
     assert cluster.trace.to_bytes() == before
 
 
+def test_the_picture_in_a_saved_notebook_sets_no_task(cluster: Cluster):
+    with Story("A crash", cluster, [Step(300, "S2 leads.", task="Crash it.")]).lab() as lab:
+        picture = lab._saved_svg(cluster.view)
+    assert "S2 leads." in picture
+    assert "Crash it." not in picture
+
+
 def test_a_step_that_the_story_lacks_is_refused(cluster: Cluster, lab: Lab):
     handle_command(Player.of(cluster), {"type": "GoToStep", "index": 3, "play": True})
     assert lab.notice == Mentions("1 to 3 … 4")

@@ -3,7 +3,7 @@
 
 import { setAttributes } from "../js/nodes.js";
 import { handlesKeysItself } from "../js/runtime.js";
-import { LAB_KEYS } from "../text/keys.js";
+import { LAB_KEYS, SHORTCUTS } from "../text/keys.js";
 import { PAGE } from "../text/views.js";
 import caption from "../views/caption/caption.js";
 import commit from "../views/commit_plot/commit_plot.js";
@@ -23,6 +23,7 @@ import { unpack } from "./replay_data.js";
 const UPDATE_MS = 100; // as in the lab: ten states a second, with animation in between
 const FIRST_SPEED = 1 / 10;
 const COVER_SPEED = 1 / 25;
+const ACTION_KEYS = new Set(SHORTCUTS.filter(({ acts }) => acts).flatMap(({ keys }) => keys));
 const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss", "ScrollLog"]);
 
 /** Takes the place of a view's model in the kernel. */
@@ -342,7 +343,7 @@ class ReplayController {
     const isEdge = key === "Home" || key === "End";
     if (!LAB_KEYS.has(key) && !isEdge) return;
     event.stopPropagation();
-    if (/^[a-z]$/.test(key)) this.refuse();
+    if (ACTION_KEYS.has(key)) this.refuse();
     else if (isEdge) this.seek(key === "Home" ? 0 : this.replayData.end);
     else if (!this.offerKey(key)) return;
     event.preventDefault();

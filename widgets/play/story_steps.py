@@ -35,7 +35,8 @@ class Step:
             matchIndex and nextIndex to the logs.
         servers: The servers to highlight.
         entry: The index of an entry to highlight, in the logs of `servers` or else in all logs.
-        task: Something for the reader to try in the whole lab.
+        task: Something for the reader to try in the whole lab. It is left out where there is no
+            lab: in a saved notebook's picture, and in a page that is exported without links.
 
     Raises:
         ConfigError: An argument is invalid, or `entry` is given without "logs" in `show`.

@@ -1,35 +1,35 @@
-// Every key that acts in the lab, as "?" lists them. Only the keys of LAB_KEYS are offered to the
+// Every key that works in the lab, as "?" lists them. Only the keys of LAB_KEYS are offered to the
 // views.
 
 /**
- * @typedef {{ keys: string[], label: string, about: string }} KeyHelp keys: as a keyboard event
- *   names them.
+ * @typedef {{ keys: string[], label: string, about: string, acts?: boolean }} KeyHelp keys: as a
+ *   keyboard event names them. acts: it is for changing the run, which an exported page can't do.
  */
 
-/** Keys that act wherever the focus is in the lab. @type {KeyHelp[]} */
+/** Keys that work wherever the focus is in the lab. @type {KeyHelp[]} */
 export const SHORTCUTS = [
   { keys: [" "], label: "Space", about: "play, or pause time" },
   { keys: ["ArrowLeft", "ArrowRight"], label: "← →", about: "one event back or forward" },
   { keys: [..."123456789"], label: "1–9", about: "select a server" },
-  { keys: ["c"], label: "c", about: "crash the selected servers" },
-  { keys: ["r"], label: "r", about: "restart them" },
-  { keys: ["p"], label: "p", about: "pause or resume them" },
-  { keys: ["t"], label: "t", about: "end their election timeout now" },
-  { keys: ["i"], label: "i", about: "isolate them: cut all their links" },
-  { keys: ["s"], label: "s", about: "make them take a snapshot" },
-  { keys: ["l"], label: "l", about: "make the selected server the leader" },
-  { keys: ["h"], label: "h", about: "heal: restore all links" },
-  { keys: ["a"], label: "a", about: "add a server" },
-  { keys: ["m"], label: "m", about: "more controls: membership, clocks, disks" },
-  { keys: ["z"], label: "z", about: "undo: take back the latest action" },
+  { keys: ["c"], label: "c", about: "crash the selected servers", acts: true },
+  { keys: ["r"], label: "r", about: "restart them", acts: true },
+  { keys: ["p"], label: "p", about: "pause or resume them", acts: true },
+  { keys: ["t"], label: "t", about: "end their election timeout now", acts: true },
+  { keys: ["i"], label: "i", about: "isolate them: cut all their links", acts: true },
+  { keys: ["s"], label: "s", about: "make them take a snapshot", acts: true },
+  { keys: ["l"], label: "l", about: "make the selected server the leader", acts: true },
+  { keys: ["h"], label: "h", about: "heal: restore all links", acts: true },
+  { keys: ["a"], label: "a", about: "add a server", acts: true },
+  { keys: ["m"], label: "m", about: "more controls: membership, clocks, disks", acts: true },
+  { keys: ["z"], label: "z", about: "undo: take back the latest action", acts: true },
   { keys: ["?"], label: "?", about: "this list" },
 ];
 
-/** Keys of a single control, which act while it has the focus. @type {Omit<KeyHelp, "keys">[]} */
+/** Keys of a single control, which work while it has the focus. @type {Omit<KeyHelp, "keys">[]} */
 export const CONTROL_KEYS = [
   { label: "Tab", about: "to the next control; Enter or Space uses it" },
   { label: "← → ↑ ↓", about: "from server to server, or from button to button" },
-  { label: "↓", about: "in the command field: examples of all commands" },
+  { label: "↓", about: "in the command field: examples of all commands", acts: true },
   { label: "Home End", about: "on the scrubber: to the beginning or the end" },
   { label: "Page ↑ ↓", about: "on the scrubber: to the next or previous notable event" },
   { label: "+ − 0", about: "on the scrubber and on the timeline: zoom in, zoom out, show all" },

@@ -12,6 +12,7 @@ export const STORY = {
   back: "Back",
   next: "Next",
   leave: "Open the whole lab",
+  leaveForReplay: "Open the replay",
   resume: "Back to the story",
   /** @param {number} step @param {number} steps */
   count: (step, steps) => `${step} of ${steps}`,
@@ -302,8 +303,7 @@ export const COMMANDS = {
 export const PAGE = {
   play: "Play",
   pause: "Pause",
-  readOnly:
-    "This is a recorded run: it can't be changed. Its scenario, below, repeats it in the lab.",
+  readOnly: "This is a recorded run: it can't be changed.",
   copied: "Copied.",
   selected: "The text is selected: copy it yourself.",
   tooOld: "This browser is too old for this page: it needs a version from mid-2024 or later.",

@@ -39,7 +39,7 @@ class Caption {
     this.title = html("b", { class: "rl-title" });
     this.link = html("a", { "data-do": "story-link", target: "_top" }, STORY.leave);
     this.leave = button(
-      STORY.leave,
+      root.closest(".replay") ? STORY.leaveForReplay : STORY.leave,
       act("leave", () => send({ type: "LeaveStory" })),
     );
     this.resume = button(

@@ -14,12 +14,14 @@ function makeList(title, entries) {
   return html("section", {}, html("h4", {}, title), html("dl", {}, ...rows));
 }
 
-export function makeHelp() {
+/** @param {boolean} canAct Whether to list the keys that change the run. */
+export function makeHelp(canAct) {
+  const works = (/** @type {{ acts?: boolean }} */ { acts }) => canAct || !acts;
   const opener = button("Keys", { "data-do": "help", title: `${HELP.name} (?)` });
   const lists = [
-    makeList("Keys", SHORTCUTS),
+    makeList("Keys", SHORTCUTS.filter(works)),
     makeList("Shapes", HELP.shapes),
-    makeList("With the focus on a control", CONTROL_KEYS),
+    makeList("With the focus on a control", CONTROL_KEYS.filter(works)),
   ];
   const panel = makePopover(opener, html("div", { class: "rl-help" }, ...lists));
   return { opener, panel };

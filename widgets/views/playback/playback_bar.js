@@ -43,7 +43,8 @@ class PlaybackBar {
     this.load = loadSelect(send);
     this.faults = faultsSelect(send);
     this.recipes = new Recipes(model.get("recipes") ?? [], send);
-    this.help = makeHelp();
+    const isLive = model.get("ended") !== undefined; // and no exported page
+    this.help = makeHelp(isLive);
     this.undo = button("Undo", {
       "data-do": "undo",
       title: PLAYBACK.undo,
@@ -94,7 +95,6 @@ class PlaybackBar {
     );
     root.append(bar, this.recipes.noteBox);
     shareTabStop(bar, ":is(.rl-bar, .rl-run-buttons, .rl-more-controls) > button")();
-    const isLive = model.get("ended") !== undefined; // and no exported page
     if (isLive) this.leavePane = keepOnePane(model, root);
     this.confirmFrame = confirmFrames(model, root);
   }

@@ -57,9 +57,10 @@ def test_either_majority_shows_two_leaders_of_one_term(side: str):
     old_majority = set(side.split())
     cluster.partition(old_majority, set(cluster.server_ids) - old_majority)
     cluster.run_for(800)
-    first, second, *_ = cluster.violations
-    assert (first.property, second.property) == ("Joint Quorum", "Election Safety")
-    leaders = cluster.fork(second.at_ms).view.leaders
+    stops_ms = sorted({violation.at_ms for violation in cluster.violations})
+    elected, committed, second_elected = (cluster.fork(at_ms).view for at_ms in stops_ms[:3])
+    assert committed.leaders[0].commit_index > elected.leaders[0].commit_index
+    leaders = second_elected.leaders
     assert sorted(leader.id in old_majority for leader in leaders) == [False, True]
     assert len({leader.current_term for leader in leaders}) == 1
 

@@ -1,12 +1,14 @@
 """What lab 01 says about its clusters."""
 
-from helpers.notebooks import cluster_of
+from itertools import permutations
 
-from raftcore import FIGURE_2, Cluster, Role
-from raftcore.cluster.cluster import run_until_view
+from helpers.mentions import Mentions
+from helpers.notebooks import cluster_of, experiment
+from helpers.student import Student, on_any_machine
+
+from raftcore import FIGURE_2, Cluster
 from raftcore.course.challenges import CHALLENGES
 from raftcore.course.predictions import Prediction
-from raftcore.vocabulary.events import AppendRefused, RoleChanged
 
 LAB = "01_elections.ipynb"
 
@@ -69,17 +71,22 @@ def test_clusters_with_equal_timeouts_elect_nobody(capsys):
     assert counts[0] == 0 < counts[1] < counts[2] == 20
 
 
-def test_an_old_leader_is_refused_and_steps_down_only_when_time_passes():
-    cluster = cluster_of(LAB, 6)
-    cluster.heal()
-    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [
-        ("S2", 1),
-        ("S5", 2),
-    ]
-    run_until_view(cluster, lambda view: view.servers["S2"].role is Role.FOLLOWER, limit_ms=50)
-    assert {
-        it.server for it in cluster.trace if isinstance(it, AppendRefused) and it.leader == "S2"
-    } == {"S1", "S3", "S4", "S5"}
+def test_the_steps_show_how_the_candidates_refuse_each_other():
+    student = Student(experiment(LAB, 2))
+    sentences = student.step_until(lambda: student.leaders)
+    for voter, candidate in permutations(("S2", "S4", "S5"), 2):
+        assert Mentions(f"{voter} refuses {candidate} … itself") in sentences
+    assert student.leaders == {"S4": 1}
+
+
+def test_the_steps_show_how_an_old_leader_is_refused_and_steps_down():
+    student = Student(experiment(LAB, 6))
+    student.click("Heal")
+    assert student.leaders == {"S2": 1, "S5": 2}
+    sentences = student.step_until(lambda: len(student.leaders) == 1)
+    for server in ("S1", "S3", "S4", "S5"):
+        assert Mentions(f"{server} refuses S2") in sentences
+    assert student.leaders == {"S5": 2}
 
 
 def test_the_first_two_challenges_use_no_extension():
@@ -89,13 +96,15 @@ def test_the_first_two_challenges_use_no_extension():
     ]
 
 
-def test_half_of_the_votes_elect_two_leaders():
-    cluster = cluster_of(LAB, 7)
-    cluster.run_for(100)
-    won = [
-        (it.server, it.term)
-        for it in cluster.trace
-        if isinstance(it, RoleChanged) and it.role is Role.LEADER
-    ]
-    assert sorted(won) == [("S1", 1), ("S2", 1)]
-    assert "Election Safety" in {it.property for it in cluster.violations}
+@on_any_machine
+def test_with_half_of_the_votes_the_lab_stops_with_two_leaders(slice_ms: float):
+    student = Student(experiment(LAB, 7), slice_ms)
+    student.play_to_stop_with(lambda: len(student.leaders) == 2)
+    assert student.leaders == {"S1": 1, "S2": 1}
+    assert "Election Safety" in student.notice
+
+
+def test_the_repaired_rule_elects_one_leader_without_a_stop():
+    student = Student(experiment(LAB, 7).replace(">=", ">"))
+    student.play_for(600)
+    assert len(student.leaders) == 1

@@ -2,11 +2,10 @@
 
 from itertools import pairwise
 
-import pytest
-from helpers.notebooks import cluster_of, code_cells, run_cell
+from helpers.notebooks import cluster_of, experiment
+from helpers.student import Student, on_any_machine
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.events import Completed, Event, MessageDropped, MessageSent, RoleChanged
 from raftcore.vocabulary.messages import ClientRequest
 
@@ -66,27 +65,26 @@ def test_the_client_hardly_notices_a_transfer(capsys):
     assert max(others) < 100 < transfer < 180
 
 
-@pytest.mark.parametrize("sessions, value", [("False", "abb"), ("True", "ab")])
-def test_a_command_is_carried_out_twice_only_without_sessions(sessions: str, value: str):
-    cluster = run_cell(
-        code_cells(LAB)[3].replace("client_sessions=False", f"client_sessions={sessions}")
-    )
-    assert stores(cluster) == ["ab"] * 4
-    cluster.run_for(1_000)
-    assert stores(cluster) == [value] * 4
-    assert bool(cluster.violations) == (value == "abb"), "the lab stops, as the text says"
+@on_any_machine
+def test_without_sessions_the_lab_stops_when_the_leader_has_appended_twice(slice_ms: float):
+    student = Student(experiment(LAB, 4), slice_ms)
+    assert student.values("x") == ["ab", None, "ab", "ab", "ab"]
+    student.play_to_stop()
+    assert student.leaders == {"S4": 2}
+    assert student.values("x") == ["ab", None, "ab", "abb", "ab"]
 
 
-def test_the_second_copy_does_not_change_the_sessions_latest_command():
-    cluster = run_cell(code_cells(LAB)[3].replace("sessions=False", "sessions=True"))
-    cluster.run_until(lambda cluster: cluster.leader)
-    leader = cluster.leader
-    assert leader
-    assert cluster.view.pending
-    [before] = cluster.view.servers[leader].sessions.values()
-    run_until_view(cluster, lambda view: not view.pending)
-    [after] = cluster.view.servers[leader].sessions.values()
+def test_with_sessions_the_second_copy_changes_neither_the_latest_command_nor_the_store():
+    student = Student(experiment(LAB, 4).replace("sessions=False", "sessions=True"))
+    student.step_until(lambda: student.leaders)
+    [leader] = student.leaders
+    assert student.view.pending
+    [before] = student.view.servers[leader].sessions.values()
+    student.play_for(500)
+    assert not student.view.pending
+    [after] = student.view.servers[leader].sessions.values()
     assert before.sequence_num == after.sequence_num == 2
+    assert student.values("x") == ["ab", None, "ab", "ab", "ab"]
 
 
 def test_a_restarted_server_has_its_log_and_an_empty_store():

@@ -3,10 +3,13 @@
 from itertools import combinations
 
 import pytest
-from helpers.notebooks import cluster_of, code_cells, run_cell
+from helpers.mentions import Mentions
+from helpers.notebooks import cluster_of, code_cells, experiment, run_cell
+from helpers.student import Student, on_any_machine
 
 from raftcore import PRODUCTION, Cluster, Role
 from raftcore.cluster.cluster import run_until_view
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import RoleChanged
 
 LAB = "04_partitions.ipynb"
@@ -90,18 +93,29 @@ def test_a_broken_link_deposes_leaders_until_the_server_between_leads():
     assert leaders(cluster) == ["S2"]
 
 
-def test_entries_of_an_earlier_term_are_refused_unless_the_rule_is_missing():
-    cluster = cluster_of(LAB, 5)
-    cluster.run_for(100)
-    assert stores(cluster) == ["2"] * 5
-    assert not cluster.violations
-    cluster = cluster_of(LAB, 6)
-    committed = cluster.view.servers["S5"].commit_index
-    cluster.run_for(50)
-    assert cluster.violations
-    assert all(
-        cluster.view.servers[name].log.last_index < committed for name in ("S2", "S3", "S4", "S5")
-    )
+def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
+    student = Student(experiment(LAB, 5))
+    late = set(student.view.messages)
+    assert len(late) == 4
+    sentences = student.step_until(lambda: late.isdisjoint(student.view.messages))
+    for server in ("S2", "S3", "S4", "S5"):
+        assert Mentions(f"{server} refuses S1 … term 1 … term 2") in sentences
+        assert student.logs[server].endswith("2 2 2")
+
+
+@on_any_machine
+def test_without_the_rule_the_lab_stops_with_the_committed_entry_deleted(slice_ms: float):
+    student = Student(experiment(LAB, 6), slice_ms)
+    late = set(student.view.messages)
+    complete = student.logs["S5"]
+    shortened = "1 1 1 1 1 1"
+    student.play_to_stop()
+    assert (student.logs["S4"], student.logs["S3"]) == (shortened, complete)
+    student.play_to_stop_with(lambda: late.isdisjoint(student.view.messages))
+    assert list(student.logs.values())[1:] == [shortened] * 4
+    assert student.values("x") == ["0", "2", "2", "2", "2"]
+    attempt = student.view.servers["S1"].log[7]
+    assert (attempt.term, attempt.command) == (1, Set("x", "2"))
 
 
 @pytest.mark.parametrize("size, commits", [(5, True), (7, False)])

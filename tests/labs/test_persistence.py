@@ -1,10 +1,8 @@
 """What lab 06 says about its clusters, after what it asks the student to do."""
 
 import pytest
-from helpers.notebooks import cluster_of
-
-from raftcore import Cluster
-from raftcore.cluster.cluster import run_until_view
+from helpers.notebooks import cluster_of, experiment
+from helpers.student import Student, on_any_machine
 
 LAB = "06_persistence.ipynb"
 
@@ -27,12 +25,11 @@ def test_the_third_slow_disk_delays_the_client(capsys):
 
 
 def test_only_the_value_without_an_answer_is_lost_and_sent_again():
-    cluster = cluster_of(LAB, 3)
-    assert [server.log.last_index for server in cluster.view.servers.values()] == [4, 3, 3]
-    run_until_view(cluster, lambda view: view.leader and view.servers[view.leader].encoded_store)
-    assert (cluster.leader, dict(cluster.view.servers["S3"].encoded_store)) == ("S3", {"x": "1"})
-    cluster.run_for(1_000)
-    assert {server.encoded_store["x"] for server in cluster.view.servers.values()} == {"2"}
+    student = Student(experiment(LAB, 3))
+    assert list(student.logs.values()) == ["1 1 1 1", "1 1 1", "1 1 1"]
+    student.step_until(lambda: student.logs["S1"] != "1 1 1 1")
+    assert (student.leaders, student.logs["S1"]) == ({"S3": 2}, "1 1 1 2")
+    student.play_until(lambda: student.values("x") == ["2"] * 3)
 
 
 def test_the_records_of_the_file_begin_where_the_lab_says():
@@ -56,20 +53,28 @@ def test_a_torn_record_is_dropped_and_a_damaged_one_is_not(capsys):
     assert "checksum" in damaged.view.servers["S1"].halted
 
 
-@pytest.mark.parametrize("forgets", [True, False])
-def test_two_servers_lead_one_term_if_a_disk_forgets(forgets: bool):
-    cluster: Cluster = cluster_of(LAB, 7)
-    cluster.set_disk("S3", loses_writes=forgets)
-    cluster.time_out("S1")
-    cluster.run_for(60)
-    cluster.crash("S3")
-    cluster.restart("S3")
-    cluster.time_out("S2")
-    cluster.run_for(100)
-    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [
-        ("S1", 1),
-        ("S2", 1),
-    ][: 1 + forgets]
-    assert (
-        "Election Safety" in {violation.property for violation in cluster.violations}
-    ) is forgets
+def elect_s1_and_restart_its_voter(student: Student) -> None:
+    student.click("TimeOut", server="S1")
+    student.play_for(100)
+    assert student.leaders == {"S1": 1}
+    student.click("Crash", server="S3")
+    student.click("Restart", server="S3")
+
+
+@on_any_machine
+def test_the_lab_stops_with_two_leaders_of_one_term_if_a_disk_forgets(slice_ms: float):
+    student = Student(experiment(LAB, 7), slice_ms)
+    elect_s1_and_restart_its_voter(student)
+    student.play_to_stop()
+    assert "S3" in student.notice
+    student.click("TimeOut", server="S2")
+    student.play_to_stop_with(lambda: "S2" in student.leaders)
+    assert student.leaders == {"S1": 1, "S2": 1}
+
+
+def test_a_sound_disk_prevents_the_second_leader():
+    student = Student(experiment(LAB, 7).replace("loses_writes=True", "loses_writes=False"))
+    elect_s1_and_restart_its_voter(student)
+    student.click("TimeOut", server="S2")
+    student.play_for(100)
+    assert student.leaders == {"S1": 1}

@@ -1,6 +1,8 @@
 """What lab 02 says about its clusters."""
 
-from helpers.notebooks import cluster_of
+from helpers.mentions import Mentions
+from helpers.notebooks import cluster_of, experiment
+from helpers.student import Student, on_any_machine
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
@@ -63,23 +65,31 @@ def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
     assert logs == [[1, 1, 2, 3, 4]] * 3
 
 
-def test_the_next_leader_decides_on_an_uncommitted_entry():
-    cluster = cluster_of(LAB, 5)
-    other = cluster.fork()
-    cluster.run_for(240)
-    assert (cluster.leader, stores(cluster)) == ("S5", [{}] * 4)
-    other.time_out("S1")
-    other.run_for(200)
-    assert (other.leader, stores(other)) == ("S1", [{"x": "1"}] * 4)
+def test_a_leader_without_the_uncommitted_entry_replaces_it():
+    student = Student(experiment(LAB, 5))
+    sentences = student.step_until(lambda: student.logs["S1"] != "1 1")
+    assert Mentions("S1 refuses S5") in sentences
+    assert (student.leaders, student.logs["S1"]) == ({"S5": 2}, "1 2")
+    assert student.values("x") == [None] * 5
 
 
-def test_a_leader_that_waits_for_nobody_breaks_its_promise():
-    cluster = cluster_of(LAB, 6)
-    assert not cluster.violations, "the lab would stop before anything has happened"
-    cluster.run_until(lambda cluster: cluster.leader not in ("S2", None))
-    assert [it.ok for it in cluster.trace if isinstance(it, Completed)] == [True]
-    cluster.heal()
-    cluster.run_for(300)
-    assert cluster.leader == "S5"
-    assert stores(cluster) == [{}, {"x": "1"}, {}, {}, {}]
-    assert cluster.view.servers["S2"].log.term_at(2) == 2
+def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
+    student = Student(experiment(LAB, 5))
+    student.click("TimeOut", server="S1")
+    student.play_for(200)
+    assert (student.leaders, student.values("x")) == ({"S1": 2}, ["1", None, "1", "1", "1"])
+    student.play_to_stop()
+    assert student.notice == Mentions("SET x 1 … twice")
+
+
+@on_any_machine
+def test_a_leader_that_waits_for_nobody_breaks_its_promise(slice_ms: float):
+    student = Student(experiment(LAB, 6), slice_ms)
+    assert not student.notice, "the lab would stop before anything has happened"
+    student.play_to_stop_with(lambda: "S5" in student.leaders)
+    assert [answer.ok for answer in student.view.completed] == [True]
+    assert (student.logs["S2"], student.logs["S5"]) == ("1 1", "1 2")
+    student.click("Heal")
+    student.play_to_stop_with(lambda: set(student.logs.values()) == {"1 2"})
+    assert student.leaders == {"S5": 2}
+    assert student.values("x") == [None, "1", None, None, None]

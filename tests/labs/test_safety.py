@@ -1,11 +1,11 @@
 """What lab 05 says about its clusters, after what it asks the student to do."""
 
 from helpers.mentions import Mentions
-from helpers.notebooks import cluster_of
+from helpers.notebooks import cluster_of, experiment
 from helpers.raft_network import terms_of
+from helpers.student import Student, on_any_machine
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import Reason
 from raftcore.vocabulary.events import VoteDenied, VoteGranted
 from raftcore.vocabulary.messages import AppendEntries, Message, RequestVote
@@ -53,10 +53,6 @@ def voters(cluster: Cluster, candidate: str) -> set[str]:
     }
 
 
-def broken(cluster: Cluster) -> set[str]:
-    return {violation.property for violation in cluster.violations}
-
-
 def test_only_the_log_with_the_later_term_wins():
     cluster = cluster_of(LAB, 1)
     for candidate, expected in (
@@ -71,15 +67,17 @@ def test_only_the_log_with_the_later_term_wins():
     assert set(logs(cluster).values()) == {"1 1 2 5"}
 
 
-def test_without_the_vote_rule_a_client_loses_its_command():
-    cluster = cluster_of(LAB, 2)
-    assert (cluster.leader, dict(cluster.view.servers["S2"].encoded_store)) == ("S2", {"x": "1"})
-    cluster.heal()
-    cluster.time_out("S5")
-    run_until_view(cluster, lambda view: view.servers["S5"].role.name == "LEADER", limit_ms=100)
-    assert broken(cluster) == {"Leader Completeness"}
-    cluster.run_for(100)
-    assert set(logs(cluster).values()) == {"2"}
+@on_any_machine
+def test_without_the_vote_rule_a_client_loses_its_command(slice_ms: float):
+    student = Student(experiment(LAB, 2), slice_ms)
+    student.click("Heal")
+    student.click("TimeOut", server="S5")
+    student.play_to_stop()
+    assert student.leaders == {"S5": 2}
+    assert list(student.logs.values()) == ["1 1", "1 1", "1 1", "1 1", "1 2"]
+    assert student.notice == Mentions("Leader Completeness … S5 … SET x 1")
+    student.play_to_stop_with(lambda: set(student.logs.values()) == {"1 2"})
+    assert student.values("x") == [None, "1", None, None, None]
 
 
 def test_figure_7_takes_three_votes_and_three_messages():
@@ -157,17 +155,21 @@ def test_figure_8_overwrites_an_entry_on_three_servers():
     assert voters(committing, "S5") == {"S4", "S5"}
 
 
-def test_counting_copies_of_old_entries_breaks_the_state_machines():
-    cluster = cluster_of(LAB, 5)
-    cluster.time_out("S1")
-    cluster.run_until(lambda _: cluster.violations)
-    assert broken(cluster) == {"Commit Only Own Term"}
-    cluster.crash("S1")
-    cluster.heal()
-    cluster.time_out("S5")
-    cluster.time_out("S5")
-    cluster.run_for(200)
-    assert {"Leader Completeness", "State Machine Safety"} <= broken(cluster)
+@on_any_machine
+def test_counting_copies_of_old_entries_breaks_the_state_machines(slice_ms: float):
+    student = Student(experiment(LAB, 5), slice_ms)
+    student.click("TimeOut", server="S1")
+    student.play_to_stop()
+    assert "Commit Only Own Term" in student.notice
+    assert student.values("x2") == ["2", None, None, None, None]
+    student.click("Crash", server="S1")
+    student.click("Heal")
+    student.click("TimeOut", server="S5")
+    student.click("TimeOut", server="S5")
+    student.play_to_stop_with(lambda: student.view.servers["S5"].commit_index)
+    assert "State Machine Safety" in student.notice
+    assert (student.logs["S1"], student.logs["S5"]) == ("1 2 4", "1 3 5")
+    assert student.values("x2")[-1] == "3"
 
 
 def test_three_other_servers_of_figure_7_could_lead():

@@ -1,6 +1,7 @@
 """What lab 07 says about its clusters, after what it asks the student to do."""
 
-from helpers.notebooks import cluster_of
+from helpers.notebooks import cluster_of, experiment
+from helpers.student import Student, on_any_machine
 
 from raftcore.vocabulary.events import SnapshotInstalled
 from raftcore.vocabulary.extension_messages import InstallSnapshot
@@ -44,20 +45,17 @@ def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
     ] * 2
 
 
-def test_a_late_snapshot_removes_a_confirmed_entry():
-    cluster = cluster_of(LAB, 5)
-    (snapshot,) = (
-        it.id for it in cluster.view.messages.values() if isinstance(it.message, InstallSnapshot)
-    )
-    cluster.duplicate_message(snapshot)
-    copy = max(cluster.view.messages)
-    cluster.hold_message(copy)
-    cluster.run_for(200)
-    cluster.client("C1").set("y", 1)
-    cluster.run_for(100)
-    assert cluster.violations == ()
-    assert [server.log.last_index for server in cluster.view.servers.values()] == [11, 11, 11]
-    cluster.release_message(copy)
-    cluster.run_for(1)
-    assert cluster.view.servers["S3"].log.last_index == 10
-    assert [violation.property for violation in cluster.violations] == ["Monotonic Commit"]
+@on_any_machine
+def test_the_lab_stops_when_a_late_snapshot_has_removed_a_confirmed_entry(slice_ms: float):
+    student = Student(experiment(LAB, 5), slice_ms)
+    [first] = student.view.messages.values()
+    assert isinstance(first.message, InstallSnapshot)
+    student.click("DuplicateMessage", message=first.id)
+    student.click("HoldMessage", message=first.id)
+    student.play_until(lambda: student.view.servers["S3"].snapshot)
+    student.click("SubmitText", client="C1", text="SET mykey myvalue", through="S1")
+    student.play_until(lambda: student.values("mykey") == ["myvalue"] * 3)
+    student.click("ReleaseMessage", message=first.id)
+    student.play_to_stop()
+    assert [server.log.last_index for server in student.view.servers.values()] == [11, 11, 10]
+    assert "Monotonic Commit" in student.notice

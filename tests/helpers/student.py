@@ -1,0 +1,102 @@
+"""Follows a lab's instructions in the Lab that its cell opens, which stops where it really does."""
+
+from collections.abc import Callable
+from typing import Any
+from unittest.mock import patch
+
+import pytest
+
+from raftcore.trace.view import ClusterView
+from widgets.play import player
+from widgets.play.pacer import start_pacer
+from widgets.play.player_commands import handle_command
+from widgets.text.narration import narrate
+
+MOST_STEPS = 12
+MOST_STOPS = 6
+LONGEST_WAIT_MS = 1_000
+"""Simulated time: 20 seconds at the default speed."""
+
+on_any_machine = pytest.mark.parametrize("slice_ms", [1.0, 5.0])
+"""A lab stops at the end of a slice. At the default speed, a busy machine's slices take 5 ms."""
+
+
+class Student:
+    """Runs a cell, and clicks in its lab. Time passes only in the methods that play or step."""
+
+    def __init__(self, code: str, slice_ms: float = 1.0) -> None:
+        names: dict[str, Any] = {}
+        with patch.object(player, "start_pacer", lambda _: start_pacer(lambda _: None)):
+            exec(code, names)
+        self._player: player.Player = names["lab"]._player
+        self._slice_ms = slice_ms
+
+    @property
+    def view(self) -> ClusterView:
+        """The moment on the screen."""
+        return self._player.playhead.view
+
+    @property
+    def notice(self) -> str:
+        """Why the lab has stopped."""
+        return self._player.notice
+
+    @property
+    def leaders(self) -> dict[str, int]:
+        """The term of each server that has an L."""
+        return {server.id: server.current_term for server in self.view.leaders}
+
+    @property
+    def logs(self) -> dict[str, str]:
+        """The terms of each server's entries after its snapshot, such as "1 1 2"."""
+        logs = {}
+        for name, server in self.view.servers.items():
+            indexes = range(server.log.base_index + 1, server.log.last_index + 1)
+            logs[name] = " ".join(str(server.log.term_at(index)) for index in indexes)
+        return logs
+
+    def values(self, key: str) -> list[str | None]:
+        """The row of this key in kvStore."""
+        return [server.encoded_store.get(key) for server in self.view.servers.values()]
+
+    def click(self, command: str, **fields: object) -> None:
+        """Send a command of the browser (widgets/play/commands.py), which the lab must accept."""
+        handle_command(self._player, {"type": command, **fields})
+        assert not self.notice, self.notice
+
+    def step_until(self, is_seen: Callable[[], object]) -> list[str]:
+        """Click › until this is true. Returns the sentence of each step."""
+        sentences = []
+        while not is_seen():
+            self.click("NextNotable")
+            moment = self._player.playhead.moments[0]
+            sentences.append(narrate(moment.branch.run.trace, moment.position).text)
+            assert len(sentences) <= MOST_STEPS
+        return sentences
+
+    def play_to_stop(self) -> None:
+        """Play until the lab stops by itself."""
+        self.play_until(lambda: not self._player.playing)
+
+    def play_to_stop_with(self, is_seen: Callable[[], object]) -> None:
+        """Click Play whenever the lab stops, until this is true at a stop."""
+        for _ in range(MOST_STOPS):
+            self.play_to_stop()
+            if is_seen():
+                return
+        raise AssertionError(f"none of {MOST_STOPS} stops shows it")
+
+    def play_for(self, span_ms: float) -> None:
+        """Play for this time. The lab must not stop before."""
+        end_ms = self.view.at_ms + span_ms
+        self.play_until(lambda: self.view.at_ms >= end_ms)
+
+    def play_until(self, is_seen: Callable[[], object]) -> None:
+        """Play until this is true. The lab must not stop before."""
+        if not self._player.playing:  # another click would pass over a new violation
+            self.click("PlayRun")
+        end_ms = self.view.at_ms + LONGEST_WAIT_MS
+        while not is_seen():
+            assert self._player.playing, f"the lab has stopped early: {self.notice}"
+            assert self.view.at_ms < end_ms, f"it has not happened within {LONGEST_WAIT_MS} ms"
+            self._player.advance(self._slice_ms)

@@ -14,11 +14,16 @@ import pytest
 from helpers.paths import ROOT
 
 from raftcore._support.lab_files import LABS
-from tools.site.lite import runs_in_browser
+from tools.site.lite import course_files, runs_in_browser
 
 # The other exercises and parts of the project call the same functions, and grading takes long.
 PATTERNS = ("*.ipynb", "studies/*.ipynb", "exercises/[0h][1o]*.ipynb", "project/01*.ipynb")
 NAMES = sorted(path.relative_to(LABS).as_posix() for it in PATTERNS for path in LABS.glob(it))
+
+
+@pytest.fixture(scope="module")
+def site_files() -> dict[str, bytes]:
+    return course_files()
 
 
 @pytest.fixture(scope="module")
@@ -43,14 +48,14 @@ def python(tmp_path_factory: pytest.TempPathFactory) -> Iterator[subprocess.Pope
 @pytest.mark.slow
 @pytest.mark.parametrize("name", NAMES)
 def test_a_notebook_names_the_parts_that_need_the_installed_lab(
-    name: str, python: subprocess.Popen[str]
+    name: str, python: subprocess.Popen[str], site_files: dict[str, bytes]
 ) -> None:
     print(json.dumps(str(LABS / name)), file=python.stdin, flush=True)
     failures = json.loads(python.stdout.readline())
     for _, shown in failures:
         assert shown.startswith("This cell needs the installed lab: "), shown
     if runs_in_browser(LABS / name):
-        first = "".join(json.loads((LABS / name).read_text(encoding="utf-8"))["cells"][0]["source"])
+        first = "".join(json.loads(site_files[name])["cells"][0]["source"])
         named = "".join(re.findall(r"^Parts? (.+) needs? the installed lab", first, re.MULTILINE))
         assert {part for part, _ in failures} == set(map(int, re.findall(r"\d+", named)))
     else:

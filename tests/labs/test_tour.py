@@ -9,9 +9,11 @@ from typing import Any
 
 import pytest
 from helpers.notebooks import code_cells
+from helpers.student import Student, on_any_machine
 from IPython.display import display
 
 from raftcore import Cluster
+from raftcore._support.lab_files import LABS, TOUR
 from raftcore.cluster.cluster import run_until_view
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
@@ -22,7 +24,7 @@ from widgets.play.player_commands import handle_command
 
 Names = dict[str, Any]
 
-CODE = code_cells("00_tour.ipynb")
+CODE = code_cells(TOUR)
 
 
 @pytest.fixture
@@ -186,3 +188,40 @@ def test_the_cells_show_what_the_text_says_after_any_clicks(names: Names):
 def test_no_cell_needs_another(capsys):
     for code in CODE:
         exec(code, {"__name__": "__main__", "display": display})
+
+
+# ---- what the lab shows where it stops
+
+
+def test_three_steps_show_the_entry_the_commit_and_a_follower_that_learns_of_it():
+    student = Student(CODE[1])
+    student.click("SubmitText", client="C1", text="SET city Rome", through="S2")
+    student.click("NextNotable")
+    assert [server.log.last_index for server in student.view.servers.values()] == [3, 4, 3, 3, 3]
+    assert student.values("city") == ["Paris"] * 5
+    student.click("NextNotable")
+    assert student.values("city") == ["Paris", "Rome", "Paris", "Paris", "Paris"]
+    student.click("NextNotable")
+    assert student.values("city").count("Rome") > 1
+
+
+def test_without_the_forks_winner_another_server_wins_the_second_election():
+    student = Student(CODE[4])
+    student.play_for(20)
+    student.click("Crash", server="S4")
+    student.play_until(lambda: student.leaders)
+    assert student.leaders == {"S5": 2}
+
+
+@on_any_machine
+def test_the_lab_stops_at_double_votes_and_then_with_two_leaders(slice_ms: float):
+    student = Student(CODE[5], slice_ms)
+    student.play_to_stop()
+    assert "Vote Once" in student.notice
+    student.play_to_stop_with(lambda: student.leaders)
+    assert student.leaders == {"S1": 1, "S2": 1}
+    assert "Election Safety" in student.notice
+
+
+def test_the_installed_tour_does_not_mention_the_website():
+    assert "website" not in (LABS / TOUR).read_text(encoding="utf-8")

@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from raftcore._support.lab_files import lab_files
+from raftcore._support.lab_files import TOUR, lab_files
 from raftcore.cli.open_tour import WORKSPACE
 from tools.site.lite.kernel import write_kernel
 from tools.site.paths import WORK
@@ -18,12 +18,25 @@ EXTENSIONS = (
     "@jupyter-widgets/jupyterlab-sidecar",
     "anywidget",
 )
+TOUR_NOTE = (
+    "Parts 6 and 7 need the installed lab: on the website, Python has no plotly and no pandas."
+)
+"""Only the site's copy of the tour has it: it would puzzle a beginner who has installed the lab."""
 
 
 def runs_in_browser(notebook: Path) -> bool:
     """Whether a notebook runs in JupyterLite, except for the parts that its first cell names."""
     first = json.loads(notebook.read_text(encoding="utf-8"))["cells"][0]
     return "This notebook needs the installed lab" not in "".join(first["source"])
+
+
+def course_files() -> dict[str, bytes]:
+    """The contents of each file in JupyterLite, by its path."""
+    files = lab_files()
+    tour = json.loads(files[TOUR])
+    tour["cells"][0]["source"].append(f"\n\n{TOUR_NOTE}")
+    files[TOUR] = json.dumps(tour, indent=1).encode()
+    return files
 
 
 def build(folder: Path) -> None:
@@ -98,6 +111,6 @@ def _check_host(index: Path) -> None:
 
 
 def _copy_course(files: Path) -> None:
-    for name, contents in lab_files().items():
+    for name, contents in course_files().items():
         (files / name).parent.mkdir(parents=True, exist_ok=True)
         (files / name).write_bytes(contents.replace(b'"name": "python3"', b'"name": "python"'))

@@ -98,6 +98,7 @@ def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
     late = set(student.view.messages)
     assert len(late) == 4
     sentences = student.step_until(lambda: late.isdisjoint(student.view.messages))
+    assert len(sentences) == 5
     for server in ("S2", "S3", "S4", "S5"):
         assert Mentions(f"{server} refuses S1 … term 1 … term 2") in sentences
         assert student.logs[server].endswith("2 2 2")
@@ -106,13 +107,11 @@ def test_the_steps_show_how_entries_of_an_earlier_term_are_refused():
 @on_any_machine
 def test_without_the_rule_the_lab_stops_with_the_committed_entry_deleted(slice_ms: float):
     student = Student(experiment(LAB, 6), slice_ms)
-    late = set(student.view.messages)
     complete = student.logs["S5"]
     shortened = "1 1 1 1 1 1"
     student.play_to_stop()
     assert (student.logs["S4"], student.logs["S3"]) == (shortened, complete)
-    student.play_to_stop_with(lambda: late.isdisjoint(student.view.messages))
-    assert list(student.logs.values())[1:] == [shortened] * 4
+    student.play_to_stop_with(lambda: list(student.logs.values())[1:] == [shortened] * 4)
     assert student.values("x") == ["0", "2", "2", "2", "2"]
     attempt = student.view.servers["S1"].log[7]
     assert (attempt.term, attempt.command) == (1, Set("x", "2"))

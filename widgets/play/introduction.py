@@ -59,6 +59,9 @@ class Introduction:
     def is_over(self) -> bool:
         """Whether somebody has acted or shows something else, or the leader to crash is gone."""
         head = self._head
+        following = self._next_step
+        if following is not None and self._cluster.now_ms > following.at_ms:  # a cell ran past it
+            return True
         return (
             head.main.branch is not self._branch
             or not head.accepts_actions(head.main)

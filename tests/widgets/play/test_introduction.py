@@ -87,6 +87,12 @@ def test_each_caption_is_true_when_it_appears_and_stays_long_enough_to_be_read(p
     assert (len(player.cluster.scenario.actions), player.speed) == (1, DEFAULT_SPEED)
 
 
+def test_a_cell_that_runs_past_the_next_caption_ends_it(player: Player):
+    player.cluster.run_for(500)
+    watch(player, lambda view: view.at_ms > 900)
+    assert (caption(player), player.playing, player.notice) == ("", True, "")
+
+
 def test_it_is_left_out_if_the_cluster_would_elect_no_leader():
     cluster = Cluster(size=2)
     cluster.crash("S2")

@@ -9,6 +9,7 @@ from msgspec.structs import asdict, fields
 
 from raftcore.consensus.leader_state import PendingRead
 from raftcore.custom_rules.errors import safe_repr
+from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import (
     AppendEntriesReply,
     ClientRequest,
@@ -125,6 +126,11 @@ def _answers(request: Any, right: Any, wrong: Any) -> str:
     if isinstance(right, RequestVoteReply) and right.vote_granted != wrong.vote_granted:
         did, does = ("granted", "refuses") if wrong.vote_granted else ("refused", "grants")
         return f"{did} {request.candidate_id} a vote in term {request.term}; Raft {does} it"
+    are_pre_votes = isinstance(right, PreVoteReply) and isinstance(wrong, PreVoteReply)
+    if are_pre_votes and right.vote_granted != wrong.vote_granted:
+        did, does = ("granted", "refuses") if wrong.vote_granted else ("refused", "grants")
+        pre_vote = f"a pre-vote for term {request.next_term}"
+        return f"{did} {request.candidate_id} {pre_vote}; Raft {does} it"
     if isinstance(right, AppendEntriesReply) and right.success != wrong.success:
         did, does = ("accepted", "refuses") if wrong.success else ("refused", "accepts")
         if request.entries:

@@ -51,6 +51,8 @@ def run_clusters(exercise: Exercise, solution: Solution, first_seed: int) -> Clu
     least, most = RANDOM_RUNS
     count = 0
     missing = EXPECTED_SITUATIONS
+    if exercise.config.pre_vote:  # it makes split votes rare
+        missing = tuple(name for name in missing if name != "split vote")
     while count < (most if missing else least):
         seed = first_seed + count
         try:

@@ -23,7 +23,7 @@ from raftcore.course.grading.cluster_runs import (
     run_that_stops,
 )
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
-from raftcore.course.grading.exercises import EXERCISES
+from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
 from raftcore.course.grading.figures import PLAYS, first_wrong_play
 from raftcore.course.grading.recorded_calls import (
     RECORDED_RUNS,
@@ -116,7 +116,12 @@ def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:
             f"grade was given {given}; write grade({next(iter(names))}=mine), using one of "
             f"{', '.join(names)}"
         )
-    return names[next(iter(solution))]
+    [rule] = solution
+    added = [one for one in EXERCISES.values() if one.rule == rule and one not in BUILT_IN]
+    if len(added) > 1:
+        numbers = " and ".join(exercise.number for exercise in added)
+        raise ConfigError(f"exercises {numbers} are about {rule}; keep only one in EXERCISES")
+    return names[rule]
 
 
 class WrongCall(NamedTuple):

@@ -91,7 +91,7 @@ def _count_calls(exercise: Exercise, cases: Cases) -> dict[Criterion, int]:
 def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
     """The first criterion that applies to the whole call; None if the exercise omits the case."""
     skips = SUITABLE[exercise.rule].skips
-    if skips and skips(call.me):
+    if skips and skips(*call.arguments):
         return None
     return next(
         (

@@ -11,6 +11,8 @@ from msgspec import Struct
 
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.variations import among_two_groups, with_voter_demoted
+from raftcore.vocabulary.extension_messages import PreVote
+from raftcore.vocabulary.messages import ClientRequest
 
 
 class Needs(Struct, frozen=True, kw_only=True):
@@ -20,17 +22,22 @@ class Needs(Struct, frozen=True, kw_only=True):
         settings: The values for fields of Config that are off in an exercise.
         faults: The kinds of faults that must occur.
         variations: Functions that derive calls which random runs rarely produce.
-        skips: Tells from the server's state that a call is a special case, which is not compared.
+        skips: Tells from a call's arguments that the paper leaves it open, so it is not compared.
     """
 
     settings: Mapping[str, Any] = {}
     faults: tuple[str, ...] = ()
     variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
-    skips: Callable[[Any], bool] | None = None
+    skips: Callable[..., bool] | None = None
 
 
-def is_transferring(me: NodeState) -> bool:
+def is_transferring(me: NodeState, _request: ClientRequest) -> bool:
     return bool(me.leader_state and me.leader_state.transfer)
+
+
+def is_too_late(me: NodeState, request: PreVote) -> bool:
+    """Whether the term has begun, and the vote is free. Granting and refusing are both right."""
+    return request.next_term == me.current_term and me.voted_for in (None, request.candidate_id)
 
 
 def is_sole_voter(me: NodeState) -> bool:
@@ -43,7 +50,7 @@ SUITABLE = {
     "handle_request_vote_reply": Needs(),
     "is_quorum": Needs(variations=(among_two_groups, with_voter_demoted)),
     "start_leading": Needs(),
-    "answer_pre_vote": Needs(settings={"pre_vote": True}),
+    "answer_pre_vote": Needs(settings={"pre_vote": True}, skips=is_too_late),
     "answer_client_request": Needs(skips=is_transferring),
     "answer_append_entries": Needs(),
     "handle_append_entries_reply": Needs(),

@@ -8,11 +8,12 @@ from typing import Any
 
 import pytest
 from helpers.paths import ROOT
+from msgspec.structs import replace
 from solutions.exercises import compiled
 
 from raftcore import ConfigError, Rules
 from raftcore.course import EXERCISES, Criterion, Exercise
-from raftcore.course.grading.grade import grade_solution
+from raftcore.course.grading.grade import find_exercise, grade_solution
 from raftcore.course.grading.report import Report
 from raftcore.course.grading.solution import Solution
 from raftcore.course.grading.suitable_rules import SUITABLE, UNSUITABLE
@@ -32,11 +33,9 @@ def start_leading(me):
 """,
     "answer_pre_vote": """
 def answer_pre_vote(me, request):
-    is_free = me.voted_for in (None, request.candidate_id)
     is_later = request.next_term > me.current_term
-    may_vote = is_later or (request.next_term == me.current_term and is_free)
     theirs = (request.last_log_term, request.last_log_index)
-    granted = may_vote and theirs >= (me.log.last_term, me.log.last_index)
+    granted = is_later and theirs >= (me.log.last_term, me.log.last_index)
     return PreVoteReply(me.current_term, request.next_term, me.id, granted)
 """,
     "answer_client_request": """
@@ -101,7 +100,7 @@ def test_a_copy_of_the_built_in_rule_earns_all_points_and_a_stub_none(rule: str)
     copy = FunctionType(built_in.__code__.replace(), built_in.__globals__)
     exercise = exercise_on(rule)
     report = graded(exercise, copy)
-    assert report.points == 20, report
+    assert (report.points, report.grade.not_reached) == (20, ()), report
     assert graded(exercise, exercise.given_names()[rule]).points == 0
 
 
@@ -151,6 +150,15 @@ def test_a_teachers_mistake_is_an_error_and_not_the_students_zero(
     right = compiled("right", FROM_THE_PAPER["start_leading"], "start_leading")
     with pytest.raises(ConfigError, match=facts):
         graded(exercise, right)
+
+
+def test_two_added_exercises_on_one_rule_are_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    ours = exercise_on("start_election")
+    monkeypatch.setitem(EXERCISES, "10", ours)
+    assert find_exercise({"start_election": print}) is ours
+    monkeypatch.setitem(EXERCISES, "11", replace(ours, number="11"))
+    with pytest.raises(ConfigError, match=r"10 and 11.*start_election"):
+        find_exercise({"start_election": print})
 
 
 def test_the_guide_offers_the_suitable_rules_with_their_parameters() -> None:

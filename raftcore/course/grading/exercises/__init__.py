@@ -13,18 +13,17 @@ from raftcore.course.grading.exercises.handle_append_entries_reply import (
 from raftcore.course.grading.exercises.handle_request_vote_reply import HANDLE_REQUEST_VOTE_REPLY
 from raftcore.course.grading.exercises.start_election import START_ELECTION
 
-EXERCISES: dict[str, Exercise] = {
-    exercise.number: exercise
-    for exercise in (
-        ANSWER_REQUEST_VOTE,
-        START_ELECTION,
-        HANDLE_REQUEST_VOTE_REPLY,
-        ANSWER_APPEND_ENTRIES,
-        HANDLE_APPEND_ENTRIES_REPLY,
-        ADVANCE_COMMIT_INDEX,
-        ANSWER_REPEATED_COMMAND,
-        ANSWER_READ,
-        ANSWER_INSTALL_SNAPSHOT,
-    )
-}
-"""All exercises by number."""
+BUILT_IN = (
+    ANSWER_REQUEST_VOTE,
+    START_ELECTION,
+    HANDLE_REQUEST_VOTE_REPLY,
+    ANSWER_APPEND_ENTRIES,
+    HANDLE_APPEND_ENTRIES_REPLY,
+    ADVANCE_COMMIT_INDEX,
+    ANSWER_REPEATED_COMMAND,
+    ANSWER_READ,
+    ANSWER_INSTALL_SNAPSHOT,
+)
+
+EXERCISES: dict[str, Exercise] = {exercise.number: exercise for exercise in BUILT_IN}
+"""All exercises by number, including those that a teacher has added."""

@@ -1,39 +1,47 @@
 """What lab 08 says about its clusters, after what it asks the student to do."""
 
 import pytest
-from helpers.notebooks import cluster_of
+from helpers.drawn_views import draw_ring
+from helpers.notebooks import cluster_of, experiment
+from helpers.student import Student
 
 from raftcore.cluster.cluster import run_until_view
-from raftcore.vocabulary.events import ConfigurationChanged
 
 LAB = "08_membership.ipynb"
 
 
-def test_a_new_server_is_a_learner_first():
-    cluster = cluster_of(LAB, 1)
-    begin = len(cluster.trace)
-    cluster.add_server()
-    cluster.run_for(300)
-    seen = [
-        it.configuration
-        for it in cluster.trace[begin:]
-        if isinstance(it, ConfigurationChanged) and it.server == cluster.leader
-    ]
-    assert ["S4" in one.learners for one in seen] == [True, False]
-    assert "S4" in seen[1].voters
+def test_a_new_server_stays_a_learner_until_the_student_goes_on():
+    student = Student(experiment(LAB, 1))
+    assert student.values("x") == ["1", "1", "1"]
+    student.click("AddServer", voter=True)
+    assert not student._player.playing
+    for _ in range(2):
+        assert student.view.configuration.learners == ("S4",)
+        assert student.logs["S4"] == ""
+        student.click("NextNotable")
+    assert student.view.configuration.voters == ("S1", "S2", "S3", "S4")
+    assert student.values("x") == ["1", "1", "1", "1"]
 
 
 def test_four_servers_survive_one_crash():
-    cluster = cluster_of(LAB, 1)
-    cluster.add_server()
-    cluster.run_for(300)
-    first, second, _ = (name for name in cluster.server_ids if name != cluster.leader)
-    cluster.crash(first)
-    assert cluster.client("C1").set("x", 2)
-    cluster.crash(second)
-    cluster.submit("SET x 3")
-    cluster.run_for(2_000)
-    assert cluster.view.pending
+    student = Student(experiment(LAB, 1))
+    student.click("AddServer", voter=True)
+    student.play_for(300)
+    for follower, value, waiting in (("S2", "2", []), ("S3", "3", ["C1"])):
+        student.click("Crash", server=follower)
+        student.click("SubmitText", client="C1", text=f"SET x {value}")
+        student.play_for(1_000)
+        assert list(student.view.pending) == waiting
+        assert student.values("x")[0] == "2"
+
+
+def test_the_rows_below_the_ring_show_all_old_servers_and_one_new_one():
+    ring = draw_ring(Student(experiment(LAB, 2)).view)
+    counted = {
+        group["name"]: [server["id"] for server in group["servers"] if server["counts"]]
+        for group in ring["membership"]["groups"]
+    }
+    assert counted == {"old": ["S1", "S2", "S3"], "new": ["S3"]}
 
 
 @pytest.mark.parametrize("waited_ms", [0, 2_000])
@@ -48,6 +56,7 @@ def test_one_link_completes_the_joint_change(waited_ms: int):
         ("S3", "S4", "S5"),
         False,
     )
+    assert not cluster.violations, "the lab would stop"
 
 
 @pytest.mark.parametrize("side", ["S1 S2", "S1 S3", "S2 S3", "S1 S2 S3", "S1 S2 S4", "S1 S2 S5"])

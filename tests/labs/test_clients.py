@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.notebooks import cluster_of, experiment, names_after
+from helpers.student import Student
 
 from raftcore import Cluster
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check, history
@@ -20,6 +21,12 @@ def reads(cluster: Cluster) -> dict[str, str | None]:
     }
 
 
+def latest_answer(student: Student) -> tuple[str, str | None]:
+    """The client and the value in the line below the command."""
+    answer = student.view.completed[-1]
+    return answer.client, answer.value
+
+
 def judged(cluster: Cluster) -> LinearizabilityResult:
     return check(history(cluster))
 
@@ -31,14 +38,16 @@ def test_two_reads_during_a_write_may_differ():
 
 
 def test_the_old_leader_answers_only_after_the_heal():
-    cluster = cluster_of(LAB, 2)
-    assert [server.id for server in cluster.view.leaders] == ["S2", "S3"]
-    cluster.submit("GET x", client="C1", through="S2")
-    cluster.run_for(1_000)
-    assert reads(cluster) == {}
-    cluster.heal()
-    cluster.run_for(1_000)
-    assert reads(cluster) == {"C1": "2"}
+    student = Student(experiment(LAB, 2))
+    assert student.leaders == {"S2": 1, "S3": 2}
+    assert student.values("x") == ["2", "0", "2", "2", "2"]
+    student.click("SubmitText", client="C1", text="GET x", through="S2")
+    student.play_for(1_000)
+    assert list(student.view.pending) == ["C1"]
+    student.click("Heal")
+    student.play_for(1_000)
+    assert student.leaders == {"S3": 2}
+    assert latest_answer(student) == ("C1", "2")
 
 
 def test_only_a_stale_read_is_answered_by_the_old_leader(capsys):
@@ -51,11 +60,16 @@ def test_only_a_stale_read_is_answered_by_the_old_leader(capsys):
     assert log == pytest.approx(read_index, rel=0.1) == pytest.approx(2 * lease, rel=0.2)
 
 
-def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow(capsys):
-    cluster = cluster_of(LAB, 4)
-    cluster.run_for(100)
-    assert reads(cluster) == {"C1": "1"}
-    assert (cluster.leader != "S1", cluster.violations) == (True, ())
+def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
+    student = Student(experiment(LAB, 4))
+    assert list(student.view.pending) == ["C1"]
+    student.play_for(500)
+    assert latest_answer(student) == ("C1", "1")
+    assert student.leaders == {"S1": 1, "S3": 2}
+    assert student.values("x") == ["1", "2", "2"]
+
+
+def test_only_a_very_slow_clock_gives_the_old_value(capsys):
     cluster_of(LAB, 5)
     assert capsys.readouterr().out.split("\n")[3:5] == ["0.4 no answer", "0.3 1"]
 
@@ -70,11 +84,26 @@ def test_without_sessions_a_repeated_write_undoes_a_later_one():
         assert (judged(run).verdict is Verdict.LINEARIZABLE) == (expected == "2")
 
 
+def test_the_compared_runs_show_different_stores_after_the_retry():
+    student = Student(experiment(LAB, 6))
+    student.play_for(400)
+    assert student.values("x") == ["2", "2", "2"]
+    student.click("SelectRun", run=2)
+    assert student.values("x") == ["1", "1", "1"]
+
+
 def test_an_answer_from_the_store_contradicts_the_others():
     cluster = cluster_of(LAB, 7)
     culprit = judged(cluster).cannot_follow
     assert culprit
     assert (culprit.client, culprit.value) == ("C3", "0")
+
+
+def test_the_lab_opens_with_the_stale_read():
+    student = Student(experiment(LAB, 7))
+    assert latest_answer(student) == ("C3", "0")
+    assert student.leaders == {"S2": 1, "S5": 2}
+    assert student.values("x") == ["2", "0", "2", "2", "2"]
 
 
 def test_the_lock_has_one_owner_at_a_time(capsys: pytest.CaptureFixture[str]):

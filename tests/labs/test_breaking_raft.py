@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.notebooks import cluster_of, experiment, names_after
+from helpers.student import Student
 
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.events import VoteGranted
@@ -28,10 +29,38 @@ def test_the_second_random_run_shows_it():
 
 
 @pytest.mark.slow
+def test_the_lab_shows_the_wrong_leader_and_one_click_back_its_longer_log():
+    student = Student(experiment(LAB, 2))
+    assert student.leaders == {"S1": 4}
+    assert "Leader Completeness" in student.notice
+    student.click("PreviousNotable")
+    assert student.view.servers["S1"].status == "candidate"
+    assert (student.logs["S1"], student.logs["S3"]) == ("1 1 1", "1 2")
+    assert student.view.servers["S3"].commit_index == 2
+
+
+@pytest.mark.slow
 def test_a_model_of_one_term_shows_only_the_mistake_that_needs_no_other():
     missed, found = (names_after(experiment(LAB, number))["explored"] for number in (3, 4))
     assert (missed.complete, missed.violation) == (True, None)
     assert len(found.path) == 3
+
+
+def test_the_answer_leads_to_two_leaders_in_the_model():
+    path = names_after(experiment(LAB, 4))["explored"].model_path()
+    path.back()
+    assert path.descriptions == ("S1 times out", "S2 times out")
+    for candidate in ("S1", "S2"):
+        for link in (f"{candidate} -> S3", f"S3 -> {candidate}"):
+            (step,) = (step for step in path.enabled if "Vote" in step and step.endswith(link))
+            path.choose(path.enabled.index(step))
+    assert [(it.id, it.current_term) for it in path.view.leaders] == [("S1", 1), ("S2", 1)]
+
+
+def test_the_lab_of_bug_21_opens_with_two_leaders_of_one_term():
+    student = Student(experiment(LAB, 5))
+    assert student.leaders == {"S2": 2, "S4": 2}
+    assert [server.leader for server in student.view.servers.values()] == ["S2"] * 2 + ["S4"] * 3
 
 
 def test_two_majorities_elect_two_leaders():
@@ -46,11 +75,13 @@ def test_two_majorities_elect_two_leaders():
     }
 
 
-def test_only_healing_ends_the_wait():
-    cluster = cluster_of(LAB, 6)
-    restarted, healed = cluster.fork(), cluster.fork()
-    restarted.restart("S3")
-    healed.heal()
-    for run, waiting in ((restarted, {"C1"}), (healed, set())):
-        run.run_for(1_500)
-        assert set(run.view.pending) == waiting
+@pytest.mark.parametrize(
+    "action, fields, waiting", [("Restart", {"server": "S3"}, ["C1"]), ("Heal", {}, [])]
+)
+def test_only_healing_ends_the_wait(action: str, fields: dict[str, str], waiting: list[str]):
+    student = Student(experiment(LAB, 6))
+    assert student.leaders == {"S2": 1}
+    assert list(student.view.pending) == ["C1"]
+    student.click(action, **fields)
+    student.play_for(1_000)
+    assert list(student.view.pending) == waiting

@@ -8,6 +8,7 @@ import pytest
 from helpers.answers import answer_to
 from helpers.notebooks import experiment, names_after
 from helpers.paths import ROOT
+from helpers.student import Student
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
@@ -21,6 +22,12 @@ def code_of(*numbers: int) -> str:
     """These cells, after the first one, which has the imports. They open no labs."""
     code = "\n".join(experiment(LAB, number) for number in (1, *numbers))
     return re.sub(r"lab = Lab.*", "pass", code)
+
+
+def student_after(*numbers: int) -> Student:
+    """Runs these cells, after the first one. Only the last one opens its lab."""
+    *earlier, last = numbers
+    return Student(f"{code_of(*earlier)}\n{experiment(LAB, last)}")
 
 
 def python_blocks(text: str) -> str:
@@ -72,6 +79,25 @@ def test_a_crash_during_a_transfer_loses_no_money(after_ms: int):
     assert not cluster.violations
 
 
+def test_a_transfer_that_only_the_crashed_leader_had_takes_effect_once():
+    student = student_after(2, 3, 4)
+    student.click("PauseRun")
+    student.click("SubmitText", client="C1", text="TRANSFER ada bo 5")
+    student.click("NextNotable")
+    assert [server.log.last_index for server in student.view.servers.values()] == [8, 7, 7]
+    assert list(student.view.pending) == ["C1"]
+    student.click("Crash", server=student.view.leader)
+    student.play_for(1_000)
+    assert student.values("ada")[1:] == ["55", "55"]
+    assert student.values("bo")[1:] == ["145", "145"]
+
+
+def test_the_lab_of_the_hunt_opens_with_too_much_money():
+    student = student_after(2, 3, 5, 6)
+    assert "money_is_kept" in student.notice
+    assert (student.values("ada"), student.values("bo")) == (["100"], ["130"])
+
+
 def test_the_hunt_finds_a_transfer_to_the_same_account_on_one_server():
     cluster = names_after(code_of(2, 3, 5, 6))["found"].cluster()
     assert len(cluster.servers) == 1
@@ -93,10 +119,10 @@ def test_a_negative_amount_overdraws_an_account():
 
 
 def test_the_clock_gives_equal_logs_and_different_stores():
-    cluster = names_after(code_of(7))["cluster"]
-    assert len({tuple(server.log) for server in cluster.servers.values()}) == 1
-    assert len({store["login"] for store in stores(cluster)}) == 3
-    assert [violation.property for violation in cluster.violations] == ["Deterministic Commands"]
+    student = student_after(7)
+    assert len({tuple(server.log) for server in student.view.servers.values()}) == 1
+    assert len(set(student.values("login")) - {None}) == 3
+    assert "Deterministic Commands" in student.notice
 
 
 def test_the_time_of_the_entry_gives_equal_stores():
@@ -113,6 +139,14 @@ def test_only_the_fencing_token_stops_the_paused_holder(cells: tuple[int, ...], 
     writes = [done for done in cluster.view.completed if getattr(done.command, "arguments", ())]
     assert [(done.client, done.ok) for done in writes] == [("C102", True), ("C101", text == "old")]
     assert not cluster.violations
+
+
+def test_the_lab_of_the_fencing_token_opens_with_the_refused_write():
+    student = student_after(8, 9, 10)
+    latest = student.view.completed[-1]
+    assert (latest.client, latest.ok) == ("C101", False)
+    assert student.values("file") == ["new", "new", "new"]
+    assert {server.commit_index for server in student.view.servers.values()} == {latest.index}
 
 
 def test_the_examples_of_the_reference_page_run():

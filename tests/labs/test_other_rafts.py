@@ -8,9 +8,9 @@ import nbformat
 import pytest
 from helpers.needs import needs, needs_pysyncobj
 from helpers.notebooks import code_cells, names_after
+from helpers.student import Student
 
 from raftcore._support.lab_files import LABS
-from raftcore.cluster.cluster import run_until_view
 from raftcore.course import Tutorial
 from raftcore.fuzz import hunt
 from raftcore.nodes import Etcd, Hashicorp, InstallSnapshot
@@ -24,13 +24,28 @@ def cells_with(*texts: str) -> str:
     return "\n".join(code for code in code_cells(LAB) if any(text in code for text in texts))
 
 
-@pytest.fixture(scope="module")
-def answers() -> dict[str, Any]:
+def code_of_answers() -> str:
     """`check`, and the four classes as the folded answers have them."""
     text = "\n".join(cell.source for cell in nbformat.read(LABS / LAB, 4).cells)
     imports = re.findall(r"^from raftcore.*", text, re.MULTILINE)
     classes = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
-    return names_after("\n".join([*imports, cells_with("def check"), *classes]))
+    return "\n".join([*imports, cells_with("def check"), *classes])
+
+
+@pytest.fixture(scope="module")
+def answers() -> dict[str, Any]:
+    return names_after(code_of_answers())
+
+
+def student_after_hunt(node: str) -> Student:
+    """Opens the lab on the run that `check` finds for this class."""
+    cells = [code_of_answers(), f"found = check({node})", cells_with("if found:")]
+    return Student("\n".join(cells))
+
+
+def next_message_to(student: Student, server: str) -> Any:
+    on_the_way = [it for it in student.view.messages.values() if it.target == server]
+    return min(on_the_way, key=lambda it: it.deliver_at_ms).message
 
 
 @pytest.mark.slow
@@ -78,6 +93,17 @@ def test_hashicorp_sends_the_same_snapshot_again_and_again():
         assert cluster.client("C11").get("y") == 1
 
 
+@needs(Hashicorp)
+def test_the_lab_stops_while_the_old_leader_has_stale_entries_after_the_snapshot():
+    student = Student(cells_with("come_back(node)"))
+    student.play_to_stop()
+    assert "Log After a Snapshot" in student.notice
+    assert student.view.servers["S1"].log.base_index == 24
+    assert set(student.logs["S1"].split()) == {"1"}
+    student.play_for(1_000)
+    assert [server.commit_index for server in student.view.servers.values()] == [24, 35, 35]
+
+
 def test_with_the_built_in_raft_the_old_leader_catches_up():
     cluster = names_after(cells_with("def come_back"))["come_back"](None)
     cluster.run_for(2_000)
@@ -91,17 +117,26 @@ def test_the_first_hunt_finds_the_wrong_entry_with_one_server_and_one_command(an
     assert (found.scenario.size, len(found.scenario.actions)) == (1, 1)
 
 
-def test_the_second_hunt_finds_an_entry_that_only_the_leader_has(answers):
-    found = answers["check"](answers["Fix1"])
-    assert found.violation.property == "Committed Is Durable"
-    assert "only S1 has it on disk" in str(found)
+def test_the_second_hunt_finds_an_entry_that_only_the_leader_has():
+    student = student_after_hunt("Fix1")
+    assert "Committed Is Durable" in student.notice
+    assert student.logs == {"S1": "1", "S2": "", "S3": ""}
+    assert student.view.servers["S1"].commit_index == 1
+    student.click("StepBack")
+    assert next_message_to(student, "S1").success
+    assert next_message_to(student, "S3").entries
 
 
 @pytest.mark.slow
-def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_a_partition(answers):
-    found = answers["check"](answers["Fix2"])
-    assert found.violation.property == "Monotonic Commit"
-    assert found.as_code().count("cluster.partition(") == 1
+def test_the_third_hunt_finds_a_commit_index_that_goes_back_after_a_partition(capsys):
+    student = student_after_hunt("Fix2")
+    assert capsys.readouterr().out.count("cluster.partition(") == 1
+    assert "Monotonic Commit" in student.notice
+    assert student.view.servers["S3"].commit_index == 3
+    student.click("StepBack")
+    request = next_message_to(student, "S3")
+    assert request.prev_log_index + len(request.entries) == 3
+    assert student.view.servers["S3"].commit_index == 4
 
 
 @pytest.mark.slow
@@ -138,11 +173,11 @@ def test_the_progress_of_the_first_hunt_names_the_mistake_and_its_one_action(ans
 
 @needs_pysyncobj
 def test_the_first_command_goes_straight_to_the_leader_and_waits_there_for_a_heartbeat():
-    cluster = names_after(cells_with("run_until_elected()\ncluster.c").split("lab =")[0])["cluster"]
-    leader, begun_ms = cluster.leader, cluster.now_ms
-    before = cluster.view.servers[leader].log.last_index
-    run_until_view(cluster, lambda view: view.servers[leader].log.last_index > before)
-    assert cluster.now_ms - begun_ms <= cluster.config.delay_ms[1]
-    assert cluster.view.servers[leader].log[before + 1].command == Set("x", "1")
-    cluster.run_for(5)
-    assert not any(getattr(it.message, "entries", ()) for it in cluster.view.messages.values())
+    student = Student(cells_with("PySyncObj.why_missing"))
+    begun_ms = student.view.at_ms
+    student.click("NextNotable")
+    assert student.view.at_ms - begun_ms <= student.view.config.delay_ms[1]
+    log = student.view.servers[student.view.leader].log
+    assert log[log.last_index].command == Set("x", "1")
+    student.play_for(5)
+    assert not any(getattr(it.message, "entries", ()) for it in student.view.messages.values())

@@ -3,7 +3,8 @@
 from typing import Any
 
 import pytest
-from helpers.notebooks import cluster_of, names_after_analysis
+from helpers.notebooks import experiment, names_after_analysis
+from helpers.student import Student
 
 LAB = "12_election_timing.ipynb"
 
@@ -14,14 +15,16 @@ def names() -> dict[str, Any]:
 
 
 def test_equal_timeouts_elect_nobody_until_a_person_helps():
-    cluster = cluster_of(LAB, 1)
-    cluster.run_for(10_000)
-    assert cluster.view.leaders == ()
-    assert min(server.current_term for server in cluster.view.servers.values()) > 60
-    cluster.run_for(75)
-    cluster.time_out("S3")
-    cluster.run_for(60)
-    assert cluster.leader == "S3"
+    student = Student(experiment(LAB, 1), slice_ms=5)
+    for _ in range(10):
+        student.play_for(1_000)
+    assert student.leaders == {}
+    assert min(server.current_term for server in student.view.servers.values()) > 60
+    _, timeout_ms = student.view.servers["S3"].timer_ms
+    student.play_until(lambda: student.view.at_ms >= timeout_ms + 75)  # the next arc is half full
+    student.click("TimeOut", server="S3")
+    student.play_for(500)
+    assert list(student.leaders) == ["S3"]
 
 
 def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):

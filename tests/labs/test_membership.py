@@ -61,17 +61,20 @@ def test_one_link_completes_the_joint_change(waited_ms: int):
 
 @pytest.mark.parametrize("side", ["S1 S2", "S1 S3", "S2 S3", "S1 S2 S3", "S1 S2 S4", "S1 S2 S5"])
 def test_either_majority_shows_two_leaders_of_one_term(side: str):
-    cluster = cluster_of(LAB, 3)
-    assert cluster.violations == ()
+    student = Student(experiment(LAB, 3))
     old_majority = set(side.split())
-    cluster.partition(old_majority, set(cluster.server_ids) - old_majority)
-    cluster.run_for(800)
-    stops_ms = sorted({violation.at_ms for violation in cluster.violations})
-    elected, committed, second_elected = (cluster.fork(at_ms).view for at_ms in stops_ms[:3])
-    assert committed.leaders[0].commit_index > elected.leaders[0].commit_index
-    leaders = second_elected.leaders
-    assert sorted(leader.id in old_majority for leader in leaders) == [False, True]
-    assert len({leader.current_term for leader in leaders}) == 1
+    others = student.view.servers.keys() - old_majority
+    student.click("Partition", groups=[sorted(old_majority), sorted(others)])
+    student.play_to_stop()
+    [first] = student.leaders
+    committed = student.view.servers[first].commit_index
+    student.play_to_stop()
+    assert student.view.servers[first].commit_index > committed
+    student.play_to_stop()
+    assert "Election Safety" in student.notice
+    assert sorted(leader in old_majority for leader in student.leaders) == [False, True]
+    assert len(set(student.leaders.values())) == 1
+    assert not any(server["lacks_majority"] for server in draw_ring(student.view)["servers"])
 
 
 def test_a_removed_server_disturbs_only_without_protection(capsys):

@@ -59,8 +59,7 @@ class Rules(Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     call the state's methods (`me.vote_for(…)`). Only leadership must start with
     `me.become_leader()` and end with `me.step_down()` or `me.become_follower(term)`.
 
-    A rule of an extension is called only if the cluster's `Config` turns that extension on, or an
-    action uses it. The lab's checks always judge a run by the paper's rules.
+    The lab's checks always judge a run by the paper's rules.
 
     Attributes:
         start_election: Starts a term as a candidate: after an election timeout, a successful
@@ -78,7 +77,7 @@ class Rules(Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         handle_pre_vote_reply: Counts a pre-vote.
         answer_timeout_now: Tells whether the target of a leadership transfer starts an election
             (thesis 3.10).
-        advance_transfer: Continues a transfer on the leader, after each heartbeat and reply.
+        advance_transfer: Continues a transfer on the leader, at each heartbeat and reply.
         answer_client_request: Takes a client's command, or a read with the mode "log" (§5.3, §8).
         start_append_entries: Sends a follower the entries that it lacks (§5.3).
         start_heartbeat: Sends a follower a heartbeat (§5.2).

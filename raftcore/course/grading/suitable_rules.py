@@ -5,12 +5,18 @@ copy details of our implementation to earn their points.
 """
 
 from collections.abc import Callable, Mapping
+from math import isclose
 from typing import Any
 
 from msgspec import Struct
 
 from raftcore.consensus.state import NodeState
-from raftcore.course.grading.variations import among_two_groups, with_voter_demoted
+from raftcore.course.grading.variations import (
+    among_two_groups,
+    with_later_commit,
+    with_voter_demoted,
+)
+from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.messages import ClientRequest
 
@@ -40,8 +46,16 @@ def is_too_late(me: NodeState, request: PreVote) -> bool:
     return request.next_term == me.current_term and me.voted_for in (None, request.candidate_id)
 
 
-def is_sole_voter(me: NodeState) -> bool:
-    return me.is_quorum({me.id})
+def is_other_read(_me: NodeState, request: ClientRequest) -> bool:
+    """Whether the read uses a lease or may be stale. An exercise is about ReadIndex."""
+    return isinstance(request.command, Get) and request.command.mode is not ReadMode.READ_INDEX
+
+
+def is_borderline(me: NodeState) -> bool:
+    """Whether the leader is the sole voter, or its timeout ends just now and rounding decides."""
+    assert me.leader_state
+    unheard_ms = me.now_ms - me.leader_state.quorum_heard_ms
+    return me.is_quorum({me.id}) or isclose(unheard_ms, me.max_timeout_ms)
 
 
 SUITABLE = {
@@ -56,9 +70,9 @@ SUITABLE = {
     "handle_append_entries_reply": Needs(),
     "advance_commit_index": Needs(),
     "answer_install_snapshot": Needs(settings={"snapshot_every": 5}, faults=("snapshots",)),
-    "is_removed": Needs(faults=("membership",)),
-    "answer_read": Needs(faults=("reads",)),
-    "has_lost_majority": Needs(settings={"check_quorum": True}, skips=is_sole_voter),
+    "is_removed": Needs(faults=("membership",), variations=(with_later_commit,)),
+    "answer_read": Needs(faults=("reads",), skips=is_other_read),
+    "has_lost_majority": Needs(settings={"check_quorum": True}, skips=is_borderline),
     "answer_repeated_command": Needs(settings={"client_sessions": True}),
 }
 

@@ -57,6 +57,14 @@ def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
     return me, None
 
 
+def with_later_commit(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """The leader has appended another entry, and committed its whole log."""
+    me = copy_state(me)
+    me.log.append(Entry(me.current_term, at_ms=me.now_ms))
+    me.commit_to(me.log.last_index)
+    return me, None
+
+
 def from_the_start(me: NodeState, request: AppendEntries) -> tuple[NodeState, AppendEntries]:
     """The leader has gone back to the start of the log, and sends a heartbeat."""
     index = me.log.base_index

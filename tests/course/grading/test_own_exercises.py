@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from helpers.paths import ROOT
 from msgspec.structs import replace
-from solutions.exercises import compiled
+from solutions.exercises import answer_read, compiled
 
 from raftcore import ConfigError, Rules
 from raftcore.course import EXERCISES, Criterion, Exercise
@@ -52,7 +52,7 @@ def is_removed(me):
 """,
     "has_lost_majority": """
 def has_lost_majority(me):
-    return me.now_ms - me.leader_state.quorum_heard_ms >= me.max_timeout_ms
+    return me.now_ms - me.leader_state.quorum_heard_ms > me.max_timeout_ms
 """,
 }
 """Answers that know nothing of our implementation, for the rules without a built-in exercise."""
@@ -62,7 +62,7 @@ MISTAKES = {
     "start_leading": ("me.log.append(Entry(me.current_term))", "pass"),
     "answer_pre_vote": ("theirs >=", "theirs >"),
     "answer_client_request": ("Entry(me.current_term,", "Entry(1,"),
-    "is_removed": (" and is_committed", ""),
+    "is_removed": ("<= me.commit_index", "== me.commit_index"),
     "has_lost_majority": ("me.max_timeout_ms", "me.heartbeat_ms"),
 }
 
@@ -114,6 +114,13 @@ def test_the_papers_rule_earns_all_points_and_a_mistake_does_not(rule: str) -> N
     wrong = graded(exercise, compiled(f"wrong {rule}", source.replace(*MISTAKES[rule]), rule))
     assert wrong.points <= 5
     assert EVERY_CALL.because in wrong.first_difference
+
+
+@pytest.mark.slow
+def test_an_exercise_on_reads_asks_only_for_read_index() -> None:
+    solution = compiled("right answer_read", answer_read.SOURCE, "answer_read")
+    report = graded(exercise_on("answer_read"), solution)
+    assert report.points == 20, report
 
 
 @pytest.mark.parametrize(

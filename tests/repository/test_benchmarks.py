@@ -56,7 +56,7 @@ def test_a_benchmark_that_fails_ends_the_run(tmp_path: Path) -> None:
         ("--repeat 5", True),
         ("--repeat 1", False),
         ("undo", False),
-        ("--against main", False),
+        ("--against main", True),
     ],
 )
 def test_only_a_full_run_is_published(arguments: str, is_published: bool) -> None:

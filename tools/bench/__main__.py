@@ -48,7 +48,7 @@ def parse_arguments(arguments: list[str]) -> argparse.Namespace:
 
 def is_full_run(options: argparse.Namespace) -> bool:
     """Whether the results belong on the page."""
-    return not options.names and not options.against and options.repeat >= REPEAT
+    return not options.names and options.repeat >= REPEAT
 
 
 def measure(names: list[str], trees: list[Path], repeat: int) -> dict[Path, list[Figure]]:

@@ -1,4 +1,4 @@
-"""The four tests of the article: election, replication, failover and partition.
+"""Four tests of Raft: election, replication, failover and partition.
 
 Run them with `pytest test_raft.py`, or with `!pytest test_raft.py` in a notebook, and add your own.
 Time is simulated, so they never sleep. A seed always gives the same run, so a failure repeats.

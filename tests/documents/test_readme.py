@@ -30,39 +30,18 @@ def test_readme_names_both_commands():
 @pytest.mark.slow
 def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    lab, dashboard, _, exercise, analysis, _, _ = examples(README)
+    lab, exercise, analysis, _ = examples(README)
     names: dict[str, object] = {}
 
     exec(lab, names)
-    with closing(names["lab"]):
-        exec(dashboard, names)
-        names["crash"].click()
-        assert not names["cluster"].view.servers["S1"].alive
-        exec(exercise, names)
+    names["lab"].close()
+
+    exec(exercise, names)
     points, most = re.search(r"(\d+) of (\d+) points", capsys.readouterr().out).groups()
     assert 0 < int(points) < int(most)
 
     exec(analysis, names)
     assert names["run"].elections["winner"].nunique() == 2
-
-
-def test_the_captions_of_the_story_in_the_readme_are_true(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    (example,) = (code for code in examples(README) if "Story(" in code)
-    names: dict[str, object] = {}
-    exec(example, names)
-    with closing(names["lab"]):
-        leaders = [names["cluster"].trace.view_at(step.at_ms).leader for step in names["steps"]]
-    assert leaders == [names["old"], None, names["new"]]
-    assert (tmp_path / "failover.html").is_file()
-
-
-def test_the_counter_in_the_readme_survives_a_crash(capsys):
-    (example,) = (code for code in examples(README) if "def incr" in code)
-    names: dict[str, object] = {}
-    exec(example, names)
-    names["lab"].close()
-    assert capsys.readouterr().out.startswith("1\n2\n")
 
 
 def test_the_test_in_the_readme_passes():

@@ -1,9 +1,10 @@
 """Makes the pictures of README.md and docs in a real browser: `make pictures`.
 
 Those of the lab show what `make lab` opens in a page of 1366 x 657. The dashboard needs a
-taller page.
+taller page. The text is set in Inter, which must be installed (on Debian: fonts-inter).
 """
 
+import os
 import shutil
 import subprocess
 import sys
@@ -56,17 +57,25 @@ ANIMATION = [
 ]
 """What happens between one frame of the animation and the next."""
 FRAME_MS = 90
+FONTS = """<fontconfig>
+  <include>/etc/fonts/fonts.conf</include>
+  <alias binding="strong"><family>system-ui</family><prefer><family>Inter</family></prefer></alias>
+  <alias binding="strong"><family>sans</family><prefer><family>Inter</family></prefer></alias>
+  <alias binding="strong"><family>sans-serif</family><prefer><family>Inter</family></prefer></alias>
+</fontconfig>"""
+"""Makes Inter the system's font for the browser, whose default on Linux is much wider."""
 
 
 @contextmanager
 def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
     with ExitStack() as stack:
-        server = stack.enter_context(
-            run_jupyter(Path(stack.enter_context(tempfile.TemporaryDirectory())))
-        )
+        home = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        server = stack.enter_context(run_jupyter(home))
+        fonts = home / "fonts.conf"
+        fonts.write_text(FONTS, encoding="utf-8")
         playwright = stack.enter_context(sync_playwright())
         program = find_browser()
-        browser = playwright.chromium.launch(executable_path=program, args=FLAGS)
+        browser = playwright.chromium.launch(executable_path=program, args=FLAGS, env={**os.environ, "FONTCONFIG_FILE": str(fonts)})
         stack.callback(browser.close)
         yield server, browser
 
@@ -164,7 +173,7 @@ def photograph_story(browser: Browser) -> None:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder, "story.html")
         story = raft_in_five_minutes()
-        # With links, the page has the button "Open the whole lab", which the README names.
+        # With links, the page has the button "Open the whole lab", which the guide names.
         story.to_html(path, links=["lab/"] * len(story.steps))
         page = browser.new_page(viewport=LAPTOP, device_scale_factor=1.25, reduced_motion="reduce")
         page.goto(f"{path.as_uri()}#19")
@@ -191,6 +200,8 @@ def photograph_grades(browser: Browser) -> None:
 
 
 def main() -> None:
+    if not subprocess.check_output(["fc-list", "Inter"]):
+        sys.exit("The pictures need the font Inter. On Debian: apt install fonts-inter")
     PICTURES.mkdir(exist_ok=True)
     with jupyterlab() as (server, browser):
         page = open_tour(server, browser)

@@ -75,7 +75,9 @@ def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
         fonts.write_text(FONTS, encoding="utf-8")
         playwright = stack.enter_context(sync_playwright())
         program = find_browser()
-        browser = playwright.chromium.launch(executable_path=program, args=FLAGS, env={**os.environ, "FONTCONFIG_FILE": str(fonts)})
+        browser = playwright.chromium.launch(
+            executable_path=program, args=FLAGS, env={**os.environ, "FONTCONFIG_FILE": str(fonts)}
+        )
         stack.callback(browser.close)
         yield server, browser
 

@@ -1,7 +1,7 @@
 """An immutable mapping whose changed copies share most of their memory with it.
 
 It is a hash trie with dicts as leaves, so a small map is one dict, and a change copies one leaf and
-the branches above it. docs/decisions/0001-dependencies.md says why we don't use a library.
+the branches above it. docs/decisions/dependencies.md says why we don't use a library.
 """
 
 import sys

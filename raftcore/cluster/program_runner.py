@@ -1,7 +1,7 @@
 """Runs client programs: coroutines that the simulated clock resumes, without asyncio.
 
 What a program raises is a finding, and becomes an event. A program that can't be simulated ends the
-run with a RuleError. docs/decisions/0029-client-programs.md has the reasons.
+run with a RuleError. docs/decisions/simulation.md has the reasons.
 """
 
 import gc

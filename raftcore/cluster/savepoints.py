@@ -1,7 +1,7 @@
 """Savepoints: copies of a run's state, from which a fork replays only the rest of the past.
 
 A savepoint never changes and refers to nothing after its time, so runs can share it.
-docs/decisions/0026-savepoints.md has the reasons and the costs.
+docs/decisions/simulation.md has the reasons and the costs.
 """
 
 from typing import TypeVar

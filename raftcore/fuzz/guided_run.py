@@ -1,7 +1,7 @@
 """The runs of a hunt. Most are short, focus on a part of Raft, and have faults at chosen moments.
 
 Each is determined by its seed alone, so that a hunt gives the same result on any number of cores.
-docs/decisions/0016-guided-search.md says what each technique gains, and which ones gained nothing.
+docs/decisions/checking.md says what each technique gains, and which ones gained nothing.
 """
 
 from collections.abc import Callable, Collection

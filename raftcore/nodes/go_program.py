@@ -1,7 +1,7 @@
 """Nodes in Go: builds them into the user's cache, with a runtime that can run in lock step.
 
 A program's file is named after its source, so one that was built from another source is never
-started. docs/decisions/0024-goroutines.md explains the changes to the runtime.
+started. docs/decisions/other_rafts.md explains the changes to the runtime.
 """
 
 import hashlib

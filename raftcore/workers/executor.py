@@ -1,6 +1,6 @@
 """Worker processes as a `concurrent.futures.Executor`.
 
-They differ from a ProcessPoolExecutor as docs/decisions/0005-worker-pool.md says: a process that
+They differ from a ProcessPoolExecutor as docs/decisions/checking.md says: a process that
 ends is replaced and fails only its own call, and `shutdown` ends the others whatever they are
 doing.
 """

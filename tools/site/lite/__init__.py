@@ -1,4 +1,4 @@
-"""The course in JupyterLite. docs/decisions/0022-jupyterlite.md has the reasons."""
+"""The course in JupyterLite. docs/decisions/screen.md has the reasons."""
 
 import json
 import re

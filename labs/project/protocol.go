@@ -1,5 +1,5 @@
 // What raft.go can use, and below that how it talks to the lab
-// (docs/your_raft/reference/programs.md). Leave this file as it is.
+// (docs/your_raft/reference/protocol.md). Leave this file as it is.
 // The names are those of Python's Node, in Go's spelling.
 package main
 

@@ -54,7 +54,7 @@ class Program:
 
     Each server has its own process, which a crash kills. `Cluster.close` closes its input first,
     and gives it a second to exit. This needs Linux or macOS.
-    See docs/your_raft/reference/programs.md.
+    See docs/your_raft/reference/protocol.md.
 
     Args:
         command: The program and its arguments. A string is split as in a shell. The program runs

@@ -97,7 +97,6 @@ def test_live_page_example_runs(capsys):
 def test_data_page_examples_run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     page = (ROOT / "docs" / "use" / "data.md").read_text(encoding="utf-8")
-    page += (ROOT / "docs/use/reference/file_formats.md").read_text(encoding="utf-8")
     names: dict[str, object] = {}
     for example in examples(page):
         exec(example, names)
@@ -145,7 +144,7 @@ def test_your_raft_examples_run(capsys):
 
 
 def test_challenges_page_examples_run():
-    opened, checked = examples((ROOT / "docs/use/challenges.md").read_text(encoding="utf-8"))
+    opened, checked, *_ = examples((ROOT / "docs/use/challenges.md").read_text(encoding="utf-8"))
     short, written = examples((ROOT / "docs/teach/challenges.md").read_text(encoding="utf-8"))
     names: dict[str, object] = {}
     exec(opened, names)

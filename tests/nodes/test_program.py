@@ -31,7 +31,7 @@ STATE = (
 )
 STARTED = f'{{"state":{STATE},"send":null,"timers":[{{"name":"tick","after_ms":100}}]}}'
 GUIDE = (ROOT / "docs/your_raft/write.md").read_text(encoding="utf-8")
-REFERENCE = (ROOT / "docs/your_raft/reference/programs.md").read_text(encoding="utf-8")
+REFERENCE = (ROOT / "docs/your_raft/reference/protocol.md").read_text(encoding="utf-8")
 
 
 def script(after_start: str, timeout_s: float = LIMIT_S) -> Program:

@@ -1,6 +1,6 @@
 """Runs submitted code under bubblewrap, with its own processes, network and files.
 
-docs/teach/reference/isolation.md says what that protects, and what it does not. A caller limits the
+docs/teach/reference/grading.md says what that protects, and what it does not. A caller limits the
 real time and what it reads from the pipes. It lets the command greet it before any submitted code
 runs: a command that does not is a failure of the grader.
 """
@@ -50,16 +50,16 @@ UNPROTECTED = (
 
 ON_LINUX = (
     "It needs user namespaces, and version 0.8 or newer. On Debian or Ubuntu: `sudo apt install "
-    "bubblewrap libseccomp2`; see docs/teach/reference/isolation.md."
+    "bubblewrap libseccomp2`; see docs/teach/reference/grading.md."
 )
 ON_MACOS = (
     "On macOS, grade in a virtual machine with Debian: `brew install lima`, then `limactl start "
-    "template://debian`. docs/teach/reference/isolation.md has the remaining steps, which "
+    "template://debian`. docs/teach/reference/grading.md has the remaining steps, which "
     "we have not tried."
 )
 ON_WINDOWS = (
     "Code can't be graded on Windows itself, even with --no-isolation. Grade in WSL 2: run `wsl "
-    "--install -d Debian` in PowerShell as an administrator. docs/teach/reference/isolation.md "
+    "--install -d Debian` in PowerShell as an administrator. docs/teach/reference/grading.md "
     "has the remaining steps, which we have not tried. An assignment that has only questions and "
     "challenges can be graded here: choose it with --assignment NAME."
 )

@@ -1,4 +1,4 @@
-"""Recognises Figure 2 in a Raft for MIT's course (docs/your_raft/reference/mit.md).
+"""Recognises Figure 2 in a Raft for MIT's course (docs/your_raft/mit.md).
 
 `rpcs` reads messages by the names of their fields, `trial` confirms that reading and finds the
 layout of the saved log, and `observer` uses both in a run. None of them changes what the Raft does.

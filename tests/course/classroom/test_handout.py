@@ -81,7 +81,7 @@ def test_a_download_gives_a_working_lab_without_solutions_or_teachers_documents(
     subprocess.check_call([*command, "labs", "my-labs"], cwd=lab)
     subprocess.check_call([sys.executable, "-c", "from raftcore.course import *"], cwd=lab)
     assert dead_links(lab / "my-labs") == []
-    for page in ("use/challenges.md", "use/predictions.md", "develop/reading_the_code.md"):
+    for page in ("use/challenges.md", "develop/reading_the_code.md"):
         assert any(lab.rglob(page)), page
     solutions = [name for names in RAFTS.values() for name in names if name.startswith("tests")]
     secrets = "|".join([*solutions, "/solutions", "For teachers:", "# Grade a class"]).encode()

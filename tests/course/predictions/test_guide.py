@@ -16,8 +16,9 @@ def test_the_examples_run(
     monkeypatch.setattr(
         "raftcore.course.predictions.question.QUESTIONS", questions := dict(QUESTIONS)
     )
-    pages = "docs/use/predictions.md", "docs/teach/predictions.md"
+    pages = "docs/use/challenges.md", "docs/teach/predictions.md"
     guides = "".join((ROOT / page).read_text("utf-8") for page in pages)
+    guides = guides.partition("## Predictions")[2]
     ask, list_questions, judge, write = re.findall(r"```python\n(.*?)```", guides, re.DOTALL)
     names: dict[str, object] = {}
     exec(ask, names)

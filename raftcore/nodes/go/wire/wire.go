@@ -1,4 +1,4 @@
-// Package wire reads and writes the lines of docs/your_raft/reference/programs.md,
+// Package wire reads and writes the lines of docs/your_raft/reference/protocol.md,
 // for all of the lab's nodes in Go.
 package wire
 

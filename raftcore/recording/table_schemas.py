@@ -224,7 +224,7 @@ ENTRIES: Columns = {
         "the command, no-op or configuration that was committed at its index, if there is one yet",
     ),
     "overwritten_by_term": Column(COUNT, "the term of that entry"),
-    "repeated": Column(BOOLEAN, "True for a retry that the state machine recognized and skipped"),
+    "repeated": Column(BOOLEAN, "True for a retry that the state machine recognised and skipped"),
     "took_effect": Column(BOOLEAN, "True if it has written to the store"),
     "result": Column(
         TEXT, "the answer or refusal of a custom command, on the first server that applied it"

@@ -1,6 +1,6 @@
 """The stories of the site, to show in a notebook or to copy as the start of your own.
 
-    from widgets.example_stories import raft_in_five_minutes
+    from widgets import raft_in_five_minutes
     raft_in_five_minutes()
 
 Each function first stages a run, and then says what to see at which moment of it.
@@ -13,14 +13,17 @@ from msgspec.structs import replace
 from raftcore import FIGURE_2, Cluster
 from raftcore.staging import MANUAL_ELECTIONS, elect
 from raftcore.vocabulary.messages import AppendEntries
-from widgets import Step, Story
+from raftcore.vocabulary.public import public_function
+from widgets.play.story_steps import Step
+from widgets.story import Story
 
 LOGS = ["ring", "logs"]
 STORES = ["ring", "logs", "stores"]
 
 
+@public_function
 def raft_in_five_minutes() -> Story:
-    """For a reader who knows no Raft: an election, writes, a crashed leader and a partition."""
+    """Return a story for beginners: an election, writes, a crashed leader and a partition."""
     # With this seed, the timers that run out are those of S1, S4, S2 and S3, in that order.
     cluster = Cluster(
         5, seed=2727, config=replace(FIGURE_2, delay_ms=(10, 14), client_retry_ms=9000)

@@ -14,14 +14,24 @@ from raftcore.vocabulary.public import public_members
 RELEASED = Path(__file__).with_name("released_names.txt")
 """A line has a public name, and then its members if it is a class."""
 
+RETURNED = (
+    "raftcore.cluster.client_api.Client",
+    "raftcore.cluster.client_operation.ClientOperation",
+    "raftcore.cluster.server_log.LogEntry",
+    "raftcore.cluster.server_log.ServerLog",
+    "raftcore.cluster.servers.ServerState",
+)
+"""Classes that users don't import, but get from a cluster."""
+
 
 def public_names() -> Iterator[str]:
     """The lines of RELEASED for the code as it is now."""
-    for module in map(import_module, PUBLIC):
-        for name in sorted(module.__all__):
-            value = getattr(module, name)
-            members = own_members(value) if isinstance(value, type) else []
-            yield " ".join([f"{module.__name__}.{name}", *members])
+    exported = [f"{module}.{name}" for module in PUBLIC for name in import_module(module).__all__]
+    for path in sorted([*exported, *RETURNED]):
+        module, _, name = path.rpartition(".")
+        value = getattr(import_module(module), name)
+        members = own_members(value) if isinstance(value, type) else []
+        yield " ".join([path, *members])
 
 
 def own_members(kind: type) -> list[str]:

@@ -357,8 +357,8 @@ class Recording:
             now_ms = self.now_ms
             table = self._columns.table()
             if len(table) != len(self._rows) or now_ms > self._rows.now_ms:
+                self._frames = {}  # first, so that an interrupt leaves no old table
                 self._rows = EventRows(table, now_ms)
-                self._frames = {}
             return self._rows
 
     @contextmanager
@@ -370,8 +370,10 @@ class Recording:
             try:
                 self._is_fixed = True
                 yield rows
-            finally:
                 self._is_fixed = was_fixed
+            except BaseException:  # not `finally`, which an interrupt could break off
+                self._is_fixed = was_fixed
+                raise
 
     def _violations(self, events: int) -> tuple[Violation, ...]:
         """The violations in the first events."""

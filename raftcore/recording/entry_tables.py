@@ -72,7 +72,8 @@ def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     written = [event.index for event in applied if event.changed_key is not None]
     written += [event.index for event in called if event.changes]
     changes = {event.index: changes_column(event.changes) for event in called}
-    index = table["index"].where(table["status"] == "committed")
+    # Only committed entries were applied. No entry has the index 0.
+    index = table["index"].astype("int64").where(table["status"] == "committed", 0)
     return table.assign(
         repeated=index.isin([event.index for event in applied if event.repeated]),
         took_effect=index.isin(written),

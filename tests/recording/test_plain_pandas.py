@@ -27,6 +27,19 @@ def test_keys_identify_rows_and_every_interval_has_a_duration(seed: int) -> None
     assert run.leaderships.eval("duration_ms - stale_ms").sum() <= run.now_ms
 
 
+@pytest.mark.parametrize("option", ["future.distinguish_nan_and_na", "future.python_scalars"])
+@pytest.mark.parametrize("seed", range(3))
+def test_the_future_options_of_pandas_change_no_table(option: str, seed: int, tmp_path) -> None:
+    run = run_of(seed).recording
+    usual = {name: plain(getattr(run, name)) for name in TABLES}
+
+    with pd.option_context(option, True):
+        run.save(tmp_path / "run.parquet")
+        loaded = Recording.load(tmp_path / "run.parquet")
+        for name in TABLES:
+            assert plain(getattr(loaded, name)) == usual[name], name
+
+
 @every_run
 def test_each_moment_equals_its_view(seed: int) -> None:
     run = run_of(seed).recording

@@ -5,6 +5,12 @@ SITE_PORT ?= 8000
 RUNS   ?= 5000
 SAMPLE ?= 0
 SEEDS  ?= 3
+FIRST_SEED ?= $(shell date +%Y%m%d)0000
+
+# constraints.txt has pins for these Pythons. A newer one gets the latest versions that pyproject.toml allows.
+PYTHONS := 3.11 3.12 3.13 3.14 3.15
+OLDEST := $(firstword $(PYTHONS))
+NEWEST := $(lastword $(PYTHONS))
 
 # On Windows, make runs in Git Bash. docs/use/troubleshooting.md has the commands for PowerShell, which has no make.
 HERE  := .venv/$(if $(filter Windows_NT,$(OS)),Scripts,bin)
@@ -15,9 +21,21 @@ EXTRAS := .venv/.ready-extras
 NODE_TOOLS := node_modules/.ready
 UV    := build/uv/bin/uv
 
+WITH_TOOLS := '.[test,dev,scale]'
+WITH_BENCH := '.[bench,pysyncobj]'
+WITH_EXTRAS := '.[mutation,pysyncobj]'
+
 # .ci/run sets INSTALL, to use uv.
-INSTALL ?= $(HERE)/python -m pip --disable-pip-version-check -qq install
-GET := $(INSTALL) --constraint constraints.txt --editable
+INSTALL ?= $(HERE)/python -m pip --disable-pip-version-check install
+
+# $(call install,ARGUMENTS) is silent unless it fails. A quiet pip would not say which package is the problem.
+install = $(INSTALL) --constraint constraints.txt --editable $(1) >.venv/install.log 2>&1 || { \
+    tail -n 20 .venv/install.log; \
+    echo; \
+    echo "The installation failed with $$($(HERE)/python --version). The lines above name the package."; \
+    echo 'If it could not be downloaded, check your connection and try again.'; \
+    echo 'If it has no version for this Python, name another one, from $(OLDEST) to $(NEWEST): make $(MAKECMDGOALS) PYTHON=python3.13'; \
+    exit 1; } >&2
 
 # Only people who change the JavaScript need Node.js: its bundles are committed.
 NPM := $(shell command -v npm)
@@ -25,7 +43,7 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
+.PHONY: help setup same-python lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest test-newest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
 
 help:
 	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
@@ -34,6 +52,7 @@ help:
 	@echo 'make test-all run the other tests too; they need Chromium or Google Chrome, and Node.js for the site'
 	@echo '              make test-rest runs only those others, or one part of them: make test-slow, test-browser, test-go or test-site'
 	@echo 'make test-lowest   play a lab and build the tables with the lowest versions that pyproject.toml allows'
+	@echo 'make test-newest   run the tests with the latest dependencies, the future options of pandas, and more and fresh seeds (FIRST_SEED=$(FIRST_SEED))'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
 	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
 	@echo 'make dist     build the wheel and the source archive in dist'
@@ -48,14 +67,14 @@ help:
 	@echo 'make pictures make the pictures of README.md in a real browser'
 	@echo 'make tidy     format the code, write generated files, and clear the outputs of tracked notebooks'
 	@echo 'make setup    only install, in .venv (PYTHON=$(PYTHON)); the commands above do this too'
-	@echo 'make pins     update the versions in constraints.txt'
+	@echo 'make pins     write constraints.txt, and keep the versions that still fit (UPGRADE=--upgrade, or UPGRADE="-P numpy")'
 	@echo 'make clean    remove .venv and all other generated folders'
 
 setup: $(READY)
 	@echo "Installed in .venv, with $$($(HERE)/python --version). Next: make lab"
 
 # Each stamp file is remade when a file that it depends on is newer.
-$(READY): pyproject.toml constraints.txt
+$(READY): pyproject.toml constraints.txt | same-python
 	@test -x $(HERE)/python || command -v '$(PYTHON)' >/dev/null || \
 	    { echo '$(PYTHON) was not found. Install Python 3.11 or newer, or name one: make setup PYTHON=/path/to/python3' >&2; exit 1; }
 	@test -x $(HERE)/python || '$(PYTHON)' -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
@@ -63,23 +82,37 @@ $(READY): pyproject.toml constraints.txt
 	@test -x $(HERE)/python || '$(PYTHON)' -c 'import venv, ensurepip' 2>/dev/null || \
 	    { echo '$(PYTHON) comes without venv or ensurepip. On Debian and Ubuntu: apt install python3-venv' >&2; exit 1; }
 	@echo 'Installing the lab in .venv. This takes a minute or two, once …'
-	@test -x $(HERE)/python || '$(PYTHON)' -m venv .venv || { rm -rf .venv; exit 1; }
-	@$(GET) . --only-binary :all:
-	@touch $@
+	@# A new .venv that is not complete is removed, also after Ctrl + C. One that was there before is the user's.
+	@test -d .venv || trap 'test -f $@ || rm -rf .venv' EXIT; \
+	trap 'exit 1' HUP INT TERM; \
+	test -x $(HERE)/python || '$(PYTHON)' -m venv .venv || exit 1; \
+	$(HERE)/python -c 'import sys; sys.exit(sys.version_info.minor > $(subst 3.,,$(NEWEST)))' || \
+	    echo "The pinned versions are for Python $(OLDEST) to $(NEWEST). $$($(HERE)/python --version) gets the latest ones that pyproject.toml allows, which we have not tested."; \
+	$(call install,. --only-binary :all:); \
+	touch $@
+
+# Without this, a PYTHON that the user names would be ignored once .venv exists.
+same-python:
+ifneq ($(origin PYTHON),file)
+	@test ! -x $(HERE)/python || command -v '$(PYTHON)' >/dev/null || \
+	    { echo '$(PYTHON) was not found. Leave PYTHON out to use the Python of .venv.' >&2; exit 1; }
+	@test ! -x $(HERE)/python || test "$$($(HERE)/python --version)" = "$$('$(PYTHON)' --version 2>&1)" || \
+	    { echo ".venv has $$($(HERE)/python --version), but PYTHON=$(PYTHON) is $$('$(PYTHON)' --version 2>&1). To use it, first run: rm -rf .venv" >&2; exit 1; }
+endif
 
 $(TOOLS): $(READY)
 	@echo 'Installing the tools for tests and checks, once …'
-	@$(GET) '.[test,dev,scale]' --only-binary :all:
+	@$(call install,$(WITH_TOOLS) --only-binary :all:)
 	@touch $@
 
 $(BENCH): $(TOOLS)
 	@echo 'Installing the packages that the benchmarks compare with, once …'
-	@$(GET) '.[bench,pysyncobj]'
+	@$(call install,$(WITH_BENCH))
 	@touch $@
 
 $(EXTRAS): $(TOOLS)
 	@echo 'Installing mutmut and PySyncObj, once …'
-	@$(GET) '.[mutation,pysyncobj]'
+	@$(call install,$(WITH_EXTRAS))
 	@touch $@
 
 $(NODE_TOOLS): package.json package-lock.json
@@ -94,7 +127,8 @@ go-nodes: $(READY)
 	@echo 'They are built: Cluster(node=Etcd), Cluster(node=Hashicorp)'
 
 # If a test ends its process, end the run: with a new process, pytest-xdist 3.8 may wait forever.
-PYTEST = $(HERE)/python -m pytest --numprocesses=auto --max-worker-restart=0 --ignore=tests/repository/test_tidy.py
+PYTEST_OPTIONS := --numprocesses=auto --max-worker-restart=0 --ignore=tests/repository/test_tidy.py
+PYTEST = $(HERE)/python -m pytest $(PYTEST_OPTIONS)
 
 NO_BROWSER := --ignore=tests/browser --ignore=tests/site
 
@@ -196,7 +230,15 @@ test-lowest: build/uv/.ready
 	@$(UV) pip install --quiet --python build/lowest --editable . pip pytest pytest-xdist hypothesis
 	@build/lowest/bin/python -m pytest -q $(LOWEST_TESTS)
 
-PYTHONS := 3.11 3.12 3.13 3.14
+# The weekly job of the workflow runs this with the newest Python. To repeat a failure, name the FIRST_SEED that it printed.
+test-newest: build/uv/.ready
+	@$(UV) venv --quiet --clear --python '$(PYTHON)' build/newest
+	@$(UV) pip install --quiet --python build/newest --upgrade --only-binary :all: --no-binary raft-lab --editable $(WITH_TOOLS) pip
+	@echo "$$(build/newest/bin/python --version), FIRST_SEED=$(FIRST_SEED)"
+	@$(UV) pip freeze --quiet --python build/newest
+	@FIRST_SEED=$(FIRST_SEED) LIVE_ROUNDS=50 PANDAS_FUTURE=upcoming PANDAS_FUTURE_DISTINGUISH_NAN_AND_NA=1 \
+	    build/newest/bin/python -m pytest $(PYTEST_OPTIONS) $(NO_BROWSER) -o faulthandler_timeout=1800 -m 'not (pysyncobj or go)'
+
 SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarch64-apple-darwin x86_64-pc-windows-msvc
 
 # pip download would choose the dependencies of this machine, whichever system it is asked for. uv chooses those of that system.
@@ -238,18 +280,21 @@ tidy: $(TOOLS) $(if $(NPM),$(NODE_TOOLS))
 	@$(HERE)/python -c '$(WRITE_NODE_SCHEMA)' > docs/your_raft/reference/nodes.schema.json
 	@$(if $(NPM),npm run --silent tidy)
 
-# Run this with the oldest supported Python, so that the versions work with newer ones too. Then run make wheel-check.
 # Later versions of soupsieve refuse Python 3.11.4 and older, as in Debian 12. Those of argon2-cffi-bindings and cryptography have no wheel for Intel Macs.
 # With jsonschema 4.25 and later, Jupyter and pytest start 2 s later.
-pins: build/pins/bin/python
-	@build/pins/bin/python -m pip --disable-pip-version-check -qq install --upgrade --editable '.[test,dev,scale,bench,mutation,pysyncobj,site]' \
-	    'soupsieve<3' 'argon2-cffi-bindings<26' 'cryptography<49' 'jsonschema<4.25'
-	@{ sed -n '/^#/p' constraints.txt; build/pins/bin/python -m pip --disable-pip-version-check freeze --exclude-editable; } > build/constraints.txt
+HELD_BACK := 'soupsieve<3' 'argon2-cffi-bindings<26' 'cryptography<49' 'jsonschema<4.25'
+
+# uv starts from the versions that its output file has. It can't limit the pins to the Pythons up to NEWEST, so sed adds that marker.
+# Afterwards, run make wheel-check.
+pins: build/uv/.ready
+	@printf '%s\n' $(HELD_BACK) > build/held-back.txt
+	@cp constraints.txt build/pins.txt
+	@$(UV) pip compile --quiet pyproject.toml --all-extras --universal --python build/uv/bin/python --python-version $(OLDEST) \
+	    --constraint build/held-back.txt --no-header --no-annotate --output-file build/pins.txt $(UPGRADE) >/dev/null
+	@sed -n '/^#/p' constraints.txt > build/constraints.txt
+	@sed -E -e "s/ ; (.*)/ ; python_version <= '$(NEWEST)' and (\1)/" -e t -e "s/$$/ ; python_version <= '$(NEWEST)'/" build/pins.txt >> build/constraints.txt
 	@mv build/constraints.txt constraints.txt
 	@echo "$$(grep -c == constraints.txt) versions in constraints.txt"
-
-build/pins/bin/python:
-	@$(PYTHON) -m venv build/pins
 
 clean:
 	rm -rf .venv node_modules build dist .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis ./*.egg-info

@@ -12,6 +12,7 @@ from helpers.golden import Golden
 from helpers.needs import skip_or_fail
 from helpers.open_labs import close_labs
 from helpers.paths import ROOT
+from helpers.seeds import FIRST_SEED
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
 
@@ -24,9 +25,14 @@ if sys.platform == "darwin":
 # The memory that earlier tests have used must not pause a lab.
 os.environ["RAFT_LAB_MEMORY_MB"] = "1000000"
 
-# A slow machine is not a failure, and a test that is run twice finds the same thing.
+# A slow machine is not a failure, and a test that is run twice finds the same thing,
+# unless fresh seeds are asked for.
 settings.register_profile(
-    "steady", deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
+    "steady",
+    deadline=None,
+    derandomize=FIRST_SEED is None,
+    print_blob=True,
+    suppress_health_check=[HealthCheck.too_slow],
 )
 settings.load_profile("steady")
 

@@ -21,7 +21,7 @@ jobs:
       matrix:
         include:
           - { os: ubuntu-24.04, python: "3.11" }
-          - { os: ubuntu-24.04, python: "3.14" }
+          - { os: ubuntu-24.04, python: "3.15" }
           - { os: macos-15, python: "3.13" }
           - { os: windows-2025, python: "3.12" }
     runs-on: ${{ matrix.os }}

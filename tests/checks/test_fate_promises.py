@@ -12,6 +12,7 @@ from random import Random
 
 import pytest
 from helpers.figure_8 import play_figure_8_to_c, play_from_c_to_d
+from helpers.seeds import seeds
 
 from raftcore import Cluster, by_hand
 from raftcore.checks import Fate, can_win, committed_as, entry_fate, fate_text
@@ -27,6 +28,7 @@ from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import is_quorum
 
 RUNS = int(os.environ.get("FATE_RUNS", "50"))
+SEEDS = seeds(RUNS, weekly=3 * RUNS)
 BATCH = 50
 
 FateRule = Callable[[ClusterView, ServerId, Index], Fate | None]
@@ -198,7 +200,7 @@ def test_the_promises_hold_in_a_few_runs() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first_seed", range(0, RUNS, BATCH))
+@pytest.mark.parametrize("first_seed", SEEDS[::BATCH])
 def test_the_promises_hold(first_seed: int) -> None:
     seen = check_runs(range(first_seed, first_seed + BATCH))
     print(dict(seen))
@@ -243,7 +245,7 @@ def run_with_brief_leaders(logs: dict[ServerId, str], random: Random) -> Cluster
 
 def test_a_given_entry_is_open_exactly_if_the_election_decides_its_fate() -> None:
     seen: set[Fate | None] = set()
-    for seed in range(RUNS):
+    for seed in SEEDS:
         logs = random_logs(Random(seed))
         view = by_hand(logs).view
         leaders = list(possible_first_leaders(logs))
@@ -266,7 +268,7 @@ def test_a_given_entry_is_open_exactly_if_the_election_decides_its_fate() -> Non
 
 def test_the_promises_hold_from_random_logs() -> None:
     seen: Counter[str] = Counter()
-    for seed in range(RUNS // 3):
+    for seed in SEEDS[: len(SEEDS) // 3]:
         random = Random(seed)
         promises = Promises(entry_fate, can_win)
         promises.check(run_with_brief_leaders(random_logs(random), random))

@@ -10,6 +10,7 @@ from random import Random
 import pytest
 from helpers.paths import ROOT
 from helpers.recorded_runs import run_of
+from helpers.seeds import seeds
 
 from raftcore import Cluster, Config, Scenario
 from raftcore.fuzz.workload import RandomRun
@@ -54,7 +55,7 @@ def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(16))
+@pytest.mark.parametrize("seed", seeds(16, weekly=40))
 def test_a_scenario_repeats_a_run_with_actions(seed: int) -> None:
     """Among them actions between two events of one instant, refused ones, and links and syncs that
     take no time.

@@ -14,6 +14,7 @@ from unittest.mock import patch
 
 import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.seeds import seeds
 from msgspec import UNSET, Struct
 
 from raftcore import Cluster, Config, Rules
@@ -33,7 +34,10 @@ from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 EVERY = 300
 
-SEEDS = [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 10))]
+SEEDS = [
+    *range(4),
+    *(pytest.param(seed, marks=pytest.mark.slow) for seed in seeds(10, weekly=18)[4:]),
+]
 
 
 @pytest.fixture(autouse=True)

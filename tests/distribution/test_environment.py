@@ -1,12 +1,10 @@
-"""environment.yml lists the dependencies of pyproject.toml, and constraints.txt pins them,
-including indirect ones.
-"""
+"""environment.yml lists the dependencies of pyproject.toml, and constraints.txt pins them."""
 
 import ast
 import re
 import sys
 import tomllib
-from importlib.metadata import PackageNotFoundError, packages_distributions, requires
+from importlib.metadata import PackageNotFoundError, distribution, packages_distributions
 from itertools import chain
 
 import pytest
@@ -28,23 +26,37 @@ def by_name(lines: list[str]) -> dict[str, Requirement]:
 
 RUNTIME = by_name(PROJECT["dependencies"])
 EXTRAS = by_name([line for lines in PROJECT["optional-dependencies"].values() for line in lines])
-PINS = {
-    name: next(iter(pin.specifier))
-    for name, pin in by_name(re.findall(r"^[^#\n].*$", CONSTRAINTS, re.MULTILINE)).items()
-}
+PINS = [Requirement(line) for line in re.findall(r"^[^#\n].*$", CONSTRAINTS, re.MULTILINE)]
+PYTHONS = re.findall(r"Python :: (3\.\d+)", "\n".join(PROJECT["classifiers"]))
 
 
-def needed_by(name: str) -> dict[str, Requirement]:
-    """The requirements of an installed package on this machine, without its extras."""
+def on_python(version: str) -> dict[str, str]:
+    """The values of markers for this machine with another Python, such as "3.12"."""
+    return {"python_version": version, "python_full_version": f"{version}.0"}
+
+
+def pins_for(python: str) -> dict[str, str]:
+    """The pinned version of each package on this machine with that Python."""
+    pins = [pin for pin in PINS if pin.marker.evaluate(on_python(python))]
+    versions = {canonicalize_name(pin.name): next(iter(pin.specifier)).version for pin in pins}
+    assert len(versions) == len(pins), f"a package has two pins for Python {python}"
+    return versions
+
+
+def needed_by(pin: Requirement) -> list[str]:
+    """What a package needs on this machine without its extras, if this version is installed."""
     try:
-        needs = [Requirement(line) for line in requires(name) or []]
+        installed = distribution(pin.name)
     except PackageNotFoundError:
-        return {}
-    return {
-        canonicalize_name(need.name): need
+        return []
+    if not pin.specifier.contains(installed.version):
+        return []
+    needs = [Requirement(line) for line in installed.requires or []]
+    return [
+        canonicalize_name(need.name)
         for need in needs
         if need.marker is None or need.marker.evaluate({"extra": ""})
-    }
+    ]
 
 
 def imported_modules() -> set[str]:
@@ -105,30 +117,40 @@ def test_conda_environment_suits_binder():
     assert "-e ." in ENVIRONMENT["dependencies"][-1]["pip"]
 
 
-@pytest.mark.parametrize("name", sorted(RUNTIME | EXTRAS))
-def test_every_dependency_is_pinned_within_its_bounds(name):
-    assert name in PINS, f"{name} is not in constraints.txt; run make pins"
-    assert (RUNTIME | EXTRAS)[name].specifier.contains(PINS[name].version)
+@pytest.mark.parametrize("python", PYTHONS)
+def test_every_dependency_is_pinned_within_its_bounds(python):
+    pins = pins_for(python)
+    for name, need in (RUNTIME | EXTRAS).items():
+        if need.marker is None or need.marker.evaluate(on_python(python)):
+            assert name in pins, f"{name} is not in constraints.txt; run make pins"
+            assert need.specifier.contains(pins[name]), name
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="what only other systems need is not pinned")
+def test_no_pin_applies_to_a_newer_python():
+    newest = Version(PYTHONS[-1])
+
+    assert pins_for(f"3.{newest.minor + 1}") == {}
+
+
+def test_the_makefile_supports_the_pythons_of_the_package():
+    makefile = (ROOT / "Makefile").read_text(encoding="utf-8")
+
+    assert re.search(r"^PYTHONS := (.*)", makefile, re.MULTILINE)[1].split() == PYTHONS
+
+
 def test_indirect_dependencies_are_pinned():
-    seen: set[str] = set()
-    waiting = sorted(RUNTIME | EXTRAS)
-    while waiting:
-        name = waiting.pop()
-        if name not in seen:
-            seen.add(name)
-            waiting += needed_by(name)
+    pinned = {canonicalize_name(pin.name) for pin in PINS}
+    needed = {name for pin in PINS for name in needed_by(pin)}
 
-    assert sorted(seen - set(PINS)) == [], "these are not in constraints.txt; run make pins"
+    assert sorted(needed - pinned) == [], "these are not in constraints.txt; run make pins"
 
 
 def test_each_pin_is_a_name_and_a_version():
-    for name, pin in PINS.items():
-        assert pin.operator == "==", name
-        assert Version(pin.version)
-    assert not re.search(r"//|@|--|;", CONSTRAINTS)
+    for pin in PINS:
+        [bound] = pin.specifier
+        assert bound.operator == "==", pin
+        assert Version(bound.version)
+    assert not re.search(r"//|@|--", CONSTRAINTS)
 
 
 def test_the_lab_comes_with_the_five_packages_that_were_asked_for():

@@ -36,12 +36,12 @@ def test_a_storm_ends_a_hunt() -> None:
 @pytest.mark.slow
 def test_heartbeats_are_no_storm(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(message_storm, "USUAL_MESSAGES", 0)
-    assert not random_runs(5, answering(0)).failed
+    assert not random_runs(range(5), answering(0)).failed
 
 
 def test_a_storm_that_grows_ends_its_run(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervisor, "MAX_SCHEDULED", 500)
-    [(_, failure)] = random_runs(1, answering(2)).failed
+    [(_, failure)] = random_runs(range(1), answering(2)).failed
     assert re.search(r"\(again\) .*endless run: 500 messages", str(failure.violation))
 
 

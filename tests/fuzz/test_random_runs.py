@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 from helpers.random_runs import random_runs
+from helpers.seeds import seeds
 
 from raftcore import Config
 from raftcore.bugs import PLANTED_BUGS
@@ -23,7 +24,7 @@ from raftcore.vocabulary.reasons import Reason
 @pytest.mark.slow
 def test_raft_holds_in_random_runs_in_which_everything_happens() -> None:
     """Runs in which nothing happens would find nothing."""
-    result = random_runs(150)
+    result = random_runs(seeds(150, weekly=300))
     assert not [f"seed {seed}: {failure.violation}" for seed, failure in result.failed]
     assert not result.undecided
     rare = {"Figure 8, overwritten", "disk full"}  # test_situations.py triggers them
@@ -72,13 +73,13 @@ def test_fault_mix_limits_the_actions() -> None:
 def test_a_hunt_that_keeps_going_counts_all_failures() -> None:
     messages: list[str] = []
     rules = PLANTED_BUGS["2"].rules
-    seeds = [seed for seed in range(12) if run_seed(seed, rules, run_type=GuidedRun).failure]
-    assert len(seeds) > 1
+    failing = [seed for seed in range(12) if run_seed(seed, rules, run_type=GuidedRun).failure]
+    assert len(failing) > 1
     found = hunt(rules, seeds=12, cores=1, on_progress=messages.append, keep_going=True)
     assert found
-    assert found.seed in seeds
-    assert messages[-1].startswith(f"12 runs: {len(seeds)} failed")
-    assert f"seed {seeds[0]}\n" in messages[-1]
+    assert found.seed in failing
+    assert messages[-1].startswith(f"12 runs: {len(failing)} failed")
+    assert f"seed {failing[0]}\n" in messages[-1]
 
 
 def test_undecided_runs_are_counted(monkeypatch: pytest.MonkeyPatch) -> None:

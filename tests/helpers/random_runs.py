@@ -6,10 +6,10 @@ from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed, with_long_timeout
 
 
-def random_runs(seeds: int, rules: AnyRules = None, node: AnyNode = None) -> RunStatistics:
-    """The totals of the runs with the first `seeds` seeds."""
+def random_runs(seeds: range, rules: AnyRules = None, node: AnyNode = None) -> RunStatistics:
+    """The totals of the runs with these seeds."""
     book = with_long_timeout(Rulebook.of(rules, node))
     counts = RunStatistics(book.known)
-    for seed in range(seeds):
+    for seed in seeds:
         counts.add(seed, run_seed(seed, book))
     return counts

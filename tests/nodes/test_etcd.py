@@ -157,7 +157,7 @@ def test_a_run_repeats_and_another_seed_gives_another_one():
 @pytest.mark.slow
 @pytest.mark.parametrize("node", [Etcd, {"S1": Etcd, "S2": Etcd, "S3": PlainRaft}])
 def test_random_runs_raise_no_alarm(node):
-    assert not random_runs(3, node=node).failed
+    assert not random_runs(range(3), node=node).failed
 
 
 @needs_etcd

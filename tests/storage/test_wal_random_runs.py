@@ -4,6 +4,7 @@ from contextlib import suppress
 from random import Random
 
 import pytest
+from helpers.seeds import seeds
 from helpers.wal_harness import SYNC_MS, WalHarness, files, wal_harness_with_seed
 
 from raftcore.storage.wal_format import Recovered
@@ -60,13 +61,13 @@ def play(writer: WalHarness, steps: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(50))
+@pytest.mark.parametrize("seed", seeds(50, weekly=200))
 def test_synced_records_are_always_recovered(seed: int) -> None:
     play(wal_harness_with_seed(seed), steps=150)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(50))
+@pytest.mark.parametrize("seed", seeds(50, weekly=200))
 def test_failed_sync_or_full_disk_loses_no_synced_record(seed: int) -> None:
     writer = wal_harness_with_seed(seed)
     random, faults = Random(seed + 1), 0
@@ -91,7 +92,7 @@ def test_failed_sync_or_full_disk_loses_no_synced_record(seed: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(50))
+@pytest.mark.parametrize("seed", seeds(50, weekly=200))
 def test_lost_writes_are_found_unless_they_are_the_latest(seed: int) -> None:
     writer = wal_harness_with_seed(seed)
     play(writer, steps=writer.random.randrange(50))
@@ -106,7 +107,7 @@ def test_lost_writes_are_found_unless_they_are_the_latest(seed: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(50))
+@pytest.mark.parametrize("seed", seeds(50, weekly=200))
 def test_flipped_bit_is_found_or_harmless(seed: int) -> None:
     writer = wal_harness_with_seed(seed)
     writer.step("vote", "sync", "wait", "wait")

@@ -5,6 +5,7 @@ import weakref
 
 import pytest
 from helpers.recorded_runs import run_of
+from helpers.seeds import seeds
 from helpers.traces import folded, written_out
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -76,7 +77,7 @@ def test_invalid_time_is_refused(at_ms: object) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", seeds(4, weekly=12))
 def test_fork_has_the_same_past(seed: int) -> None:
     cluster = run_of(seed)
     for share in (0.0, 0.3, 0.71, 1.0):

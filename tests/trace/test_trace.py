@@ -6,6 +6,7 @@ from random import Random
 import msgspec
 import pytest
 from helpers.recorded_runs import run_of
+from helpers.seeds import seeds
 from helpers.traces import folded, written_out
 from hypothesis import given
 from hypothesis import strategies as st
@@ -44,7 +45,7 @@ def test_views_share_the_clients_and_links_that_did_not_change() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", seeds(4, weekly=12))
 def test_view_equals_the_fold_from_the_start_and_never_changes(seed: int) -> None:
     run = RandomRun(seed)
     kept = []
@@ -60,7 +61,7 @@ def test_view_equals_the_fold_from_the_start_and_never_changes(seed: int) -> Non
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(15))
+@pytest.mark.parametrize("seed", seeds(15, weekly=30))
 def test_view_matches_the_servers_states(seed: int) -> None:
     """The trace contains everything, so nobody needs to look into a server."""
     run = RandomRun(seed)

@@ -290,7 +290,7 @@ def test_a_hunt_names_what_was_not_checked():
     said: list[str] = []
     assert hunt(node=Silent, seeds=1, cores=1, on_progress=said.append) is None
     assert f"\nnot checked: Monotonic Match, {STATE_INVARIANTS[0].name}" in said[-1]
-    assert random_runs(1, node=PlainRaft).not_checked[1:] == tuple(
+    assert random_runs(range(1), node=PlainRaft).not_checked[1:] == tuple(
         it.name for it in STATE_INVARIANTS
     )
 

@@ -4,6 +4,7 @@ from random import Random
 
 import pytest
 from helpers.playheads import forked
+from helpers.seeds import seeds
 from msgspec.structs import replace
 
 from raftcore import Cluster
@@ -35,7 +36,7 @@ def test_a_write_does_not_search_the_whole_history_again(in_fork: bool):
 def test_random_growing_histories_get_the_verdict_of_a_full_search(monkeypatch):
     monkeypatch.setattr(history_checker, "RECENT_OPERATIONS", 1)
     verdicts = set()
-    for seed in range(100):
+    for seed in seeds(100, weekly=300):
         chance = Random(seed)
         checker = HistoryChecker()
         history = [Operation("C1", Set(key, "1"), -2, -1, ok=True) for key in "xy"]

@@ -5,6 +5,7 @@ from random import Random
 
 import pytest
 from helpers.playheads import forked
+from helpers.seeds import seeds
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, ReadMode
@@ -70,7 +71,7 @@ def computed(branch: Branch) -> dict[str, object]:
     }
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", seeds(2, weekly=4))
 @pytest.mark.parametrize("application", [{}, COUNTER])
 def test_forks_of_forks_equal_their_replays_after_all_have_continued(
     seed, application, many_savepoints

@@ -7,6 +7,7 @@ import re
 import pytest
 from helpers.mentions import Mentions
 from helpers.screen_runs import SCREEN_RUNS
+from helpers.seeds import seeds
 
 from raftcore import Cluster, Config
 from widgets import CommitPlot, LivePlot
@@ -43,7 +44,7 @@ def partitioned() -> Cluster:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", seeds(2, weekly=4))
 def test_the_lines_agree_with_the_servers_under_faults_and_snapshots(seed: int):
     cluster = Cluster(seed=seed, config=Config(snapshot_every=4))
     cluster.start_workload()

@@ -1,0 +1,120 @@
+"""`make setup` uses the Python that is named, explains a failure, and leaves nothing in the way.
+
+A machine rarely has several Pythons, so these are scripts that report a version and a pip's result.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from helpers.needs import needs_posix
+from helpers.paths import ROOT
+
+pytestmark = [
+    needs_posix("shell scripts"),
+    pytest.mark.skipif(not shutil.which("make"), reason="needs make"),
+]
+
+PYTHON = """#!/bin/sh
+case "$1 $2" in
+    "-m venv") mkdir -p "$3/bin" && cp "$0" "$3/bin/python";;
+    "-m pip") {pip};;
+    "--version ") echo Python 3.{minor}.0;;
+    *version_info*) exec '{real}' -c "
+import collections, sys
+sys.version_info = collections.namedtuple('version', 'major minor')(3, {minor})
+$2";;
+esac
+"""
+WORKS = "true"
+LACKS_A_WHEEL = "echo 'no matching distribution: numpy'; exit 1"
+IS_INTERRUPTED = "kill -INT 0"
+
+
+@pytest.fixture
+def source(tmp_path: Path) -> Path:
+    for name in ("Makefile", "pyproject.toml", "constraints.txt"):
+        shutil.copy(ROOT / name, tmp_path)
+    return tmp_path
+
+
+def python(source: Path, minor: int, pip: str = WORKS) -> str:
+    """The argument of make that names a Python 3.`minor` whose pip runs this shell command."""
+    path = source / f"python3.{minor}"
+    path.write_text(PYTHON.format(minor=minor, pip=pip, real=sys.executable), encoding="utf-8")
+    path.chmod(0o755)
+    return f"PYTHON={path}"
+
+
+def make(source: Path, *words: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        ["make", *words],
+        cwd=source,
+        env={"PATH": os.environ["PATH"]},  # without the variables of the make that runs the tests
+        start_new_session=True,  # so that an interrupt reaches only make and its children
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="utf-8",
+        check=False,
+    )
+
+
+@pytest.mark.parametrize("pip", [LACKS_A_WHEEL, IS_INTERRUPTED])
+def test_after_a_failed_installation_another_python_is_used(source, pip):
+    assert make(source, "setup", python(source, 14, pip)).returncode != 0
+    assert not (source / ".venv").exists()
+
+    second = make(source, "setup", python(source, 12))
+
+    assert second.returncode == 0
+    assert "Python 3.12" in second.stdout
+
+
+def test_a_failure_names_the_package_the_python_and_the_remedy(source):
+    output = make(source, "lab", python(source, 14, LACKS_A_WHEEL)).stdout
+
+    assert "numpy" in output
+    assert "Python 3.14" in output
+    assert "make lab PYTHON=" in output
+
+
+@pytest.mark.parametrize("target", ["setup", "test"])
+def test_a_failure_keeps_an_environment_that_was_there_before(source, target):
+    make(source, "setup", python(source, 12, "test ! -f offline"))
+    (source / "offline").touch()
+    (source / ".venv" / ".ready").unlink()
+
+    assert make(source, target).returncode != 0
+    assert (source / ".venv" / "bin" / "python").exists()
+
+
+@pytest.mark.parametrize("target", ["setup", "lab", "test"])
+def test_naming_another_python_than_that_of_the_environment_says_what_to_remove(source, target):
+    make(source, "setup", python(source, 14))
+
+    refused = make(source, target, python(source, 12))
+
+    assert refused.returncode != 0
+    for fact in ("Python 3.14", "Python 3.12", "rm -rf .venv"):
+        assert fact in refused.stdout
+
+
+def test_the_python_needs_to_be_named_only_once(source):
+    named = python(source, 12)
+    make(source, "setup", named)
+
+    for again in (make(source, "setup"), make(source, "setup", named)):
+        assert again.returncode == 0
+        assert "Python 3.12" in again.stdout
+        assert "Installing" not in again.stdout
+
+
+@pytest.mark.parametrize("minor, is_newer", [(11, False), (15, False), (99, True)])
+def test_a_python_that_is_newer_than_the_pins_installs_and_says_so(source, minor, is_newer):
+    done = make(source, "setup", python(source, minor))
+
+    assert done.returncode == 0
+    assert ("pyproject.toml" in done.stdout) == is_newer

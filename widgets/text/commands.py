@@ -27,7 +27,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     Entry,
 )
-from widgets.text.format import LONGEST_DETAIL, shorten, span
+from widgets.text.format import LONGEST_DETAIL, clip, shorten, span
 from widgets.text.reasons import reason_suffix
 
 MAX_ARGUMENTS = 6
@@ -149,6 +149,60 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
             return name, shorten(command_text(command).removeprefix(name).lstrip())
         case _:
             assert_never(command)
+
+
+def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
+    """A command in the cell of a log, in two parts that read as one text or take a line each.
+
+    Only a very long value is cut, and no cell has room for that.
+
+    >>> cell_text(Set("x", "1")), cell_text(Cas("lock", None, "C1")), cell_text(Delete("x"))
+    (('x=', '1'), ('lock: ', 'ABSENT→C1'), ('DELETE ', 'x'))
+    """
+    match command:
+        case OpenSession():
+            return "new ", "client"
+        case Configuration():
+            first, second = _configuration_lines(command)
+            return f"{first}, " if command.learners else f"{first} ", second
+        case Set() | Append() | Cas():
+            return _write_cell_text(command)
+        case Get() | Delete():
+            verb, _, rest = format_command(command).partition(" ")
+            return f"{verb} ", rest
+    return line_text(command)
+
+
+def _write_cell_text(command: Set | Append | Cas) -> tuple[str, str]:
+    start, value = line_text(command)
+    key = start.removeprefix(command.verb.name).strip()
+    if isinstance(command, Cas):
+        _, new = line_text(Set(command.key, command.value))
+        return f"{key}: ", f"{value.removesuffix(new).rstrip()}→{new}"
+    return f"{key}=" if isinstance(command, Set) else f"{key}+=", value
+
+
+def line_text(command: Command | Configuration | None) -> tuple[str, str]:
+    """A whole command in two parts: its verb and key, and its values, which are emphasised.
+
+    The key is never cut. The values are cut at their end, after LONGEST_DETAIL characters.
+
+    >>> line_text(Set("city", "New York")), line_text(Call("PAY", ("ada", "30"))), line_text(None)
+    (('SET city ', '"New York"'), ('PAY ', 'ada 30'), ('no-op', ''))
+    """
+    match command:
+        case OpenSession():
+            return "new client", ""
+        case None | Configuration():
+            return command_text(command), ""
+        case Get() | Delete():
+            return format_command(command), ""
+        case Call():
+            start = f"{command.name} "
+        case _:
+            key = format_command(Delete(command.key)).removeprefix(Delete.verb.name)
+            start = f"{command.verb.name}{key} "
+    return start, clip(format_command(command)[len(start) :], LONGEST_DETAIL)
 
 
 def value_text(value: str, others: Iterable[str | None] = ()) -> str:

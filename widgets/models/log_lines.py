@@ -1,0 +1,102 @@
+"""The list below the logs, in the lab and in every picture: one line for each distinct entry.
+
+A note marks the exception. An entry without one is committed.
+"""
+
+from collections.abc import Iterable, Sequence
+
+from msgspec import Struct
+
+from raftcore.checks.fates import Fate, entry_fate
+from raftcore.checks.format import counted
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.messages import Entry
+from widgets.models.logs import holds, marked_fate
+
+MOST_NAMED = 3
+"""A note names at most this many servers, and counts them otherwise."""
+
+FATE_NOTES = {
+    Fate.WILL_BE_OVERWRITTEN: "will be overwritten",
+    Fate.OPEN: "open, can be lost",
+    Fate.SAFE: "safe, can't be lost",
+}
+SKIPPED_NOTE = "skipped as a repeat"
+
+
+class LogLine(Struct, frozen=True):
+    """An entry, and the servers whose logs hold it at this index.
+
+    Attributes:
+        fate: Its fate, if that is worth a mark.
+        note: What is special about it, or "" if it is simply committed.
+    """
+
+    index: Index
+    entry: Entry
+    holders: tuple[ServerId, ...]
+    fate: Fate | None
+    note: str
+
+
+def log_lines(view: ClusterView, indexes: Iterable[Index]) -> list[LogLine]:
+    """The lines of these indexes. Of entries that conflict, the one of the latest term is first."""
+    return [
+        _line(view, index, holders) for index in indexes for holders in _holder_groups(view, index)
+    ]
+
+
+def _holder_groups(view: ClusterView, index: Index) -> list[list[ServerView]]:
+    """The servers that hold an entry at this index, grouped by that entry."""
+    groups: dict[object, list[ServerView]] = {}
+    for server in view.servers.values():
+        if holds(server.log, index):
+            entry = server.log[index]
+            groups.setdefault((entry.term, entry.command), []).append(server)
+    return sorted(groups.values(), key=lambda group: -group[0].log[index].term)
+
+
+def _line(view: ClusterView, index: Index, holders: Sequence[ServerView]) -> LogLine:
+    fate = marked_fate(view, holders[0], index)
+    names = tuple(server.id for server in holders)
+    return LogLine(index, holders[0].log[index], names, fate, _note(view, index, holders, fate))
+
+
+def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate | None) -> str:
+    if fate is Fate.SKIPPED:
+        return SKIPPED_NOTE
+    if fate:
+        return f"{_names(holders)}: {FATE_NOTES[fate]}"
+    if any(server.known_committed >= index for server in holders):
+        return ""
+    if entry_fate(view, holders[0].id, index) is Fate.COMMITTED:
+        return ""
+    # Without the history, a server may have committed it and then restarted.
+    status = "not committed" if view.entry_history else "not known to be committed"
+    voters = view.configuration.all_voters
+    copies = sum(server.id in voters and index <= _kept_until(server) for server in holders)
+    return f"{status}: on {copies} of {len(voters)}"
+
+
+def _names(servers: Sequence[ServerView]) -> str:
+    if len(servers) > MOST_NAMED:
+        return f"on {len(servers)} servers"
+    return " ".join(server.id for server in servers)
+
+
+def _kept_until(server: ServerView) -> Index:
+    """The last index that a server is sure to have. A crash may have lost what was not synced."""
+    if server.alive:
+        return server.log.last_index
+    return min(server.synced_index, server.log.last_index)
+
+
+def end_text(view: ClusterView, server: ServerView) -> str:
+    """What a row says if its log ends left of the indexes shown."""
+    term, last = server.log.end
+    longest = max(other.log.last_index for other in view.servers.values())
+    behind = f"{counted(longest - last, 'entry', 'entries')} behind"
+    if not last:
+        return f"empty: {behind}"
+    return f"ends at {last}, term {term or 'unknown'}: {behind}"

@@ -14,11 +14,12 @@ from raftcore.checks.format import counted, join_with_and
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.values import decode_value
 from widgets.models.stores import Condition, StoreKeys
-from widgets.text.commands import value_text
-from widgets.text.format import LONGEST_DETAIL, shorten
+from widgets.text.format import LONGEST_DETAIL, clip, shorten
 
 ABSENT = "not set"
 SHORT_ABSENT = "–"
+LONGEST_LABEL = 400
+"""Enough for three lines of a wide table."""
 MAX_ITEMS = 10
 LONGEST_ITEM = 100
 
@@ -27,9 +28,10 @@ class StoreValue(TypedDict):
     """A value that a key has in at least one store.
 
     Attributes:
+        label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
         detail: What a click shows, or None if the key is absent.
         condition: "current" for the reference's value, or else the worst of the stores that have
-            it. A value that is only "behind" gets no line of its own.
+            it. Any other than "current" is written before the value.
     """
 
     label: str
@@ -41,7 +43,7 @@ class KeyRow(TypedDict):
     """A key in all stores.
 
     Attributes:
-        values: Each distinct value once, that of the reference first.
+        values: Each distinct value once, that of the reference first. Each gets a line.
         cells: For each server, a position in `values`, or None if it is down and has no store.
         items: The first items of the first value, if that is a list or a dict.
         length: The number of all its items.
@@ -54,7 +56,8 @@ class KeyRow(TypedDict):
     length: int
 
 
-def key_row(key: str, keys: StoreKeys) -> KeyRow:
+def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
+    """The row of a key. Only an opened one has the whole of a very long value in its details."""
     held = keys.values_of(key)
     current = keys.reference.encoded_store.get(key)
     distinct = list(dict.fromkeys([current, *held.values()]))
@@ -63,8 +66,8 @@ def key_row(key: str, keys: StoreKeys) -> KeyRow:
         conditions = (keys.standings[name].condition for name in held if held[name] == value)
         values.append(
             {
-                "label": _label(value, distinct),
-                "detail": _detail(value, distinct, is_searched=key == keys.text),
+                "label": _label(value),
+                "detail": _detail(value, is_opened=is_opened),
                 "condition": "current" if value == current else _worst(conditions),
             }
         )
@@ -85,27 +88,37 @@ def _worst(conditions: Iterable[Condition]) -> Condition:
     return "stale" if "stale" in found else "behind"
 
 
-def _label(value: str | None, others: list[str | None]) -> str:
+@lru_cache(maxsize=512)  # every frame shows the same values, which may be long
+def _label(value: str | None) -> str:
+    """A value on one line, in quotes if it could be misread.
+
+    >>> _label('{"to":"ann","tries":[1,2]}'), _label("a "), _label(""), _label("not set")
+    ('{"to": "ann", "tries": [1, 2]}', '"a "', '""', '"not set"')
+    """
     if value is None:
         return ABSENT
-    return f'"{value}"' if value in (ABSENT, SHORT_ABSENT) else value_text(value, others)
+    if _is_list_or_dict(value):
+        return clip(msgspec.json.format(value, indent=0), LONGEST_LABEL)
+    needs_quotes = value in ("", ABSENT) or value != value.strip()
+    return clip(f'"{value}"' if needs_quotes else value, LONGEST_LABEL)
 
 
-def _detail(value: str | None, others: list[str | None], *, is_searched: bool) -> str | None:
+def _detail(value: str | None, *, is_opened: bool) -> str | None:
     if value is None:
         return None
     whole = _formatted(value)
-    if is_searched or len(value) <= LONGEST_DETAIL:
+    if is_opened or len(value) <= LONGEST_DETAIL:
         return whole
-    rivals = [_formatted(other) for other in others if other]
-    note = f"To see all {len(value):,} characters, search for this key in the lab."
-    return f"{shorten(whole, LONGEST_DETAIL, rivals)}\n{note}"
+    return f"{clip(whole, LONGEST_DETAIL)}\nThe whole value has {len(value):,} characters."
 
 
-@lru_cache(maxsize=128)  # every frame shows the same values, which may be long
+def _is_list_or_dict(value: str) -> bool:
+    return value.startswith(("[", "{")) and isinstance(decode_value(value), list | dict)
+
+
+@lru_cache(maxsize=512)
 def _formatted(value: str) -> str:
-    _, length = _items(value)
-    return msgspec.json.format(value) if length else value
+    return msgspec.json.format(value) if _is_list_or_dict(value) else value
 
 
 @lru_cache(maxsize=128)

@@ -92,6 +92,7 @@ class StoreKeys:
     Attributes:
         all: Those in the store of any running server, sorted.
         differing: Those that don't have the same value in all of these stores, sorted.
+        latest: The one of `all` that changed last, or None if that is not known.
         standings: The standing of each server's store, whatever the text.
         reference: The server with whose store the others are compared. It has applied most, unless
             most stores have diverged from that one's.
@@ -101,6 +102,7 @@ class StoreKeys:
         self.text = text
         self.all: list[str] = []
         self.differing: list[str] = []
+        self.latest: str | None = None
         self.standings: dict[ServerId, Standing] = {}
         self.reference = ServerView(id="")
         self._recent: list[str] = []
@@ -117,6 +119,7 @@ class StoreKeys:
         servers = sorted(view.servers.values(), key=lambda server: -server.last_applied)
         changed = dict.fromkeys(chain.from_iterable(it.changed_keys for it in servers))
         self._recent = [key for key in changed if _in_sorted(self.all, key)]
+        self.latest = next(iter(self._recent), None)
         diverged = self._choose_reference(view)
         self.standings = _standings(view, diverged)
         urgent = chain(diverged.values(), self._recent[:1], self._keys_of_stale_stores())
@@ -277,14 +280,19 @@ def _unique(keys: Iterator[str]) -> Iterator[str]:
             yield key
 
 
+def place_of(keys: list[str], key: str) -> int:
+    """Where the key is in these sorted keys, or where it would be inserted."""
+    return bisect_left(keys, natural_sort_key(key), key=natural_sort_key)
+
+
 def _in_sorted(keys: list[str], key: str) -> bool:
-    place = bisect_left(keys, natural_sort_key(key), key=natural_sort_key)
+    place = place_of(keys, key)
     return place < len(keys) and keys[place] == key
 
 
 def _update_sorted(keys: list[str], key: str, *, belongs: bool) -> None:
     """Insert the key into the sorted list if it belongs there, and remove it otherwise."""
-    place = bisect_left(keys, natural_sort_key(key), key=natural_sort_key)
+    place = place_of(keys, key)
     is_present = place < len(keys) and keys[place] == key
     if belongs and not is_present:
         keys.insert(place, key)

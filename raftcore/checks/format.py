@@ -13,6 +13,9 @@ from raftcore.vocabulary.messages import Entry
 
 MAX_LENGTH = 40
 
+LONGEST_KEY = 80
+"""Keys are shown whole. This limit is only for absurd ones, which would fill the screen."""
+
 # Of two long values that look alike, a sentence shows this many characters from the start, and
 # this many before their first difference.
 _HEAD_LENGTH = 12
@@ -39,11 +42,16 @@ def counted(count: int, thing: str, plural: str = "") -> str:
     return f"{count:,} {thing if count == 1 else plural}"
 
 
-def shorten(text: str | None) -> str:
-    """A value, cut to MAX_LENGTH characters; "nothing" for None."""
+def shorten(text: str | None, limit: int = MAX_LENGTH) -> str:
+    """A value, cut to `limit` characters; "nothing" for None."""
     if text is None:
         return "nothing"
-    return text if len(text) <= MAX_LENGTH else f"{text[: MAX_LENGTH - 1]}…"
+    return text if len(text) <= limit else f"{text[: limit - 1]}…"
+
+
+def key_text(key: str) -> str:
+    """A key in a sentence. Only one of an absurd length is cut."""
+    return shorten(key, LONGEST_KEY)
 
 
 def describe_entry(entry: Entry) -> str:

@@ -146,7 +146,7 @@ def format_command(command: Command, shorten: Callable[[str], str] = str) -> str
 
     OpenSession also has a text, for display only.
 
-    shorten: abbreviates each key and value, for display.
+    shorten: abbreviates each value and argument, for display.
     """
     if not isinstance(command, Command):
         raise CommandError(
@@ -167,7 +167,7 @@ def format_command(command: Command, shorten: Callable[[str], str] = str) -> str
         elif not isinstance(content, str):
             raise CommandError(f"{short_repr(content)} is not text; write {short_repr(content)!r}")
         elif field == "key":
-            words.append(_format_word(shorten(content)))
+            words.append(_format_word(content))
         else:
             words.append(_format_value(content, shorten))
     return " ".join([command.verb.name, *words])

@@ -40,7 +40,8 @@ KEY_NAMES = {"Space": " ", "←": "ArrowLeft", "→": "ArrowRight"}
 def listed_keys(page: Page) -> set[str]:
     """The keys that "?" lists, as the browser names them."""
     expect(page.locator(".rl-help")).to_be_visible()  # it has no text before it is placed
-    labels = page.locator(".rl-help section", has_text="Keys").first.locator("dt").all_inner_texts()
+    shortcuts = page.locator(".rl-help section", has_text="Shortcuts").first
+    labels = shortcuts.locator("dt").all_inner_texts()
     words = " ".join(labels).replace("1–9", " ".join("123456789")).split()
     return {KEY_NAMES.get(word, word) for word in words}
 

@@ -24,14 +24,14 @@ def test_a_server_is_added_made_leader_and_removed(lab: Page):
     server(lab, leader(lab)).click()
     lab.keyboard.press("a")
     status = lab.locator(".rl-status")
-    expect(status).to_contain_text("All 5 other servers follow", timeout=LIMIT_MS)
+    expect(status).to_contain_text("all 5 other servers follow", timeout=LIMIT_MS)
 
     lab.keyboard.press("6")
     button(lab, "transfer").click()
     expect(server(lab, "S6")).to_have_attribute(
         "aria-label", re.compile("^S6, leader"), timeout=LIMIT_MS
     )
-    expect(status).to_contain_text("All 5 other servers follow", timeout=LIMIT_MS)
+    expect(status).to_contain_text("all 5 other servers follow", timeout=LIMIT_MS)
 
     lab.keyboard.press("1")
     button(lab, "transfer").click()
@@ -43,7 +43,7 @@ def test_a_server_is_added_made_leader_and_removed(lab: Page):
     button(lab, "more-members").click()
     expect(button(lab, "remove")).to_be_visible(timeout=LIMIT_MS)
     button(lab, "remove").click()
-    expect(status).to_contain_text("All 4 other servers follow", timeout=LIMIT_MS)
+    expect(status).to_contain_text("all 4 other servers follow", timeout=LIMIT_MS)
     expect(server(lab, "S6")).to_have_attribute("aria-label", re.compile("not a member"))
     expect(lab.locator("[data-log=S6]")).to_contain_text("not a member")
 

@@ -7,6 +7,7 @@ import re
 from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, button, open_tab, opened, server
+from browser.screen.screen import LAPTOP
 
 BY_HAND = """from raftcore.staging import by_hand
 from widgets import Lab
@@ -87,3 +88,20 @@ def test_the_ring_shows_who_can_win_and_the_logs_why(notebook: Page):
         [re.compile(f"^{verb} ?win$") for verb in ("can", "can't", "can")], timeout=LIMIT_MS
     )
     expect(notebook.locator(".rl-log .rl-fate-open:not([role])")).to_be_visible(timeout=LIMIT_MS)
+
+
+def test_no_menu_of_a_server_covers_the_logs(notebook: Page):
+    notebook.set_viewport_size({"width": LAPTOP.width, "height": LAPTOP.height})
+    lab = opened(
+        notebook,
+        "from raftcore import Cluster\nfrom widgets import Lab\n"
+        "cluster = Cluster(size=5, seed=2)\ncluster.client().set('x', 1)\n"
+        "lab = Lab(cluster, playing=False).dock()",
+    )
+    for name in ("S1", "S2", "S3", "S4", "S5"):
+        server(lab, name).click()
+        menu, logs = lab.locator(".rl-menu").bounding_box(), lab.locator(".rl-log").bounding_box()
+        assert menu
+        assert logs
+        assert menu["y"] + menu["height"] <= logs["y"], name
+        lab.keyboard.press("Escape")

@@ -151,6 +151,7 @@ def test_the_copied_code_repeats_the_run_exactly(notebook: Page, jupyter):
     text = lab.locator(".rl-share textarea")
     expect(text).to_have_value(re.compile("cluster.isolate"), timeout=LIMIT_MS)
     code = text.input_value()
+    button(lab, "more-controls").click()  # its menus would cover the next cell
     assert (
         printed(
             lab,
@@ -163,9 +164,9 @@ def test_the_copied_code_repeats_the_run_exactly(notebook: Page, jupyter):
     )
 
     button(lab, "more-controls").click()
-    button(lab, "share").click()
     button(lab, "save").click()
     expect(lab.locator(".rl-note")).to_contain_text("which repeats the run", timeout=LIMIT_MS)
+    expect(lab.locator(".rl-lab :popover-open")).to_have_count(0)  # nothing covers it
     assert (
         len([*jupyter.folder.glob("run-seed7-*.json"), *jupyter.folder.glob("run-seed7-*.parquet")])
         == 2

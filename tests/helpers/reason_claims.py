@@ -201,9 +201,9 @@ STATEMENTS: dict[str, Check] = {
     "for now, but": lambda t: not t.is_quorum(t.reached()),
     r"\d,? but is paused": lambda t: t.me.id not in t.running,
     "<OF> must follow it": lambda t, of: t.needs(of) and not t.is_quorum(t.followers()),
-    "(?:All . |Both |The )other servers? follow": lambda t: t.others() <= t.supporters(),
-    "No other server follows it": lambda t: not t.others() & t.supporters(),
-    "It is the only voter": lambda t: t.me.configuration.all_voters == (t.me.id,),
+    "(?:all . |both |the )other servers? follow": lambda t: t.others() <= t.supporters(),
+    "no other server follows it": lambda t: not t.others() & t.supporters(),
+    "it is the only voter": lambda t: t.me.configuration.all_voters == (t.me.id,),
     "<N> of the <N> other servers": lambda t, some, total: (
         (some, total) == (len(t.others() & t.supporters()), len(t.others()))
     ),

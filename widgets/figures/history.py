@@ -5,11 +5,10 @@ in order. The operation that contradicts the others is red, and operations witho
 order are pale.
 """
 
-from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from math import inf, isfinite
-from typing import Any, TypeVar
+from typing import Any
 
 import plotly.graph_objects as go
 
@@ -22,7 +21,7 @@ from raftcore.checks.linearizability import (
     history,
 )
 from raftcore.trace.run import Run
-from raftcore.vocabulary.commands import Call, Command, Get
+from raftcore.vocabulary.commands import Call, Get
 from raftcore.vocabulary.public import public_function
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import (
@@ -39,9 +38,7 @@ from widgets.figures.canvas import (
 from widgets.models.timeline import period
 from widgets.palette import term_tint
 from widgets.text.commands import command_text
-from widgets.text.format import clip, shorten
-
-T = TypeVar("T")
+from widgets.text.format import clip
 
 # White text is readable on slate, and slate is visible on light and dark backgrounds.
 SLATE = "#5b6770"
@@ -63,9 +60,6 @@ KEY = "Filled: write. Hollow: read or failed write. Circle: linearization point.
 LONGEST_SENTENCE = 180
 
 MAX_OPERATIONS = 2_000
-
-SIMILAR = 5
-"""A shortened label must differ from this many neighbours on each side, in sorted order."""
 
 NUMBERED = 60
 """The maximum number of operations that get numbered discs."""
@@ -137,8 +131,6 @@ class _HistoryPlot:
         self._rows = self._lanes + len(clients)
         self._top = -FAULT_NAMES if background.faults else 0.0
         self._placed = set(result.longest_prefix)
-        self._commands = sorted({operation.command for operation in shown}, key=repr)
-        self._values = sorted({it.value for it in shown if isinstance(it.value, str)})
 
     def figure(self) -> Figure:
         window = (self._begin, self._end)
@@ -351,7 +343,7 @@ class _HistoryPlot:
     def _words(self, operation: Operation) -> str:
         """The text of a bar: the command, and what a read or a custom command returned."""
         command = operation.command
-        words = command_text(command, 10, self._similar_commands(command))
+        words = command_text(command, 10)
         is_answered_read = operation.ok is not None and isinstance(command, Get)
         has_result = operation.ok and isinstance(command, Call) and operation.value
         if is_answered_read or has_result:
@@ -360,20 +352,11 @@ class _HistoryPlot:
         stale = " stale" if operation.stale else ""
         return plain(f"{words}{failed}{stale}")
 
-    def _similar_commands(self, command: Command) -> Sequence[Command]:
-        place = bisect_left(self._commands, repr(command), key=repr)
-        return _around(self._commands, place)
-
     def _found(self, operation: Operation) -> str:
         value = operation.value
         if isinstance(value, str):
-            return shorten(value, 12, _around(self._values, bisect_left(self._values, value)))
+            return clip(value, 12)
         return "–" if value is None else "?"
-
-
-def _around(items: Sequence[T], place: int) -> Sequence[T]:
-    """The neighbours in a sorted list, which are the most similar items. All would be too slow."""
-    return items[max(place - SIMILAR, 0) : place + SIMILAR + 1]
 
 
 def moments(spans: Sequence[tuple[float, float]]) -> list[float]:

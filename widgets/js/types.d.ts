@@ -245,12 +245,14 @@ interface ExampleState {
 Attributes:
     command: The client and its command, such as "C1 SET x 1".
     outcome: Such as "ok from S5".
+    shortest_command: The command with its key, but without its values.
     notes: More about the outcome, the most important first. As many are shown as fit.
     details: All of this, in which long values are shortened less. */
 interface RequestState {
   client: string;
   status: "waiting" | "ok" | "not-ok";
   command: string;
+  shortest_command: string;
   outcome: string;
   notes: string[];
   details: string;
@@ -921,9 +923,10 @@ interface StatusState {
 /** A value that a key has in at least one store.
 
 Attributes:
+    label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
     detail: What a click shows, or None if the key is absent.
     condition: "current" for the reference's value, or else the worst of the stores that have
-        it. A value that is only "behind" gets no line of its own. */
+        it. Any other than "current" is written before the value. */
 interface StoreValue {
   label: string;
   detail: string | null;
@@ -933,7 +936,7 @@ interface StoreValue {
 /** A key in all stores.
 
 Attributes:
-    values: Each distinct value once, that of the reference first.
+    values: Each distinct value once, that of the reference first. Each gets a line.
     cells: For each server, a position in `values`, or None if it is down and has no store.
     items: The first items of the first value, if that is a list or a dict.
     length: The number of all its items. */

@@ -41,6 +41,7 @@ from widgets.text.messages import message_text
 from widgets.thinning import thinned
 from widgets.views.base import ViewState
 from widgets.views.event_feed.event_feed import (
+    LONGEST_LINE,
     MAX_LINES_PER_KIND,
     hidden_events,
     shown_kinds,
@@ -59,7 +60,6 @@ MAX_VIEW_STATES = 7_000
 MAX_MESSAGES = 60_000
 MAX_KEYS = 50
 MAX_LINES = 40_000
-LONGEST_LINE = 120
 
 TRAFFIC = (MessageSent, MessageDelivered, MessageDropped)
 MESSAGES_THAT_CHANGE_THE_RING = (RequestVoteReply, PreVoteReply, ClientRequest, ClientReply)

@@ -25,9 +25,9 @@ from widgets.text.quorums import quorums, tally, true_followers
 
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
 FEW_FOLLOW = {
-    0: "It is the only voter",
-    1: "The other server follows it",
-    2: "Both other servers follow it",
+    0: "it is the only voter",
+    1: "the other server follows it",
+    2: "both other servers follow it",
 }
 
 Tone: TypeAlias = Literal["calm", "notable", "alarm"]
@@ -138,7 +138,7 @@ def rivals_text(view: ClusterView, leaders: list[ServerView], able: list[ServerV
         ability = "can commit" if leader in able else f"can't commit{_in_time(view, leader)}"
         clauses.append(f"{leader.id} (term {leader.current_term}) {ability}")
     each = ", ".join(clauses)
-    return f"{COUNT_WORDS.get(len(leaders), str(len(leaders)))} servers believe they lead: {each}."
+    return f"{COUNT_WORDS.get(len(leaders), 'Many')} servers believe they lead: {each}."
 
 
 def leader_text(view: ClusterView, leader: ServerView) -> str:
@@ -167,24 +167,24 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if is_new and not is_quorum(leader.configuration, following):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
     followers = _followers_text(view, leader, following - {leader.id})
-    return f"{leads}. {followers}{_absent_text(view, leader, following)}."
+    return f"{leads}, and {followers}{_absent_text(view, leader, following)}."
 
 
 def _followers_text(view: ClusterView, leader: ServerView, followers: set[ServerId]) -> str:
-    """How many of the other voters follow the leader.
+    """How many of the other voters follow the leader, as a clause.
 
     The groups of a joint configuration include it, as in the ring.
     """
     others = [name for name in leader.configuration.all_voters if name != leader.id]
     if followers.issuperset(others):
-        return FEW_FOLLOW.get(len(others), f"All {len(others)} other servers follow it")
+        return FEW_FOLLOW.get(len(others), f"all {len(others)} other servers follow it")
     in_time = _in_time(view, leader)
     if leader.configuration.is_joint:
         old, new = quorums(leader.configuration, {leader.id, *followers})
         return f"{tally([old])} old and {tally([new])} new voters support it{in_time}"
     count = len(followers.intersection(others))
     if not count:
-        return f"No other server follows it{in_time}"
+        return f"no other server follows it{in_time}"
     verb = "follows" if count == 1 else "follow"
     return f"{count} of the {len(others)} other servers {verb} it{in_time}"
 

@@ -1,12 +1,13 @@
 """Commands, configurations, log entries and actions in words."""
 
+import re
 from collections.abc import Iterable, Sequence
 from typing import assert_never
 
 from msgspec import UNSET
-from msgspec.structs import asdict
+from msgspec.structs import replace
 
-from raftcore.checks.format import describe_configuration
+from raftcore.checks.format import LONGEST_KEY, describe_configuration, key_text
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import ServerId
@@ -32,6 +33,9 @@ from widgets.text.reasons import reason_suffix
 
 MAX_ARGUMENTS = 6
 """How many arguments of a custom command are shown."""
+
+ONE_WORD = re.compile(r"[^\s\[{]\S*")
+"""An argument of a custom command that may be a key: it has no spaces, and is no list or dict."""
 
 LONGEST_FAILURE = 160
 """Enough for the exception of a custom command, with its line."""
@@ -75,17 +79,11 @@ def server_numbers(servers: Iterable[ServerId]) -> str:
     )
 
 
-def command_text(
-    command: Command | Configuration | None,
-    limit: int = 30,
-    others: Iterable[Command | Configuration | None] = (),
-) -> str:
-    """A command as a person types it, with at most `limit` characters of each key and value.
+def command_text(command: Command | Configuration | None, limit: int = 30) -> str:
+    """A command as a person types it, with its whole key and `limit` characters of each value.
 
-    Shortening keeps the parts in which they differ from each other and from those of `others`.
-
-    >>> command_text(Set("city", "New York")), command_text(Cas("x", "0", "123456789"), 5)
-    ('SET city "New York"', 'CAS x 0 123…9')
+    >>> command_text(Set("city", "New York")), command_text(Cas("counter", "0", "123456789"), 5)
+    ('SET city "New York"', 'CAS counter 0 1234…')
     >>> command_text(None), command_text(Configuration(("S1", "S2"), learners=("S3",)))
     ('no-op', 'voters 1 2, learner 3')
     """
@@ -95,28 +93,25 @@ def command_text(
         return configuration_label(command)
     if isinstance(command, OpenSession):
         return "open a session"
-    rivals = [text for it in (command, *others) for text in _texts_of(it)]
-    rest = ""
-    if isinstance(command, Call) and len(command.arguments) > MAX_ARGUMENTS:
-        command = Call(command.name, command.arguments[:MAX_ARGUMENTS])
-        rest = " …"
-    return format_command(command, lambda text: shorten(text, limit, rivals)) + rest
-
-
-def _texts_of(command: Command | Configuration | None) -> Iterable[str]:
-    """The keys, values or arguments that are shown of a command."""
     if isinstance(command, Call):
-        return command.arguments[:MAX_ARGUMENTS]
-    return () if command is None else _text_fields(command).values()
+        return _call_text(command, limit)
+    command = replace(command, key=key_text(command.key))
+    return format_command(command, lambda value: clip(value, limit))
 
 
-def _text_fields(command: Command | Configuration) -> dict[str, str]:
-    return {name: text for name, text in asdict(command).items() if type(text) is str}
+def _call_text(call: Call, limit: int) -> str:
+    def argument_text(argument: str) -> str:
+        may_be_key = len(argument) <= LONGEST_KEY and ONE_WORD.fullmatch(argument)
+        return argument if may_be_key else clip(argument, limit)
+
+    shown = Call(call.name, call.arguments[:MAX_ARGUMENTS])
+    rest = " …" if len(call.arguments) > MAX_ARGUMENTS else ""
+    return format_command(shown, argument_text) + rest
 
 
 def commands_text(commands: Sequence[Command | Configuration | None]) -> str:
     """A few commands, each in short."""
-    return ", ".join(command_text(command, 12, commands) for command in commands)
+    return ", ".join(command_text(command, 12) for command in commands)
 
 
 def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
@@ -146,7 +141,7 @@ def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
         case Get(key) | Delete(key):
             return key, command.verb.name
         case Call(name):
-            return name, shorten(command_text(command).removeprefix(name).lstrip())
+            return name, clip(command_text(command).removeprefix(name).lstrip())
         case _:
             assert_never(command)
 
@@ -243,7 +238,7 @@ def outcome_text(done: events.Completed) -> str:
 
 def answer_text(done: events.Completed, server: ServerId | None = None) -> str:
     """What a client was told, and by which server if one is given: "ok from S5: Rome"."""
-    value = "" if done.value is None else shorten(done.value, 40)
+    value = "" if done.value is None else clip(done.value, 40)
     if done.ok:
         ok = f"ok from {server}" if server else "ok"
         if done.value is not None:
@@ -258,7 +253,7 @@ def answer_text(done: events.Completed, server: ServerId | None = None) -> str:
 
 def call_failure_text(why: str | None) -> str:
     """The outcome of a custom command that refused or raised an exception."""
-    return f"failed: {shorten(why, LONGEST_FAILURE)}" if why else "failed"
+    return f"failed: {clip(why, LONGEST_FAILURE)}" if why else "failed"
 
 
 def timing_text(timing: Config | actions.SetConfig) -> str:

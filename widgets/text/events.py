@@ -4,7 +4,7 @@ from collections.abc import Callable
 from math import inf
 from typing import Any
 
-from raftcore.checks.format import counted, describe_configuration
+from raftcore.checks.format import counted, describe_configuration, key_text
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
@@ -19,7 +19,7 @@ from widgets.text.commands import (
     timing_text,
 )
 from widgets.text.faults import disk_fault_texts, link_fault_texts
-from widgets.text.format import clip, printable, shorten, span
+from widgets.text.format import clip, printable, span
 from widgets.text.messages import message_text
 from widgets.text.reasons import reason_text
 
@@ -55,8 +55,8 @@ def applied(event: events.Applied) -> str:
 
 
 def _change_text(key: str, value: str | None) -> str:
-    change = "deleted" if value is None else f"= {shorten(value, 40)}"
-    return f"{shorten(key, 40)} {change}"
+    change = "deleted" if value is None else f"= {clip(value, 40)}"
+    return f"{key_text(key)} {change}"
 
 
 def called(event: events.Called) -> str:
@@ -65,7 +65,7 @@ def called(event: events.Called) -> str:
         return f"{ran}, which {call_failure_text(event.value)}"
     named = ", ".join(_change_text(key, value) for key, value in event.changes[:4])
     rest = f" and {len(event.changes) - 4} more" if len(event.changes) > 4 else ""
-    answer = "" if event.value is None else f"; it returned {shorten(event.value, 40)}"
+    answer = "" if event.value is None else f"; it returned {clip(event.value, 40)}"
     return f"{ran}: {named or 'no change'}{rest}{answer}"
 
 

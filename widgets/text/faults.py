@@ -1,6 +1,7 @@
 """Faults of links and disks in a few words."""
 
 from raftcore.checks.format import counted
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 from widgets.text.format import span
@@ -43,3 +44,8 @@ def disk_fault_texts(disk: DiskState | None, healthy_sync_ms: float) -> list[str
     if disk.reads_fail:
         faults.append("can't be read")
     return faults
+
+
+def cut_links(view: ClusterView) -> set[frozenset[str]]:
+    """The ends of each link that is cut in one direction or in both."""
+    return {frozenset(ends) for ends, link in view.links.items() if not link.up}

@@ -25,7 +25,7 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.opaque_notes import first_commands
 from widgets.text.commands import command_text, commands_text
-from widgets.text.format import clip, printable, shorten
+from widgets.text.format import clip, printable
 from widgets.text.reasons import reason_suffix, reason_text
 
 LONGEST_VALUE = 120
@@ -139,7 +139,7 @@ def message_summary(message: Message) -> str:
 
 def _opaque_commands(message: Opaque) -> str:
     commands = [it.operation if it else None for it in first_commands(message)]
-    named = [command_text(command, 12, commands) for command in commands]
+    named = [command_text(command, 12) for command in commands]
     if not named:
         return ""
     rest = len(message.body.get("_terms", ())) - len(named)
@@ -182,7 +182,7 @@ def entries_text(entries: tuple[Entry, ...]) -> str:
 
 def client_reply(reply: ClientReply) -> str:
     if reply.reason is None or reply.is_answer:
-        value = f", value {shorten(reply.value, 40)}" if reply.value is not None else ""
+        value = f", value {clip(reply.value, 40)}" if reply.value is not None else ""
         return (
             f"answers {'ok' if reply.ok else 'failed'}{reason_suffix(reply.reason)}{value}, "
             f"index {reply.index}"

@@ -34,15 +34,15 @@ class Quorum(Struct, frozen=True):
         return len(self.counted) >= self.majority
 
     def text(self, verb: str) -> str:
-        """How many do what the verb says, and whether they are enough.
+        """How many do what the verb says, and whether they are enough, as a clause.
 
         >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1")
-        'All 3 servers support S1'
+        'all 3 servers support S1'
         >>> Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
         '1 of 3 run: a majority is 2'
         """
         if len(self.counted) == len(self.voters) > 1:
-            return f"All {len(self.voters)} servers {verb}"
+            return f"all {len(self.voters)} servers {verb}"
         verdict = "a majority" if self.is_met else f"a majority is {self.majority}"
         return f"{len(self.counted)} of {len(self.voters)} {verb}: {verdict}"
 

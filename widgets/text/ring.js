@@ -93,9 +93,22 @@ export function noteWordings(server, canWin) {
   if (lines.length === 0) return [];
   const narrow = lines.map((line) => (line === tally ? [server.tally, kind] : inTwoLines(line)));
   if (tally)
-    return [narrow.flat(), narrow[0], [server.tally], [server.tally.replaceAll(" of ", "/")]];
+    return [listed(narrow), narrow[0], [server.tally], [server.tally.replaceAll(" of ", "/")]];
+  const wide = lines.map((line) => [line]);
   const shortest = server.disk.faults.length > 0 ? [["disk"]] : [];
-  return [lines, narrow.flat(), [lines[0]], narrow[0], ...shortest];
+  return [listed(wide), listed(narrow), wide[0], narrow[0], ...shortest];
+}
+
+/**
+ * The lines of several labels, with a semicolon between two labels. Without it, "1 of 5 votes"
+ * above "can win" would read as one.
+ * @param {string[][]} labels
+ */
+function listed(labels) {
+  return labels
+    .map((lines) => lines.join("\n"))
+    .join(";\n")
+    .split("\n");
 }
 
 /** @param {string} line */

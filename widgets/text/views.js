@@ -176,6 +176,7 @@ export const RUN_TITLE = {
 };
 
 export const PLAYBACK = {
+  save: "Write the run to files beside this notebook",
   play: "Play",
   pause: "Pause time",
   pauseFirst: "pause first: then one event at a time",
@@ -209,7 +210,7 @@ export const SCRUBBER = {
 };
 
 export const HELP = {
-  name: "Keys and shapes",
+  name: "Keyboard shortcuts and shapes",
   shapes: [
     { label: "colour", about: "the term, the same everywhere" },
     { label: "dashed", about: "log entry: not committed" },
@@ -227,7 +228,6 @@ export const SHARE = {
     "A pytest function that also asserts who leads, what is committed, " +
     "and what clients were told",
   title: "Share the run: as a link, as code or as a test",
-  save: "Write the run to files beside this notebook",
   copied: "Copied. Run it in a notebook to repeat the run.",
   copiedLink: "Copied. The link opens the run at this moment.",
   copiedFragment:

@@ -3,7 +3,7 @@
 from raftcore.checks.coverage.clients import client_command_applied
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION
-from raftcore.checks.format import contrast, contrast_entries, describe_entry, shorten
+from raftcore.checks.format import contrast, contrast_entries, describe_entry, key_text
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.state_machine import describe_effect
 from raftcore.checks.leases import is_read
@@ -115,7 +115,7 @@ class ClientIntegrity(Invariant):
         if right == event.new_value:  # a compare-and-set that had to fail
             return describe_effect(event)
         values = contrast(event.new_value, right)
-        return f"set {shorten(command.key)} to {' instead of '.join(values)}"
+        return f"set {key_text(command.key)} to {' instead of '.join(values)}"
 
     # ---- answers
 
@@ -185,7 +185,7 @@ class ClientIntegrity(Invariant):
         if event.value != held and not state.commands_diverged:
             given, right = contrast(event.value, held)
             problem = (
-                f": {given} at index {index}, where the value of {shorten(read.key)} was {right}"
+                f": {given} at index {index}, where the value of {key_text(read.key)} was {right}"
             )
             return self._wrong_answer(position, event, request.at, problem)
         if index >= request.answered_index:

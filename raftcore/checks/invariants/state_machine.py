@@ -10,6 +10,7 @@ from raftcore.checks.format import (
     contrast_entries,
     describe_entry,
     join_with_and,
+    key_text,
     shorten,
 )
 from raftcore.checks.invariants.base import Invariant
@@ -217,10 +218,10 @@ def _describe_call(call: ev.Called | None) -> str:
 
 def _describe_change(changes: dict[str, str | None], key: str, shown: str) -> str:
     if key not in changes:
-        return f"left {shorten(key)} unchanged"
+        return f"left {key_text(key)} unchanged"
     if changes[key] is None:
-        return f"removed {shorten(key)}"
-    return f"set {shorten(key)} to {shown}"
+        return f"removed {key_text(key)}"
+    return f"set {key_text(key)} to {shown}"
 
 
 def _contrast_sessions(one: Entry, other: Entry) -> tuple[str, str]:
@@ -236,14 +237,14 @@ def _first_wrong_key(held: dict[str, str] | None, right: dict[str, str]) -> str:
     if held is None:
         return "they can't be read"
     key = min(key for key in held | right if held.get(key) != right.get(key))
-    return f"{shorten(key)} is {' instead of '.join(contrast(held.get(key), right.get(key)))}"
+    return f"{key_text(key)} is {' instead of '.join(contrast(held.get(key), right.get(key)))}"
 
 
 def describe_effect(event: ev.Applied) -> str:
     """The effect of an entry on the store, as a predicate."""
     if event.changed_key is None:
         return "changed nothing"
-    return f"set {shorten(event.changed_key)} to {shorten(event.new_value)}"
+    return f"set {key_text(event.changed_key)} to {shorten(event.new_value)}"
 
 
 def decode_kv_store(data: bytes) -> dict[str, str] | None:

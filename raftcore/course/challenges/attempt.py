@@ -90,7 +90,7 @@ class Attempt:
         if event.at_ms > self._start.at_ms + LIMIT_MS:
             return replace(
                 judged,
-                text=f"{LIMIT_MS / 1000:g} simulated seconds have passed. Start again.",
+                text=f"The limit of {LIMIT_MS / 1000:g} simulated seconds is over. Start again.",
                 over=True,
             )
         if isinstance(event, Acted):

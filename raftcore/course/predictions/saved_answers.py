@@ -157,7 +157,7 @@ class Score(Struct, frozen=True):
         return sum(answer.is_right for answer in self.answers)
 
     def __repr__(self) -> str:
-        lines = [f"{self.right} of {len(self.answers)} predictions were right."]
+        lines = [f"You got {self.right} of {len(self.answers)} predictions right."]
         for lab in sorted({answer.lab for answer in self.answers}):
             judged = [answer for answer in self.answers if answer.lab == lab]
             lines.append(

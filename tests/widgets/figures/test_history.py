@@ -166,7 +166,7 @@ def test_linearization_points_lie_in_their_spans_and_are_in_order(
 def test_two_writes_in_a_row_are_two_bars_with_different_texts():
     cluster = Cluster(seed=1)
     for state in ("waiting", "running"):
-        cluster.client("C1").set("x", f"the job is {state} for a worker")
+        cluster.client("C1").set("x", f"{state} for a worker")
     bars = traces(history_figure(cluster))["operations"]
     assert set(bars.marker.line.color).isdisjoint(bars.marker.color)
     assert bars.text[0] != bars.text[1]

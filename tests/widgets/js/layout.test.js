@@ -186,3 +186,32 @@ test("notes cover neither servers nor each other", () => {
     }
   }
 });
+
+test("the notes of two servers are too far apart to read as one", () => {
+  for (const [width, height] of ROOMS)
+    for (const { ring, name } of layouts(width, height)) {
+      const notes = [...ring.positions.keys()].map((id, place) => ({
+        id,
+        wordings: noteWordings({ ...candidate(id), tally: place % 2 ? "" : "1 of 5" }, true),
+      }));
+      const boxes = placeNotes(ring, notes).flatMap(({ box }) => box ?? []);
+      for (const [one, other] of pairs(boxes)) {
+        const around = {
+          left: one.left - 7.9,
+          top: one.top - 4.9,
+          width: one.width + 15.8,
+          height: one.height + 9.8,
+        };
+        assert.equal(overlap(around, other), 0, name);
+      }
+    }
+});
+
+test("the labels in one note are separated, in every wording", () => {
+  const labels = ["2 of 3 votes", "2 of 3", "2/3", "can win", "learner", "clock 2×"];
+  for (const tally of ["2 of 3", ""]) {
+    const server = { ...candidate("S1"), tally, place: "learner", clock_rate: 2 };
+    for (const lines of noteWordings(server, true))
+      for (const label of lines.join(" ").split("; ")) assert.ok(labels.includes(label), label);
+  }
+});

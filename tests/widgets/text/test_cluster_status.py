@@ -207,7 +207,7 @@ def check_leadership(view: ClusterView, text: str, name: str, term: int) -> None
         assert all(view.servers[peer].leader == name and peer not in answering for peer in still)
     if "is announcing itself" in text:
         assert it.quorum_heard_ms is None
-    if found := re.search(r"(?:(\d+) of the|All) (\d+) other servers follows? it", text):
+    if found := re.search(r"(?:(\d+) of the|all) (\d+) other servers follows? it", text):
         following = [
             peer
             for peer in answering

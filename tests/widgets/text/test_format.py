@@ -1,43 +1,52 @@
-"""Shortening keeps what differs."""
+"""A text that is too long is cut at its end, and a key is not cut."""
 
-import json
-
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore import Cluster
-from raftcore.vocabulary.commands import Cas, Set
-from widgets.text.commands import command_text, entry_text, value_text
-from widgets.text.format import shorten
+from raftcore.checks.format import LONGEST_KEY
+from raftcore.vocabulary.commands import Call, Set
+from widgets.text.commands import command_text, entry_text
+from widgets.text.events import event_text
+from widgets.text.format import clip
+from widgets.text.narration import narrate
+from widgets.views.commands.command_bar import request_state
 
-TEXTS = st.text("ab/", max_size=30)
-
-
-@given(TEXTS, TEXTS, st.integers(3, 20))
-def test_texts_that_differ_in_one_character_look_different(before, after, limit):
-    texts = [f"{before}{digit}{after}" for digit in "12"]
-    one, other = (shorten(text, limit, texts) for text in texts)
-    assert "1" in one
-    assert "2" in other
-    assert len(one) <= limit
+KEY = "/registry/pods/default/nginx-deployment-66b6c48dd5-4jw2p"
 
 
-def test_the_field_in_which_long_values_differ_stays():
-    jobs = [json.dumps({"a": "x" * 300, "state": it, "z": "y" * 300}) for it in ("new", "done")]
-    assert "new" in value_text(jobs[0], jobs)
-    assert "done" in value_text(jobs[1], jobs)
+@given(st.text("ab/", max_size=30), st.integers(1, 20))
+def test_only_the_end_of_a_text_is_cut(text, limit):
+    short = clip(text, limit)
+    assert len(short) <= limit
+    assert text.startswith(short.removesuffix("…"))
+    assert (short == text) == (len(text) <= limit)
 
 
-def test_commands_in_one_sentence_look_different():
-    commands = [Set(f"/registry/{kind}/default/status", "1") for kind in ("pods", "jobs")]
-    assert len({command_text(it, 12, commands) for it in commands}) == 2
-    swap = Cas("job", "the job is waiting for a worker", "the job is running for a worker")
-    assert "waiting" in command_text(swap, 12)
-    assert "running" in command_text(swap, 12)
+@pytest.mark.parametrize("command", ["SET {} {}", "APPEND {} {}", "CAS {} a {}", "GET {}"])
+def test_no_sentence_cuts_a_key(command):
+    cluster = Cluster(size=3, seed=1)
+    cluster.run_until_elected()
+    cluster.client("C1").run(command.format(KEY, "v" * 500))
+    trace, view = cluster.trace, cluster.view
+    request = request_state(view, view.completed[-1])
+    events = [event_text(event) for event in trace]
+    narrations = [narrate(trace, position).text for position in range(len(trace) + 1)]
+    for texts in (events, narrations, [request["command"]], [request["shortest_command"]]):
+        naming = [text for text in texts if KEY[:3] in text]
+        assert naming
+        assert all(KEY in text for text in naming)
 
 
-def test_a_compare_and_set_keeps_its_arrow():
-    assert "→" in shorten("waiting-for-it→running-at-last", 6)
+def test_an_argument_that_may_be_a_key_is_whole():
+    text = command_text(Call("MOVE", (KEY, "a long remark on it")), 5)
+    assert KEY in text
+    assert "remark" not in text
+
+
+def test_an_absurd_key_is_cut():
+    assert len(command_text(Set("k" * 10_000, "1"))) < 2 * LONGEST_KEY
 
 
 def test_a_registration_names_its_client_without_a_command_number():

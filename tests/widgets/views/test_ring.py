@@ -66,7 +66,7 @@ def test_a_joint_configuration_has_two_groups_with_their_followers():
     picture = draw_ring(joint_view())
     old, new = picture["membership"]["groups"]
 
-    assert (old["name"], old["text"]) == ("old", "All 3 servers support S1")
+    assert (old["name"], old["text"]) == ("old", "all 3 servers support S1")
     assert (new["name"], new["text"]) == ("new", "1 of 3 support S1: a majority is 2")
     assert [(group["tally"], group["is_met"]) for group in (old, new)] == [
         ("3 of 3 support S1", True),

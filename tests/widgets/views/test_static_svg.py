@@ -20,7 +20,7 @@ def test_views_display_a_static_picture(monkeypatch):
     cluster.run_for(100)
     for screen, words in (
         (Ring(cluster), "down"),
-        (ModelExplorer(ModelPath(Bounds())), "All 3 servers run"),
+        (ModelExplorer(ModelPath(Bounds())), "all 3 servers run"),
     ):
         laid.clear()
         screen._ipython_display_()

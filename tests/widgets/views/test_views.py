@@ -487,8 +487,8 @@ def test_the_static_ring_shows_learners_and_both_majorities_of_a_joint_configura
     said = [node.text for node in drawn.iter("{http://www.w3.org/2000/svg}text")]
 
     assert {
-        "Old configuration: All 2 servers support S1",
-        "New configuration: All 2 servers support S1",
+        "Old configuration: all 2 servers support S1",
+        "New configuration: all 2 servers support S1",
     } <= set(said)
     assert [
         word for word in said if word in ("old", "new", "old, new", "learner", "not a member")

@@ -1,9 +1,10 @@
 """Clients in sentences: their commands, reads and answers."""
 
+from raftcore.checks.format import key_text
 from raftcore.vocabulary import events
 from raftcore.vocabulary.commands import Call, Get, ReadMode
 from widgets.text.commands import command_text
-from widgets.text.format import shorten
+from widgets.text.format import clip
 from widgets.text.narration.moment import EventContext, Narration
 
 READS = {
@@ -22,12 +23,12 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
             f"nobody told it whether “{what}” was carried out. §8"
         )
     elif isinstance(event.command, Get):
-        value = "has no value" if event.value is None else f"is {shorten(event.value, 30)}"
-        text = f"{event.client} is told that {shorten(event.command.key, 30)} {value}. §8"
+        value = "has no value" if event.value is None else f"is {clip(event.value, 30)}"
+        text = f"{event.client} is told that {key_text(event.command.key)} {value}. §8"
     else:
         outcome = "was carried out" if event.ok else "failed and changed nothing"
         if isinstance(event.command, Call) and event.value:
-            answer = shorten(event.value, 40)
+            answer = clip(event.value, 40)
             outcome = f"returned {answer}" if event.ok else f"{outcome}: {answer}"
         text = f"{event.client} is told that “{what}” {outcome}. §8"
     return Narration(text, (event.client,))

@@ -3,11 +3,13 @@
 from collections.abc import Callable
 from typing import Any
 
+from raftcore.checks.format import counted
 from raftcore.staging import HOLDING_DELAY_MS
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Role
 from widgets.text.commands import action_text, command_text, timing_text
-from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
+from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
 from widgets.text.format import clip
 from widgets.text.messages import message_name
 from widgets.text.narration.moment import EventContext, Narration, entries_text
@@ -141,10 +143,15 @@ def _links_changed(
     if waiting == len(changed):
         senders = " and ".join(sorted({source for source, _ in changed}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")
-    return Narration(
-        f"{len(changed)} links have changed: {cut or 'none'} {'are' if cut > 1 else 'is'} cut now. "
-        "§5.5"
-    )
+    return Narration(_links_counted(changed, context.after))
+
+
+def _links_counted(directions: set[tuple[str, str]], view: ClusterView) -> str:
+    """The two directions of a link count as one, as the ring draws them."""
+    links = {frozenset(ends) for ends in directions}
+    cut = len(links & cut_links(view))
+    state = f"{cut or 'none'} {'are' if cut > 1 else 'is'} cut now"
+    return f"The network has changed on {counted(len(links), 'link')}: {state}. §5.5"
 
 
 def _submitted(action: actions.Submit, context: EventContext) -> Narration:

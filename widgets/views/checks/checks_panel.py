@@ -207,7 +207,7 @@ def evidence_events(broken: ViolationReport, known: Facts) -> list[EvidenceState
         {
             "position": position,
             "at_ms": event.at_ms,
-            "text": clip(event_text(event, known), 100),  # type: ignore[arg-type]
+            "text": clip(event_text(event, known)),  # type: ignore[arg-type]
         }
         for position, event in broken.events
     ]

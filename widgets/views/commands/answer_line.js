@@ -9,7 +9,7 @@ import { refusal } from "./faults.js";
 /** @import { Send } from "../../js/runtime.js" */
 
 const TEXT_PX = 12;
-const SHORTEST_COMMAND_PX = 130;
+const SHORTEST_OUTCOME_PX = 70;
 const BUTTON_PADDING_PX = 16;
 const ARROW = " → ";
 
@@ -85,13 +85,14 @@ export class AnswerLine {
   }
 
   /**
-   * Notes are left out first. Then the command is shortened, and last the value in its outcome.
+   * Notes are left out first. Then the command's value is cut, then the outcome, and last the key.
    * @param {RequestState} request @param {number} width
    */
   fitRequest(request, width) {
     const { text } = this;
     let room = width - text.measure(ARROW);
-    const reserved = Math.min(text.measure(request.command), SHORTEST_COMMAND_PX);
+    const needed = Math.min(text.measure(request.command), text.measure(request.shortest_command));
+    const reserved = Math.min(needed, room - SHORTEST_OUTCOME_PX);
     const outcome = text.fit(request.outcome, room - reserved, [], 600);
     room -= text.measure(outcome, 600);
     const command = text.fit(request.command, room, []);

@@ -186,6 +186,7 @@ def request_state(view: ClusterView, request: OperationView | Completed) -> Requ
         "client": request.client,
         "status": status,
         "command": f"{request.client} {command_text(request.command)}",
+        "shortest_command": f"{request.client} {command_text(request.command, 1)}",
         "outcome": outcome,
         "notes": notes,
         "details": f"{clip(whole, LONGEST_DETAILS)}\n{', '.join([outcome, *notes])}",

@@ -32,6 +32,7 @@ class RequestState(TypedDict):
     Attributes:
         command: The client and its command, such as "C1 SET x 1".
         outcome: Such as "ok from S5".
+        shortest_command: The command with its key, but without its values.
         notes: More about the outcome, the most important first. As many are shown as fit.
         details: All of this, in which long values are shortened less.
     """
@@ -39,6 +40,7 @@ class RequestState(TypedDict):
     client: ClientId
     status: Literal["waiting", "ok", "not-ok"]
     command: str
+    shortest_command: str
     outcome: str
     notes: list[str]
     details: str

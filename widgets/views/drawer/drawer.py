@@ -9,6 +9,7 @@ from typing import NamedTuple
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.player import Player
+from widgets.text.faults import cut_links
 from widgets.views.base import View, ViewState
 from widgets.views.checks.checks_panel import ChecksPanel, checked_properties
 from widgets.views.drawer.state import DrawerState, TabState
@@ -42,9 +43,10 @@ def checks_note(frame: Frame) -> TabNote:
 
 
 def links_note(frame: Frame) -> TabNote:
-    """How many directions of links are cut."""
-    cut = sum(not link.up for link in frame.view.links.values())
-    return TabNote(f"{cut} cut" if cut else "")
+    """How many of the ring's lines are cut, in one direction or both."""
+    servers = set(frame.view.servers)
+    count = sum(ends <= servers for ends in cut_links(frame.view))
+    return TabNote(f"{count} cut" if count else "")
 
 
 def messages_note(frame: Frame) -> TabNote:

@@ -31,7 +31,8 @@ from widgets.views.event_feed.line_kinds import KINDS, LineKinds
 from widgets.views.event_feed.state import EventFeedState, EventLine
 
 MAX_LINES_PER_KIND = 30
-LONGEST_LINE = 200
+LONGEST_LINE = 600
+"""Enough for an event that names four commands, with their whole keys."""
 """Only a user's data, such as printed text, makes a line longer than this."""
 FRAMES_PER_UPDATE = 4
 """The feed's state is large, and nobody can read ten updates a second."""

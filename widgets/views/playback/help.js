@@ -1,4 +1,4 @@
-// "?": all keys, and what the shapes mean.
+// "?": all shortcuts, and what the shapes mean.
 
 import { button, html } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
@@ -17,9 +17,9 @@ function makeList(title, entries) {
 /** @param {boolean} canAct Whether to list the keys that change the run. */
 export function makeHelp(canAct) {
   const works = (/** @type {{ acts?: boolean }} */ { acts }) => canAct || !acts;
-  const opener = button("Keys", { "data-do": "help", title: `${HELP.name} (?)` });
+  const opener = button("Shortcuts", { "data-do": "help", title: `${HELP.name} (?)` });
   const lists = [
-    makeList("Keys", SHORTCUTS.filter(works)),
+    makeList("Shortcuts", SHORTCUTS.filter(works)),
     makeList("Shapes", HELP.shapes),
     makeList("With the focus on a control", CONTROL_KEYS.filter(works)),
   ];

@@ -18,6 +18,9 @@ import { PlayButton, SpeedSelect } from "./speed.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
 
+/** Whether the lab is a page of its own. It has no files then. */
+const IS_PAGE = document.documentElement.hasAttribute("data-rl-standalone");
+
 class PlaybackBar {
   /** @param {HTMLElement} root @param {Send} send @param {Model} model */
   constructor(root, send, model) {
@@ -55,6 +58,12 @@ class PlaybackBar {
       title: PLAYBACK.fork,
       onclick: () => send({ type: "ForkRun" }),
     });
+    const save = button("Save", {
+      "data-do": "save",
+      title: PLAYBACK.save,
+      hidden: IS_PAGE,
+      onclick: () => send({ type: "SaveRun" }),
+    });
     const time = html(
       "div",
       { class: "rl-time" },
@@ -71,6 +80,7 @@ class PlaybackBar {
       { class: "rl-run-buttons" },
       ...recipes,
       fork,
+      save,
       ...share,
       this.load.node,
       this.faults.node,
@@ -79,7 +89,8 @@ class PlaybackBar {
     const more = makePopover(opener, run, this.help.opener, this.help.panel);
     this.more = more;
     more.classList.add("rl-more-controls");
-    for (const node of [fork, this.recipes.panel])
+    // The menu would cover what these report.
+    for (const node of [fork, save, this.recipes.panel])
       node.addEventListener("click", () => more.hidePopover());
     this.opener = opener;
     this.maximise = new MaximiseButton();

@@ -1,13 +1,10 @@
-// The run as a link, as code, as a test, or as files.
+// The run as a link, as code or as a test.
 
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
 import { SHARE } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-
-/** Whether the lab is a page of its own. It has no files then. */
-const IS_PAGE = document.documentElement.hasAttribute("data-rl-standalone");
 
 /** The relative address of the page that opens links. Only the pages of a site name it. */
 const PAGE = document.documentElement.getAttribute("data-rl-page");
@@ -46,13 +43,7 @@ export class ShareMenu {
         },
       }),
     );
-    const save = button("Save", {
-      "data-do": "save",
-      title: SHARE.save,
-      hidden: IS_PAGE,
-      onclick: () => send({ type: "SaveRun" }),
-    });
-    const row = html("div", { class: "rl-row" }, ...copies, save, this.result);
+    const row = html("div", { class: "rl-row" }, ...copies, this.result);
     this.panel = makePopover(
       this.opener,
       html("div", { class: "rl-share" }, caption, row, this.text),

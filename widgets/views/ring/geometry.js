@@ -169,13 +169,15 @@ export function movedInto(box, room) {
 /**
  * Shows a panel above the whole page, so that no view clips it.
  * @param {HTMLElement} panel @param {Box} anchor @param {Box[]} obstacles
+ * @param {number} floor The panel stays above this line, if the window has room for it there.
  */
-export function showBeside(panel, anchor, obstacles) {
+export function showBeside(panel, anchor, obstacles, floor = Infinity) {
   if (!panel.isConnected) return;
   panel.togglePopover(true);
   const { width, height } = panel.getBoundingClientRect();
   const { clientWidth, clientHeight } = document.documentElement;
-  const room = { left: 4, top: 4, width: clientWidth - 8, height: clientHeight - 8 };
+  const bottom = floor >= height + 8 ? Math.min(floor, clientHeight) : clientHeight;
+  const room = { left: 4, top: 4, width: clientWidth - 8, height: bottom - 8 };
   const { left, top } = placeBeside(anchor, { width, height }, room, obstacles);
   panel.style.translate = `${Math.round(left)}px ${Math.round(top)}px`;
 }

@@ -252,6 +252,9 @@ const CLEARLY_FARTHER_PX = 9;
 // to the middle of a box; a wide one seems to belong to a server only above or below it
 const REACH_PX = 32;
 const LINK_SHARES = [0.2, 0.3, 0.4, 0.5, 0.6]; // where a link is tested for lying under a box
+/** Notes that are closer than this would read as one. They keep twice as far apart if they can. */
+const BETWEEN_NOTES = { width: 8, height: 5 };
+const NEIGHBOUR_COST = 200;
 const LINK_COST = 60;
 const DIRECTIONS = Array.from({ length: 24 }, (_, step) => (2 * Math.PI * step) / 24);
 
@@ -275,7 +278,7 @@ export function freeBoxBeside(ring, id, size, distance, taken) {
   // A note right beside a client would seem to be about it.
   const obstacles = [
     ...reservedBoxes(ring).map((box) => shrunk(box, -2 * CLEARLY_FARTHER_PX, 0)),
-    ...taken,
+    ...taken.map((box) => withGaps(box, 1)),
   ];
   const others = [...ring.positions.values()].filter((other) => other !== server);
   const isFree = (/** @type {Box} */ box) =>
@@ -298,11 +301,16 @@ export function freeBoxBeside(ring, id, size, distance, taken) {
   );
   const costs = free.map((box) => {
     const covered = onLinks.filter((point) => distanceTo(point, box) < 3).length;
-    return (
-      LINK_COST * covered + 3 * apart(middleOf(box), server) - apart(middleOf(box), middleOf(room))
-    );
+    const neighbours = taken.filter((note) => overlap(box, withGaps(note, 2)) > 0).length;
+    const away = 3 * apart(middleOf(box), server) - apart(middleOf(box), middleOf(room));
+    return LINK_COST * covered + NEIGHBOUR_COST * neighbours + away;
   });
   return free.at(costs.indexOf(Math.min(...costs)));
+}
+
+/** A note's box, grown by this many gaps on each side. @param {Box} box @param {number} count */
+function withGaps(box, count) {
+  return shrunk(box, -count * BETWEEN_NOTES.width, -count * BETWEEN_NOTES.height);
 }
 
 /**

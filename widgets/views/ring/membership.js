@@ -65,5 +65,5 @@ function updateQuorum(line, group) {
     (chip, server) => setAttributes(chip, { class: server.counts ? "rl-counts" : null }),
   );
   setAttributes(text, { text: group.tally, class: group.is_met ? null : "rl-unmet" });
-  setAttributes(line, { title: `The ${group.name} configuration. ${group.text}.` });
+  setAttributes(line, { title: `In the ${group.name} configuration, ${group.text}.` });
 }

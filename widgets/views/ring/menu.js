@@ -92,6 +92,12 @@ export class Menu {
     const discs = [...this.root.querySelectorAll(".server .disc")].map((disc) =>
       disc.getBoundingClientRect(),
     );
-    showBeside(this.node, boxOf(this.opened.anchor), discs);
+    showBeside(this.node, boxOf(this.opened.anchor), discs, this.topOfLogs());
+  }
+
+  /** The menu must not cover the logs: they show more about what is selected, such as matchIndex. */
+  topOfLogs() {
+    const logs = this.root.closest(".rl-lab-run")?.querySelector(".rl-log");
+    return logs?.checkVisibility() ? logs.getBoundingClientRect().top : Infinity;
   }
 }

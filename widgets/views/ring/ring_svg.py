@@ -50,8 +50,8 @@ def ring_svg(view: ClusterView) -> str:
         disc(server, *seats[server.id], configuration, is_mixed, can_win.get(server.id))
         for server in view.servers.values()
     ]
-    names = ("Old configuration: ", "New configuration: ") if configuration.is_joint else ("",)
-    quorums = [f"{name}{group.text(verb)}" for name, group in zip(names, groups, strict=False)]
+    names = ("Old configuration", "New configuration") if configuration.is_joint else ("Voters",)
+    quorums = [f"{name}: {group.text(verb)}" for name, group in zip(names, groups, strict=False)]
     captions = [
         text(392, RING_HEIGHT - 7 - 15 * row, line, fill=SOFT, anchor="end")
         for row, line in enumerate(reversed(quorums))

@@ -62,5 +62,5 @@ def finding_text(checked: CheckReport, notice: str) -> str:
     if len(broken) == 1:
         return f"{broken[0]} is violated. "
     if broken:
-        return f"{len(broken)} properties are violated. "
+        return f"The run violates {len(broken)} properties. "
     return "The run has not converged. " if checked.overdue else ""

@@ -153,7 +153,7 @@ def newest_entry(run: Cluster) -> Answer:
         leader.log.last_index >= newest.last_index
         and leader.log.term_at(newest.last_index) == newest.end[0]
     )
-    stored = f"{len(holders)} of the {len(running(run.view))} running servers have it"
+    stored = f"It is on {len(holders)} of the {len(running(run.view))} running servers"
     return yes_or_no(
         is_there,
         not_yes=f"{stored}, and {leader.id}, which wins, does not.",

@@ -119,11 +119,11 @@ def one_more_server(run: Cluster) -> Answer:
     right = crashes_tolerated(run)
     mistakes = {
         before + 1: (
-            f"{size + 1} servers need a majority of {majority(size + 1)}, "
+            f"A majority of {size + 1} servers is {majority(size + 1)}, "
             "which is one more than before."
         ),
         before: (
-            f"{size + 1} servers need a majority of {majority(size + 1)}, the same as {size} do. "
+            f"A majority of {size + 1} servers is {majority(size + 1)}, the same as of {size}. "
             "So one more can be down."
         ),
         size: "One server alone can't commit anything.",

@@ -190,7 +190,7 @@ def rows_in_log(run: Cluster) -> Answer:
             f"Each of the {alive} running servers adds the command to its own log, "
             "and each entry has a row. §5.3"
         ),
-        facts=f"{size - alive} of {size} servers are down.",
+        facts=f"The cluster has {size} servers, with {size - alive} of them down.",
     )
 
 

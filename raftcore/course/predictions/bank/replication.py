@@ -102,7 +102,7 @@ def crashes_left(run: Cluster) -> Answer:
     tolerated = (size - 1) // 2
     wrong = {
         tolerated: (
-            f"{size} servers tolerate {counted(tolerated, 'crash', 'crashes')}, but "
+            f"A cluster of {size} tolerates {counted(tolerated, 'crash', 'crashes')}, but "
             f"{size - len(alive)} of them have already crashed."
         ),
         len(alive) - 1: "One server alone can't commit anything.",
@@ -113,8 +113,8 @@ def crashes_left(run: Cluster) -> Answer:
         unit="servers",
         why={number: why for number, why in wrong.items() if number != right},
         reason=(
-            f"{len(alive)} servers are running, and a majority of all {size} must store each "
-            f"command: {size // 2 + 1}. §5.3"
+            f"There are {len(alive)} running servers, and a majority of all {size} must store "
+            f"each command: {size // 2 + 1}. §5.3"
         ),
     )
 
@@ -131,15 +131,15 @@ def is_answered(run: Cluster) -> Answer:
     return yes_or_no(
         is_committed,
         not_yes=(
-            f"{alive} of {size} servers are not a majority, so the command waits until others "
-            "return."
+            f"With {alive} of {size} servers there is no majority, so the command waits until "
+            "others return."
         ),
         not_no="The leader does not wait for all the others. They receive the command later.",
         reason=(
-            f"{alive} of {size} servers are running, and {majority(size)} must store a command "
-            "before the client gets an answer. §5.3"
+            f"Of the {size} servers, {alive} are running, and {majority(size)} must store a "
+            "command before the client gets an answer. §5.3"
         ),
-        facts=f"A client sends a command now. {size - alive} of {size} servers are down.",
+        facts=f"A client sends a command now, while {size - alive} of {size} servers are down.",
     )
 
 

@@ -74,8 +74,8 @@ def best_timeout(run: Cluster) -> Answer:
         + ", ".join(f"{ms:,.0f} ms ({range_text(one)})" for one, ms in times.items())
         + ". §9.3",
         facts=(
-            f"{len(run.server_ids)} servers start. A message takes {run.config.delay_ms[0]:g} to "
-            f"{run.config.delay_ms[1]:g} ms."
+            f"A cluster of {len(run.server_ids)} servers starts. "
+            f"A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms."
         ),
     )
 

@@ -7,8 +7,10 @@ A view shares everything that did not change with the previous one, so keeping m
 cheap.
 """
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping
 from math import inf
+from operator import itemgetter
 from typing import Any
 
 from msgspec.structs import replace
@@ -93,6 +95,20 @@ _take_snapshot = _of_server(SERVER_FOLDS[ev.SnapshotTaken])
 def _snapshot_taken(view: ClusterView, event: ev.SnapshotTaken) -> ClusterView:
     largest_bytes = max(view.largest_snapshot_bytes, event.size_bytes)
     return replace(_take_snapshot(view, event), largest_snapshot_bytes=largest_bytes)
+
+
+_commit = _of_server(SERVER_FOLDS[ev.Committed])
+
+
+def _committed(view: ClusterView, event: ev.Committed) -> ClusterView:
+    view = _commit(view, event)
+    commits = view.recent_commits
+    if commits and event.index <= commits[-1][0]:
+        return view
+    timeout_ago_ms = event.at_ms - view.config.election_timeout_ms[1]
+    older = bisect_left(commits, timeout_ago_ms, key=itemgetter(1))
+    kept = commits[max(0, older - 1) :]
+    return replace(view, recent_commits=(*kept, (event.index, event.at_ms)))
 
 
 def _created(view: ClusterView, event: ev.Created) -> ClusterView:
@@ -351,6 +367,7 @@ def _with_history(fold: ClusterFold, fold_history: HistoryFold) -> ClusterFold:
 _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     **{kind: _of_server(fold) for kind, fold in SERVER_FOLDS.items()},
     ev.SnapshotTaken: _snapshot_taken,
+    ev.Committed: _committed,
     ev.RoleChanged: _role_changed,
     ev.VoteGranted: _vote_granted,
     ev.VoteDenied: _vote_denied,

@@ -267,6 +267,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         routes: The route of each client's latest result in `completed`, if the trace shows it.
         last_elected: The winner of the highest term so far, even if it no longer leads, or None.
         last_elected_term: That term, or 0.
+        recent_commits: Each new highest commit index of the run with its time, oldest first. They
+            go back to the last one that is older than an election timeout.
         largest_snapshot_bytes: The size of the largest snapshot so far.
         workload: The settings of the running workload, if any.
         nemesis: The settings of the running nemesis, if any.
@@ -287,6 +289,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     routes: Mapping[ClientId, RouteView] = {}
     last_elected: ServerId | None = None
     last_elected_term: Term = 0
+    recent_commits: tuple[tuple[Index, float], ...] = ()
     largest_snapshot_bytes: int = 0
     workload: StartWorkload | None = None
     nemesis: StartNemesis | None = None

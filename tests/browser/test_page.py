@@ -381,8 +381,8 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     newest.click()
     expect(page.locator(".rl-log .rl-detail")).to_contain_text("SET total second")
     page.keyboard.press("Escape")
-    stores.get_by_title("all equal").click()
-    expect(stores.get_by_title("1 different")).to_be_visible()
+    stores.get_by_role("button", name="1 differs").click()
+    expect(stores.get_by_role("listitem")).to_have_count(1)
 
 
 def test_a_page_whose_scripts_are_blocked_says_what_to_do(browser: Browser, tmp_path: Path):

@@ -14,6 +14,7 @@ from tools.bench.runner import ROOT, export_commit, git, run_once
 BENCHMARKS = {
     "browser": "tools.bench.jupyterlab:browser",
     "frame": "tools.bench.lab:frame",
+    "frame-by-size": "tools.bench.lab:frame_by_size",
     "undo": "tools.bench.lab:undo",
     "simulate": "tools.bench.core:simulate",
     "recording": "tools.bench.core:recording",

@@ -3,9 +3,12 @@
 The benchmarks hold the playhead's lock, so that the player's own thread does no work meanwhile.
 """
 
-from collections.abc import Iterator
-from statistics import fmean
+from collections.abc import Iterator, MutableMapping
+from random import Random
+from statistics import fmean, median
+from typing import Any
 
+from raftcore import Cluster
 from tools.bench.core import MINUTE_MS, busy_cluster
 from tools.bench.figures import Figure, processor_s
 from widgets import Lab
@@ -13,6 +16,10 @@ from widgets.play.player import Player
 
 FRAMES = 300
 UNDOS = 5
+FEW = 20
+MANY = 10_000
+KEYS_PER_COMMAND = 500
+WRITES = 60
 
 
 def frame() -> Iterator[Figure]:
@@ -27,6 +34,50 @@ def frame() -> Iterator[Figure]:
             times_s.append(processor_s(player.publish))
         assert player.playing
     yield Figure("Python's work for a frame of a busy run", 1_000 * fmean(times_s), "ms")
+
+
+def frame_by_size() -> Iterator[Figure]:
+    """How a frame's cost grows with the store and with the log. Neither should exceed 1.2."""
+    small = _cluster_with(keys=FEW, entries=FEW)
+    large = {
+        "keys": _cluster_with(keys=MANY, entries=FEW),
+        "log entries": _cluster_with(keys=FEW, entries=MANY),
+    }
+    for what, cluster in large.items():
+        ratio = _frame_s(cluster) / _frame_s(small.fork())
+        yield Figure(f"A frame with {MANY:,} {what}, relative to {FEW}", ratio, "times")
+
+
+def add_keys(store: MutableMapping[str, Any], first: int, count: int) -> None:
+    for number in range(first, first + count):
+        store[f"user:{number}:plan"] = "free"
+
+
+def _cluster_with(keys: int, entries: int) -> Cluster:
+    cluster = Cluster(seed=2, commands=[add_keys])
+    client = cluster.client("C1")
+    for first in range(0, keys, KEYS_PER_COMMAND):
+        client.run(f"ADD_KEYS {first} {min(keys, KEYS_PER_COMMAND)}")
+    while cluster.view.servers["S1"].log.last_index < entries:
+        for number in range(FEW):
+            cluster.submit(f"SET user:{number}:plan free", client=f"C{number + 1}")
+        cluster.run_for(50)
+    cluster.run_for(20_000)  # as in `frame`
+    return cluster
+
+
+def _frame_s(cluster: Cluster) -> float:
+    """The median time of a frame, while one key after another is overwritten."""
+    times_s = []
+    keys = sorted(cluster.view.servers["S1"].encoded_store)
+    random = Random(1)
+    with Lab(cluster), Player.of(cluster).playhead.lock:
+        player = Player.of(cluster)
+        for number in range(WRITES):
+            cluster.submit(f"SET {random.choice(keys)} {number}", client="C1")
+            cluster.run_for(50)
+            times_s.append(processor_s(player.publish))
+    return median(times_s)
 
 
 def undo() -> Iterator[Figure]:

@@ -948,36 +948,58 @@ interface KeyRow {
   length: number;
 }
 
-/** The heading of a server's column.
-
-Attributes:
-    labels: The texts to choose from, the longest first. */
+/** The heading of a server's column. */
 interface StoreHeading {
   id: string;
   applied: number;
   condition: "current" | "behind" | "stale" | "diverged" | "crashed";
-  labels: string[];
 }
 
-/** The most important keys, after the first `skip`.
+/** Which keys the browser wants.
 
 Attributes:
-    keys: In the order in which they are shown.
-    ranked: Positions in `keys`, the most important first.
-    total, differing: How many keys contain the filter, and how many of those differ.
-    remarks: Ways to say which stores are in trouble, the longest first.
-    filter: The text that the user searches the keys for. An exported page has none.
-    discontinuity: Counts the jumps in time and from run to run. */
+    number: Counts the requests, so that the browser knows when its last one has been answered.
+    text, only_differing: The filter.
+    around: The place in the list that the user has scrolled to, or None to follow the key that
+        changed last.
+    reach: How many keys are wanted on each side of that one.
+    opened: The key whose values the user is reading in full, if any. */
+interface KeysRequest {
+  number: number;
+  text: string;
+  only_differing: boolean;
+  around: number | null;
+  reach: number;
+  opened: string | null;
+}
+
+/** What does not depend on the scroll position.
+
+Attributes:
+    latest: The key that changed last.
+    remark: Which stores are in trouble, or "". */
+interface StoresSummary {
+  servers: StoreHeading[];
+  latest: string | null;
+  remark: string;
+}
+
+/** A window of the sorted list of the keys that pass the filter.
+
+Attributes:
+    keys, first: The rows of the window, and the place of its first one in the list.
+    total, differing: How many keys contain the filter's text, and how many of those differ.
+    left_out: How many of the run's keys an exported page lacks. */
 interface StoresState {
   servers: StoreHeading[];
+  latest: string | null;
+  remark: string;
+  request: KeysRequest;
   keys: KeyRow[];
-  ranked: number[];
-  skip: number;
+  first: number;
   total: number;
   differing: number;
-  remarks: string[];
-  filter?: string;
-  discontinuity?: number;
+  left_out?: number;
 }
 
 /** The moment shown, the run's end, and the length of time to show.

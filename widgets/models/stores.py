@@ -24,8 +24,9 @@ RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
-"""behind: by the usual lag of replication. stale: cut off from the leader, or behind for longer
-than an election timeout. diverged: its lag does not explain its contents, which is a violation.
+"""behind: by the usual lag of replication. stale: cut off from the leader, or lacking an entry
+that was committed more than an election timeout ago. diverged: its lag does not explain its
+contents, which is a violation.
 """
 
 
@@ -92,6 +93,8 @@ class StoreKeys:
     Attributes:
         all: Those in the store of any running server, sorted.
         differing: Those that don't have the same value in all of these stores, sorted.
+        changed: The keys, whatever the text, whose value in some store differs from that in the
+            previous view. After a crash or a restart, it has only the keys that differ.
         latest: The one of `all` that changed last, or None if that is not known.
         standings: The standing of each server's store, whatever the text.
         reference: The server with whose store the others are compared. It has applied most, unless
@@ -102,6 +105,7 @@ class StoreKeys:
         self.text = text
         self.all: list[str] = []
         self.differing: list[str] = []
+        self.changed: list[str] = []
         self.latest: str | None = None
         self.standings: dict[ServerId, Standing] = {}
         self.reference = ServerView(id="")
@@ -138,7 +142,8 @@ class StoreKeys:
             self.all = self._matching(*stores)
             self.differing = []
             self._differences = _Differences(self._stores)
-        for key in sorted(changed, key=natural_sort_key):
+        self.changed = sorted(changed, key=natural_sort_key)
+        for key in self.changed:
             values = [store.get(key) for store in stores]
             self._differences.update(key, values)
             if self.text.casefold() in key.casefold():
@@ -180,6 +185,15 @@ class StoreKeys:
 
     def servers_in(self, *conditions: Condition) -> list[ServerId]:
         return [name for name, it in self.standings.items() if it.condition in conditions]
+
+    def has(self, key: str) -> bool:
+        """Whether the key is one of `all`."""
+        is_stored = any(key in store for store in self._stores.values())
+        return is_stored and self.text.casefold() in key.casefold()
+
+    def differing_from_reference(self, name: ServerId) -> Iterable[str]:
+        """The keys in which this server's store differs from the reference's, if it has one."""
+        return self._differences.between(name, [self.reference.id]) if name in self._stores else ()
 
     def values_of(self, key: str) -> dict[ServerId, str | None]:
         """The key's value in each running server's store, or None where it is absent."""
@@ -223,23 +237,21 @@ def _standings(view: ClusterView, diverged: dict[ServerId, str]) -> dict[ServerI
         elif not behind:
             standings[name] = Standing("current")
         else:
-            is_stale = _is_stale(view, server, ahead)
+            is_stale = _is_stale(view, server)
             standings[name] = Standing("stale" if is_stale else "behind", behind)
     return standings
 
 
-def _is_stale(view: ClusterView, server: ServerView, ahead: ServerView) -> bool:
+def _is_stale(view: ClusterView, server: ServerView) -> bool:
     """Whether a store that is behind lags by more than replication usually does."""
     if server.id not in view.configuration.members:  # it is not meant to catch up
         return False
     leader = view.latest_leader
     if leader and (leader.id, server.id) in view.cut_ms:
         return True
-    index = server.last_applied + 1
-    log = ahead.log if holds(ahead.log, index) else server.log
-    if not holds(log, index):  # it needs a snapshot
-        return True
-    return view.at_ms - log[index].at_ms > view.config.election_timeout_ms[1]
+    missing = (at_ms for index, at_ms in view.recent_commits if index > server.last_applied)
+    committed_ms = next(missing, view.at_ms)
+    return view.at_ms - committed_ms > view.config.election_timeout_ms[1]
 
 
 def _key_not_explained_by_lag(

@@ -16,6 +16,7 @@ import status from "../views/status/status_line.js";
 import kv from "../views/stores/kv_table.js";
 import timeline from "../views/timeline/timeline.js";
 import { unpack } from "./replay_data.js";
+import { StoreHistory } from "./store_history.js";
 
 /** @import { Send } from "../js/runtime.js" */
 /** @import { ReplayData, ViewStates } from "./replay_data.js" */
@@ -79,6 +80,8 @@ class ReplayController {
     this.update = 0;
     this.discontinuity = 0;
     this.story = replayData.run.story;
+    this.stores = new StoreHistory(replayData.run.stores);
+    this.keysRequest = replayData.run.stores.request;
     /** @type {HTMLElement | null} What the site's front page shows before its story begins. */
     this.cover = document.querySelector("[data-cover]");
     this.coverButton = document.querySelector("[data-do=cover-play]");
@@ -149,6 +152,7 @@ class ReplayController {
     if (!this.story) return;
     const { from_ms, at_ms, speed } = this.story.steps[index];
     this.story = { ...this.story, index, mode };
+    this.keysRequest = { ...this.keysRequest, around: null };
     this.speed = mode === "story" ? speed : FIRST_SPEED;
     const start = Math.round((play ? from_ms : at_ms) * 1000);
     if (start !== this.now) this.seek(start);
@@ -218,7 +222,19 @@ class ReplayController {
     else if (command.type === "GoToStep" && this.showsCover) location.hash = "#1";
     else if (command.type === "GoToStep") this.tell(command.index, "story", command.play);
     else if (command.type === "LeaveStory") this.tell(this.story?.index ?? 0, "lab", false);
+    else if (command.type === "ShowKeys") this.showKeys(command);
     else this.refuse();
+  }
+
+  /** @param {KeysRequest} request */
+  showKeys(request) {
+    this.keysRequest = request;
+    this.drawStores();
+  }
+
+  drawStores() {
+    const { kv } = this.replayData.stateAt(this.now);
+    this.models.kv.show(this.stores.stateAt(this.now, kv, this.keysRequest));
   }
 
   refuse() {
@@ -284,7 +300,7 @@ class ReplayController {
         .map((server) => [server.id, server.commit]),
     );
     models.commit.show({ at_ms: now / 1000, end_ms: replayData.end / 1000, commits, drawing: 0 });
-    models.kv.show({ ...state.kv, discontinuity });
+    this.drawStores();
     models.status.show(state.status);
     models.narration.show({ ...replayData.narrationAt(now), playing });
     const servers = state.ring.servers.map((server) => server.id);

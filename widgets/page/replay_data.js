@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{ log: Omit<LogState, "entries"> & { entries: number[] }, ring: ClusterState, kv:
- *   StoresState, status: StatusState }} ViewStates
+ *   StoresSummary, status: StatusState }} ViewStates
  */
 /** @import { Drawing } from "../views/timeline/shapes.js" */
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow" | "term">} Mark */
@@ -33,6 +33,7 @@
  * @property {string[]} kinds
  * @property {string[]} hidden_kinds
  * @property {EntryState[]} entries The log entries, which the states refer to by index.
+ * @property {import("./store_history.js").PackedStores} stores
  * @property {Narration[]} narrations
  * @property {CaptionState | null} story
  * @property {Drawing} timeline

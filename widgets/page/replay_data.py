@@ -10,6 +10,7 @@ from itertools import pairwise
 from operator import itemgetter
 from typing import Any, TypeAlias, TypeVar, cast
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
@@ -32,8 +33,9 @@ from raftcore.vocabulary.messages import (
     Entry,
     RequestVoteReply,
 )
-from widgets.models.stores import StoreKeys
+from widgets.models.store_rows import KeyRow
 from widgets.page.patches import Patch, patch, rounded
+from widgets.page.store_history import StoreHistory
 from widgets.play.frame import Frame
 from widgets.text.events import event_kind, event_participants, event_text
 from widgets.text.format import clip
@@ -50,7 +52,7 @@ from widgets.views.event_feed.line_kinds import KINDS, LineKinds
 from widgets.views.log.log_grid import entry_state, log_state
 from widgets.views.ring.ring import MAX_FLIGHTS, flight, ring_state
 from widgets.views.status.status_line import status_state
-from widgets.views.stores.kv_table import stores_state
+from widgets.views.stores.kv_table import FIRST_REQUEST
 
 ReplayData: TypeAlias = dict[str, Any]
 T = TypeVar("T")
@@ -58,7 +60,6 @@ E = TypeVar("E", bound=Event)
 
 MAX_VIEW_STATES = 7_000
 MAX_MESSAGES = 60_000
-MAX_KEYS = 50
 MAX_LINES = 40_000
 
 TRAFFIC = (MessageSent, MessageDelivered, MessageDropped)
@@ -146,11 +147,12 @@ def view_states_of(run: Run) -> ReplayData:
     In a long run some come a little late, never early.
     """
     entries = ValueIndex[Entry]()
+    stores = StoreHistory()
     shown: ViewState = {}
     first: ViewState | None = None
     times: list[int] = []
     patches: list[Patch] = []
-    for at_ms, state in changed_view_states(run, entries):
+    for at_ms, state in changed_view_states(run, ViewStateBuilder(entries, stores)):
         if first is None:
             first = rounded(state)
         elif (change := patch(shown, state)) is not None:
@@ -162,12 +164,40 @@ def view_states_of(run: Run) -> ReplayData:
         "at": deltas(times),
         "patches": patches,
         "entries": [entry_state(entry) for entry in entries],
+        "stores": packed_stores(stores),
     }
 
 
-def changed_view_states(run: Run, entries: ValueIndex[Entry]) -> Iterator[tuple[float, ViewState]]:
+def packed_stores(stores: StoreHistory) -> ReplayData:
+    """The changes of each key's row. Equal rows and equal values are stored once."""
+    values = ValueIndex[tuple[Any, ...]]()
+    rows = ValueIndex[tuple[Any, ...] | None]()
+
+    def number_of(row: KeyRow | None) -> int:
+        if row is None:
+            return rows[None]
+        numbers = tuple(values[tuple(value.items())] for value in row["values"])
+        return rows[numbers, tuple(row["cells"])]
+
+    keys = [
+        {
+            "key": key,
+            "at": deltas([microseconds(at_ms) for at_ms, _ in stores.rows[key]]),
+            "rows": [number_of(row) for _, row in stores.rows[key]],
+        }
+        for key in sorted(stores.rows, key=natural_sort_key)
+    ]
+    return {
+        "keys": keys,
+        "rows": list(rows),
+        "values": [dict(value) for value in values],
+        "left_out": len(stores.left_out),
+        "request": FIRST_REQUEST,
+    }
+
+
+def changed_view_states(run: Run, draw: "ViewStateBuilder") -> Iterator[tuple[float, ViewState]]:
     """The state at the beginning, and after each moment that changes it."""
-    draw = ViewStateBuilder(entries)
     events = run.trace
     view = events.view_after(0)
     yield 0.0, draw(view, ())
@@ -195,9 +225,9 @@ class ViewStateBuilder:
     Those of logs and stores are made again only after events that can change them.
     """
 
-    def __init__(self, entries: ValueIndex[Entry]) -> None:
+    def __init__(self, entries: ValueIndex[Entry], stores: StoreHistory) -> None:
         self._entries = entries
-        self._keys = StoreKeys()
+        self._stores = stores
         self._logs_and_stores: ViewState = {}
 
     def __call__(self, view: ClusterView, new_events: Sequence[Event]) -> ViewState:
@@ -206,7 +236,7 @@ class ViewStateBuilder:
         ):
             self._logs_and_stores = {
                 "log": log_state(view, None, self._entries.__getitem__),
-                "kv": stores_state(view, self._keys, count=MAX_KEYS),
+                "kv": self._stores.follow(view),
             }
         return {
             "ring": ring_state(view),

@@ -79,22 +79,19 @@ export const ENTRY = {
 export const STORES = {
   title: "kvStore",
   about: "Each server's key–value store. Click a key to read its values in full.",
-  legend: ["● has this value   ○ does not", "● has this value"],
-  absent: "–",
-  find: "Find",
-  aboutFind: "Find a key",
-  back: "Back",
+  legend: "● has this value   ○ does not",
+  filter: "Filter",
   /** @param {number} count */
-  more: (count) => `${count.toLocaleString("en")} more`,
-  /** @param {number} differing */
-  aboutMore: (differing) =>
-    `Show the next keys (${differing ? `${differing.toLocaleString("en")} different` : "all equal"})`,
+  filterKeys: (count) => `Filter ${count.toLocaleString("en")} ${count === 1 ? "key" : "keys"}`,
+  aboutFilter: "Filter the keys",
   /** @param {number} count */
-  items: (count) => (count === 1 ? "1 item" : `${count.toLocaleString("en")} items`),
-  /** @param {number} count At least 2. */
-  moreItems: (count) => `and ${count.toLocaleString("en")} more items`,
-  /** @param {string} server @param {StoreValue | null} value */
-  cell: (server, value) => (value ? `${server}: ${value.label}` : `${server} is down`),
+  differing: (count) => `${count.toLocaleString("en")} ${count === 1 ? "differs" : "differ"}`,
+  /** @param {number} count @param {number} total */
+  aboutDiffering: (count, total) =>
+    "Show only the keys that differ between servers " +
+    `(${count.toLocaleString("en")} of ${total.toLocaleString("en")})`,
+  /** @param {string[]} servers */
+  holders: (servers) => `On ${servers.join(", ")}`,
   /** @param {KeyRow} row @param {StoreHeading[]} servers */
   detail({ key, values, cells }, servers) {
     const parts = values.map(({ label, detail }, number) => {
@@ -105,13 +102,14 @@ export const STORES = {
     return parts.join("\n\n");
   },
   /** @param {number} count */
-  notInPage: (count) => `This page has only ${count} keys of each moment. The lab shows them all.`,
+  notInPage: (count) =>
+    `This page leaves out ${count.toLocaleString("en")} of the run's keys. The lab shows them all.`,
   conditions: {
     current: "",
     behind: "It has yet to apply the latest committed entries, which is normal.",
     stale:
       "A stale store is behind, and cut off from the leader " +
-      "or missing an entry that is older than an election timeout.",
+      "or missing an entry that was committed more than an election timeout ago.",
     diverged:
       "Diverged stores differ in a way that lag does not explain. They have applied different " +
       "commands, or the same command gave different results.",
@@ -123,7 +121,8 @@ export const STORES = {
       ? STORES.conditions.crashed
       : `${id} has applied its log up to entry ${applied}. ${STORES.conditions[condition]}`.trim(),
   noMatch: "No such key.",
-  empty: ["No running server has a key.", "No keys."],
+  noneDiffers: "No key differs.",
+  empty: "No running server has a key.",
 };
 
 export const SESSIONS = {

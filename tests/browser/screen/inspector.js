@@ -2,6 +2,7 @@
 
 const SMALLEST_FONT_PX = 11;
 const TOLERANCE_PX = 1;
+const ANSWER_LIMIT_MS = 20_000;
 /** The share of the font size that letters fill. The box of a line is higher. */
 const INK = 0.85;
 /** These lie above the lab on purpose, with a background of their own. */
@@ -62,8 +63,10 @@ function framesOf(element, known) {
     : [...framesOf(element.parentElement, known)];
   const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab");
   if (confines && display !== "contents") {
-    const mayScroll = element.closest(".rl-panel") !== null;
-    const scrolls = mayScroll && ["auto", "scroll"].includes(overflowY);
+    const mayScroll = element.closest(".rl-panel, .rl-keys") !== null;
+    // read_back.py checks where a long value ends
+    const scrolls =
+      element.matches("[data-value]") || (mayScroll && ["auto", "scroll"].includes(overflowY));
     frames.unshift({ box: element.getBoundingClientRect(), scrolls });
   }
   known.set(element, frames);
@@ -183,15 +186,71 @@ function readLog(row) {
 }
 
 function readStoreLine(line) {
-  const readCell = (cell) => ({ text: cell.textContent, has: "has" in cell.dataset });
+  const value = line.querySelector("[data-value]");
+  const linePx = Number.parseFloat(getComputedStyle(value).lineHeight);
+  const readDot = ({ dataset }) => ({ has: "has" in dataset, isDown: "down" in dataset });
   return {
-    key: line.dataset.key,
-    value: line.querySelector("[data-value]")?.textContent ?? null,
-    cells: readEach(line, "server", readCell),
+    value: value.textContent,
+    height: Math.round(value.clientHeight / linePx),
+    isCut: value.scrollHeight > value.clientHeight + linePx / 2,
+    dots: readEach(line, "server", readDot),
   };
 }
 
-function readRun(run) {
+function readKeys(stores) {
+  return visible(stores, "[role=listitem]").map((row) => ({
+    key: row.querySelector("[role=button]").textContent,
+    lines: visible(row, "[data-key]").map(readStoreLine),
+  }));
+}
+
+/** Waits for the kernel's answer, but not for ever: what is then missing is a defect. */
+async function paintUntil(condition) {
+  const deadline = performance.now() + ANSWER_LIMIT_MS;
+  do await nextPaint();
+  while (!condition() && performance.now() < deadline);
+}
+
+/** Reads all keys. If some are not in the page, it scrolls through them, and then returns. */
+async function scrollThroughKeys(stores) {
+  const list = stores.querySelector("[role=list]");
+  const box = list.parentElement;
+  const hasAll = (side) => Number.parseFloat(getComputedStyle(list)[`padding${side}`]) === 0;
+  if (hasAll("Top") && hasAll("Bottom")) return readKeys(stores);
+  const rows = new Map();
+  const readWindow = () => {
+    for (const row of readKeys(stores)) rows.set(row.key, row);
+  };
+  box.scrollTop = 0;
+  await paintUntil(() => hasAll("Top"));
+  readWindow();
+  while (!hasAll("Bottom")) {
+    const last = list.lastElementChild;
+    box.scrollTop = last.offsetTop;
+    await paintUntil(() => list.lastElementChild !== last);
+    if (list.lastElementChild === last) break;
+    readWindow();
+  }
+  // A new filter makes the table follow the latest key again.
+  const count = list.children.length;
+  stores.querySelector("input").dispatchEvent(new Event("input"));
+  await paintUntil(() => list.children.length < count);
+  return [...rows.values()];
+}
+
+async function readStores(stores) {
+  const frame = stores.querySelector(".rl-keys").getBoundingClientRect();
+  const countInSight = (selector) =>
+    visible(stores, selector).filter((it) => !exceedsHeight(it.getBoundingClientRect(), frame))
+      .length;
+  return {
+    keysInSight: countInSight("[role=listitem]"),
+    linesInSight: countInSight("[data-key]"),
+    rows: await scrollThroughKeys(stores),
+  };
+}
+
+async function readRun(run) {
   const [ring] = visible(run, ".rl-ring");
   const [logs] = visible(run, "[aria-label=logs]");
   const [plot] = visible(run, "[aria-label='commit index']");
@@ -201,7 +260,7 @@ function readRun(run) {
     isCompared: visible(run, ".rl-run-title").length > 0,
     logs: logs ? readEach(logs, "log", readLog) : null,
     commits: plot ? (plot.getAttribute("aria-description") ?? "") : null,
-    stores: stores ? visible(stores, "tr[data-key]").map(readStoreLine) : null,
+    stores: stores ? await readStores(stores) : null,
   };
 }
 
@@ -233,7 +292,7 @@ async function inspect(announced) {
   return {
     defects: [...new Set([...textDefects(lab), ...touchingServers(lab)])],
     ring: ringBox(lab),
-    runs: [...lab.querySelectorAll(".rl-lab-run")].map(readRun),
+    runs: await Promise.all([...lab.querySelectorAll(".rl-lab-run")].map(readRun)),
   };
 }
 

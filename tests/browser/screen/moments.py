@@ -58,6 +58,23 @@ def nine_under_load() -> Cluster:
     return cluster
 
 
+def many_keys() -> Cluster:
+    """Nine servers with 500 keys. One is cut off, and has missed the last three writes."""
+    cluster = Cluster(size=9, seed=2, config=PRODUCTION, commands=[add_users])
+    cluster.client().run("ADD_USERS 500")
+    cluster.run_for(200)
+    cluster.isolate(next(name for name in cluster.server_ids if name != cluster.leader))
+    for number in (1400, 1007, 1250):
+        cluster.client().set(f"user:{number}:plan", "pro")
+    cluster.run_for(200)
+    return cluster
+
+
+def add_users(store, count: int):
+    for number in range(1001, 1001 + count):
+        store[f"user:{number}:plan"] = "free" if number % 3 else {"trial": number, "days": 30}
+
+
 def transfer(store, source: str, target: str, amount: int):
     store[source] -= amount
     store[target] += amount

@@ -7,13 +7,15 @@ import re
 from collections.abc import Iterator
 from typing import Any, TypeAlias
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import Set
 
 Reading: TypeAlias = dict[str, Any]
 
 MIN_KEYS = 6
-ABSENT = ("not set", "–")
+VALUE_LINES = 3
+ABSENT = "not set"
 
 
 def differences(run: Reading, view: ClusterView) -> Iterator[str]:
@@ -26,14 +28,12 @@ def differences(run: Reading, view: ClusterView) -> Iterator[str]:
         yield from _commit_plot(run["commits"], view)
     if run["stores"] is not None:
         yield from _keys(run, view)
-        for line in run["stores"]:
-            yield from _store_line(line, view)
+        for row in run["stores"]["rows"]:
+            yield from _store_row(row, view)
 
 
-def _stands_for(label: str, value: str | None) -> bool:
+def _stands_for(label: str, value: str) -> bool:
     """Whether the label is this value, apart from quotes, spaces and what "…" leaves out."""
-    if value is None:
-        return label in ABSENT
     label, value = (re.sub(r'["\s]', "", text) for text in (label, value))
     pattern = ".*".join(map(re.escape, label.split("…")))
     return re.fullmatch(pattern, value) is not None
@@ -93,30 +93,46 @@ def _commit_plot(description: str, view: ClusterView) -> Iterator[str]:
 
 
 def _keys(run: Reading, view: ClusterView) -> Iterator[str]:
-    """It holds six keys and a stale value. The title of a compared run takes two lines."""
-    lines = run["stores"]
-    room = MIN_KEYS - 1 if run["isCompared"] else MIN_KEYS + 1
+    """Scrolling finds all keys, whole and in order.
+
+    Six are in sight, unless further values take their room. A compared run's title takes some too.
+    """
+    stores = run["stores"]
     actual = {key for it in view.servers.values() if it.alive for key in it.encoded_store}
-    shown = {line["key"] for line in lines}
-    if not shown <= actual:
-        yield f"store: no server has {sorted(shown - actual)}"
-    if len(shown) < min(MIN_KEYS, len(actual)) and len(lines) < room:
-        yield f"keys: only {len(shown)} of {len(actual)} are shown"
+    shown = [row["key"] for row in stores["rows"]]
+    if invented := set(shown) - actual:
+        yield f"store: no server has {sorted(invented)}"
+    if shown != sorted(actual, key=natural_sort_key):
+        yield f"keys: {len(shown)} are listed, which are not the {len(actual)} keys in order"
+    room = MIN_KEYS - 1 if run["isCompared"] else MIN_KEYS
+    if stores["keysInSight"] < min(MIN_KEYS, len(actual)) and stores["linesInSight"] < room:
+        yield f"keys: only {stores['keysInSight']} of {len(actual)} are in sight"
 
 
-def _store_line(line: Reading, view: ClusterView) -> Iterator[str]:
-    key = line["key"]
-    cells = line["cells"]
-    if cells.keys() != view.servers.keys():
-        yield f"store: {key} has cells for {list(cells)}"
-        return
+def _store_row(row: Reading, view: ClusterView) -> Iterator[str]:
+    """Each value that some server holds has one line, with full dots for exactly its servers."""
+    key = row["key"]
     values = {name: it.encoded_store.get(key) for name, it in view.servers.items() if it.alive}
-    marked = [name for name, cell in cells.items() if cell["has"]]
-    groups = [[name for name in values if values[name] == value] for value in values.values()]
-    if marked not in groups:
-        yield f"store: a value of {key} is marked for {marked}"
-    for name, value in values.items():
-        is_written = line["value"] is None or name in marked
-        label = line["value"] or cells[name]["text"]
-        if is_written and not _stands_for(label, value):
-            yield f"store: {key} of {name} reads {label}, not {value!s:.50}"
+    groups = {tuple(name for name in values if values[name] == it) for it in values.values()}
+    marked = [
+        tuple(name for name, it in line["dots"].items() if it["has"]) for line in row["lines"]
+    ]
+    if sorted(marked) != sorted(groups):
+        yield f"store: the values of {key} are marked for {marked}"
+        return
+    down = {name: not it.alive for name, it in view.servers.items()}
+    for line, (name, *_) in zip(row["lines"], marked, strict=True):
+        if {server: it["isDown"] for server, it in line["dots"].items()} != down:
+            yield f"store: {key} has the wrong servers or crosses"
+        if not _shows_value(line, values[name]):
+            yield f"store: {key} of {name} reads {line['value']:.50}, not {values[name]!s:.50}"
+
+
+def _shows_value(line: Reading, value: str | None) -> bool:
+    """Whether it is whole, apart from quotes and spaces, or cut at its end after three lines."""
+    if value is None:
+        return line["value"] == ABSENT
+    label, value = (re.sub(r'["\s]', "", text) for text in (line["value"], value))
+    if label == value and not line["isCut"]:
+        return True
+    return line["height"] >= VALUE_LINES and value.startswith(label.removesuffix("…"))

@@ -18,7 +18,8 @@ from widgets.models.logs import (
     ranked_indexes,
     term_spans,
 )
-from widgets.page.replay_data import ValueIndex, changed_view_states
+from widgets.page.replay_data import ValueIndex, ViewStateBuilder, changed_view_states
+from widgets.page.store_history import StoreHistory
 from widgets.text.cluster_status import chances
 
 
@@ -97,7 +98,7 @@ def test_a_page_tells_a_fate_only_with_the_built_in_rules(rules):
     cluster.crash("S1")
     elect(cluster, "S2")
     cluster.run_for(200)
-    *_, (_, state) = changed_view_states(cluster, ValueIndex())
+    *_, (_, state) = changed_view_states(cluster, ViewStateBuilder(ValueIndex(), StoreHistory()))
     assert state["log"]["fate"] == ("will be overwritten" if rules is None else "")
 
 

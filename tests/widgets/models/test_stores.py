@@ -144,6 +144,31 @@ def test_ordinary_lag_is_not_trouble_and_faults_are_not_divergence():
     assert conditions_in(cluster) - {"crashed"} == {"current", "behind", "stale"}
 
 
+def test_a_follower_that_keeps_up_after_a_failover_is_not_stale():
+    cluster = Cluster(size=5, seed=1)
+    cluster.client().set("x", 0)
+    cluster.run_for(200)
+    cluster.submit("SET x 1")
+    cluster.run_for(25)
+    cluster.crash(cluster.leader)
+    cluster.run_for(1_000)
+    assert cluster.view.servers[cluster.leader].encoded_store["x"] == "1"
+    assert conditions_in(cluster) == {"current", "behind", "crashed"}
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_connected_store_is_stale_an_election_timeout_after_the_commit_that_it_lacks(seed):
+    committed_ms, keys = [0.0], StoreKeys()
+    for view in random_views(seed):
+        highest = max(it.commit_index for it in view.servers.values())
+        committed_ms += [view.at_ms] * (highest + 1 - len(committed_ms))
+        keys.follow(replace(view, cut_ms=Map()))
+        for name in keys.servers_in("behind", "stale"):
+            lag_ms = view.at_ms - committed_ms[view.servers[name].last_applied + 1]
+            is_stale = keys.standings[name].condition == "stale"
+            assert is_stale == (lag_ms > view.config.election_timeout_ms[1])
+
+
 def test_the_store_of_a_removed_server_is_not_called_stale():
     cluster = Cluster(seed=2)
     cluster.client().set("x", 1)

@@ -8,6 +8,7 @@ import zlib
 from base64 import b64decode
 from functools import cache
 from html import escape, unescape
+from itertools import accumulate
 from pathlib import Path
 from typing import Any
 
@@ -85,6 +86,16 @@ def shown(replay_data: dict[str, Any]) -> list[tuple[int, Any]]:
     return pictures
 
 
+def keys_at(stores: dict[str, Any], now: int) -> set[str]:
+    found = set()
+    for key in stores["keys"]:
+        changes = zip(accumulate(key["at"]), key["rows"], strict=True)
+        rows = [stores["rows"][number] for at, number in changes if at <= now]
+        if rows and rows[-1]:
+            found.add(key["key"])
+    return found
+
+
 def unpacked(page: str) -> dict[str, Any]:
     packed = re.search(r"data-replay>([^<]*)<", page)
     return json.loads(zlib.decompress(b64decode(packed[1])))
@@ -104,7 +115,7 @@ def test_each_state_equals_the_state_of_the_live_view_at_that_moment():
         ]
         assert picture["log"]["servers"] == rounded(log["servers"])
         assert picture["status"] == {**status_state(Frame(view=view)), "unclear": False}
-        assert {row["key"] for row in picture["kv"]["keys"]} == {
+        assert keys_at(replay_data["stores"], at) == {
             key for server in view.servers.values() for key in server.encoded_store
         }
 

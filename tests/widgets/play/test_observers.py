@@ -14,7 +14,7 @@ from widgets import Lab
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.views.event_feed.event_feed import EventFeed
-from widgets.views.stores.kv_table import KvTable
+from widgets.views.stores.kv_table import FIRST_REQUEST, KvTable
 
 
 @pytest.fixture
@@ -79,7 +79,8 @@ def test_a_filter_that_is_typed_while_a_frame_is_shown_is_applied_after_it(
         if not others:
             others.append(
                 threading.Thread(
-                    target=table._handle_custom_msg, args=({"type": "FilterKeys", "text": "x"}, [])
+                    target=table._handle_custom_msg,
+                    args=({"type": "ShowKeys", **FIRST_REQUEST, "text": "x"}, []),
                 )
             )
             others[0].start()
@@ -90,7 +91,7 @@ def test_a_filter_that_is_typed_while_a_frame_is_shown_is_applied_after_it(
     monkeypatch.setattr(table, "view_state", interrupted)
     table.show(Frame(view=cluster.view))
     others[0].join()
-    assert table.state["filter"] == "x"
+    assert table.state["request"]["text"] == "x"
 
 
 def test_a_second_lab_on_a_fork_closes_the_lab_that_has_it(cluster: Cluster):

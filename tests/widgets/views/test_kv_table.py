@@ -4,72 +4,67 @@ import json
 
 from helpers.view_builders import cluster_view, server, split_brain
 
+from raftcore import Cluster
 from raftcore._support.persistent_map import Map
 from widgets.play.frame import Frame
-from widgets.views.stores.kv_table import MAX_KEYS, KvTable
-from widgets.views.stores.stores_svg import stores_svg
+from widgets.views.stores.kv_table import FIRST_REQUEST, KvTable
 
 LARGE = cluster_view(
     server("S1", encoded_store=Map({f"key{n:04}": "v" * 5_000 for n in range(2_000)}))
 )
 
 
-def filtered(text: str, skip: int = 0) -> list[dict]:
+def rows_of(view, **request) -> list[dict]:
     table = KvTable()
-    table.show(Frame(view=LARGE))
-    table._handle_custom_msg({"type": "FilterKeys", "text": text, "skip": skip}, [])
+    table.show(Frame(view=view))
+    table._handle_custom_msg({"type": "ShowKeys", **FIRST_REQUEST, **request}, [])
     return table.state["keys"]
 
 
-def test_a_key_that_differs_comes_first_with_each_value_once():
-    state = KvTable().view_state(Frame(view=split_brain()))
-    rows = [state["keys"][place] for place in state["ranked"]]
-    assert [(it["key"], it["cells"]) for it in rows] == [("y", [0, 0, 1, 1, 0]), ("x", [0] * 5)]
-    assert [[value["detail"] for value in it["values"]] for it in rows] == [[None, "2"], ["1"]]
+def keys_of(view, **request) -> list[str]:
+    return [row["key"] for row in rows_of(view, **request)]
 
 
-def test_a_list_uses_the_free_rows_and_opens_formatted():
+def test_keys_are_sorted_and_have_each_value_once():
+    rows = rows_of(split_brain())
+    assert [(it["key"], it["cells"]) for it in rows] == [("x", [0] * 5), ("y", [0, 0, 1, 1, 0])]
+    assert [[value["detail"] for value in it["values"]] for it in rows] == [["1"], [None, "2"]]
+
+
+def test_a_long_list_is_cut_at_its_end_and_opens_formatted():
     jobs = [{"id": 10**17 + number} for number in range(30)]
     store = Map({"jobs": json.dumps(jobs, separators=(",", ":"))})
-    view = cluster_view(server("S1", encoded_store=store))
-    (row,) = KvTable().view_state(Frame(view=view))["keys"]
-    assert row["values"][0]["detail"] == json.dumps(jobs, indent=2)
-    assert list(map(json.loads, row["items"])) == jobs[:10]
-    assert str(jobs[7]["id"]) in stores_svg(view)
-    assert "22 more" in stores_svg(view)
+    (row,) = rows_of(cluster_view(server("S1", encoded_store=store)))
+    (value,) = row["values"]
+    assert value["detail"] == json.dumps(jobs, indent=2)
+    assert value["label"].endswith("…")
+    assert json.dumps(jobs).startswith(value["label"][:-1])
 
 
 def test_the_state_is_bounded():
-    assert len(filtered("")) == MAX_KEYS
-    assert len(str(filtered(""))) < 20_000
+    assert len(str(rows_of(LARGE))) < 40_000
+    assert len(rows_of(LARGE, reach=10**6)) < 500
 
 
 def test_every_key_and_every_whole_value_can_be_reached():
-    assert [it["key"] for it in filtered("", 1_998)] == ["key1998", "key1999"]
-    assert [it["key"] for it in filtered("999")] == ["key0999", "key1999"]
-    assert filtered("key0007")[0]["values"][0]["detail"] == "v" * 5_000
+    assert keys_of(LARGE, around=700, reach=1) == ["key0699", "key0700", "key0701"]
+    assert keys_of(LARGE, around=5_000, reach=1) == ["key1997", "key1998", "key1999"]
+    assert keys_of(LARGE, text="999") == ["key0999", "key1999"]
+    assert rows_of(LARGE, opened="key0000")[0]["values"][0]["detail"] == "v" * 5_000
 
 
-def test_the_static_picture_counts_the_keys_that_it_does_not_show():
-    svg = stores_svg(LARGE)
-    assert f"{2_000 - svg.count('>key'):,} more, all equal" in svg
+def test_the_window_follows_the_key_that_changed_last():
+    cluster = Cluster(size=3)
+    for number in (*range(40), 17):
+        cluster.client().set(f"key{number}", cluster.now_ms)
+    assert keys_of(cluster.view, reach=1) == ["key16", "key17", "key18"]
 
 
-def test_a_search_ignores_case():
-    table = KvTable()
-    table.handle_locally({"type": "FilterKeys", "text": "Y"})
-    assert [it["key"] for it in table.view_state(Frame(view=split_brain()))["keys"]] == ["y"]
+def test_the_filter_ignores_case_and_can_keep_only_keys_that_differ():
+    assert keys_of(split_brain(), text="X") == ["x"]
+    assert keys_of(split_brain(), only_differing=True) == ["y"]
+    assert keys_of(split_brain(), text="x", only_differing=True) == []
 
 
-def test_long_keys_and_values_that_differ_look_different_in_the_static_picture():
-    def store(state: str) -> Map[str, str]:
-        job = f"kind: Job, version: v1, state: {state}, owner: the billing team"
-        return Map({f"/registry/services/{it}/shop-system/dns": job for it in ("ends", "specs")})
-
-    servers = (
-        server("S1", encoded_store=store("running")),
-        server("S2", encoded_store=store("waiting")),
-    )
-    svg = stores_svg(cluster_view(*servers))
-    for word in ("ends", "specs", "running", "waiting", "diverged"):
-        assert word in svg
+def test_a_malformed_request_changes_nothing():
+    assert keys_of(split_brain(), around="x", text="y") == ["x", "y"]

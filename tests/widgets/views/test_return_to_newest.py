@@ -1,4 +1,4 @@
-"""An opened fold of the logs, or a later page of keys, does not hide what the person does next."""
+"""Having scrolled the logs or the keys does not hide what the person does next."""
 
 from contextlib import closing
 
@@ -8,6 +8,7 @@ from raftcore import Cluster
 from widgets import KvTable, LogGrid
 from widgets.play.commands import SubmitText
 from widgets.play.player import Player
+from widgets.views.stores.kv_table import FIRST_REQUEST
 
 
 @pytest.mark.parametrize("cause", ["submit", "another run"])
@@ -19,13 +20,13 @@ def test_logs_and_stores_return_to_the_newest(cause: str):
     with closing(LogGrid(cluster)) as logs, closing(KvTable(cluster)) as stores:
         player = Player.of(cluster)
         logs._handle({"type": "ScrollLog", "from": 1})
-        stores._handle({"type": "FilterKeys", "text": "", "skip": 2})
+        stores._handle({"type": "ShowKeys", **FIRST_REQUEST, "around": 2})
         client.set("background", 1)
         player.flush()
-        assert (logs.state["is_scrolled"], stores.state["skip"]) == (True, 2)
+        assert (logs.state["is_scrolled"], stores.state["request"]["around"]) == (True, 2)
         if cause == "submit":
             player.execute(SubmitText(client="C1", text="SET x 1"), player.playhead.main)
         else:
             player.undo_now()
         player.flush()
-        assert (logs.state["is_scrolled"], stores.state["skip"]) == (False, 0)
+        assert (logs.state["is_scrolled"], stores.state["request"]["around"]) == (False, None)

@@ -1,256 +1,233 @@
-// The key–value stores: a row for as many keys as fit, and a column for each server. The kernel
-// ranks the keys (models/stores.py). A value that just changed is highlighted for a moment.
+// The key–value stores: a row for each key, and a column of dots for each server. The kernel sends
+// only the keys around the scroll position, or around the key that changed last (kv_table.py).
 
-import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
+import { button, html, reconcile, setAttributes, unitOf } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
-import { defineView } from "../../js/runtime.js";
+import { defineView, onActivate } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { TextFitter } from "../../js/text_fitter.js";
 import { STORES } from "../../text/views.js";
 import { drawKey } from "./key_lines.js";
-import { chooseBlocks, chooseColumns, countLines, GAP_PX } from "./store_layout.js";
+import { KeyScroller } from "./key_scroller.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @import { Table } from "./key_lines.js" */
-/** @import { Block, Columns } from "./store_layout.js" */
 
-const HIGHLIGHT_MS = 1400;
-const LOWEST_LINE_PX = 15;
-const HIGHEST_LINE_PX = 22;
-// These agree with kv_table.css.
-const HEAD_AND_FOOT_PX = 42;
-const LINK_PX = 38;
-const SEARCH_PX = 110;
-
-/** @type {WeakMap<Element, number>} */
-const highlightTimers = new WeakMap();
+/** While the user scrolls, this many boxes of rows are ready on each side. */
+const BOXES_AHEAD = 3;
+/** Widths at the lab's smallest size. The first is what the head needs besides the servers. */
+const TITLE_AND_FILTER_PX = 150;
+const NAMED_COLUMN_PX = 17;
+const NUMBERED_COLUMN_PX = 11;
+const LONG_PLACEHOLDER_PX = 50;
 
 class KvTable {
   /** @type {StoresState} */
   state;
-  /** @type {Block[]} */
-  shown = [];
-  skip = 0; // the keys that the person has paged past
+  /** The latest request. The state may still answer an earlier one. @type {KeysRequest} */
+  request;
   width = 0;
-  height = 0; // of the keys' lines
-  text = new TextFitter("sans-serif");
-  small = this.text;
+  animation = 0;
   /** What each key's lines were drawn from. @type {WeakMap<Element, string>} */
   drawn = new WeakMap();
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
-    this.more = button("", { hidden: true, "data-do": "more", onclick: () => this.showNext() });
-    this.back = button(STORES.back, { hidden: true, onclick: () => this.turnTo(0) });
     this.filter = html("input", {
       type: "text",
-      placeholder: STORES.find,
-      "aria-label": STORES.aboutFind,
+      "aria-label": STORES.aboutFilter,
       "data-do": "filter",
-      oninput: () => this.turnTo(0),
-      onfocus: () => this.drawFoot(),
-      onblur: () => this.drawFoot(),
+      oninput: () => this.setFilter({ text: this.filter.value }),
     });
-    this.remark = html("small");
-    this.head = html("tr");
-    this.table = html("table");
-    this.refreshTabStop = shareTabStop(this.table, "[role=button]");
+    this.differing = button("", {
+      "data-do": "differing",
+      onclick: () => this.setFilter({ only_differing: !this.request.only_differing }),
+    });
+    this.names = html("span", { class: "rl-dots" });
+    const title = html("b", { title: STORES.about }, STORES.title);
+    const head = html("header", { role: "none" }, this.filter, title, this.differing, this.names);
+    this.note = html("footer", { role: "none" });
+    this.scroller = new KeyScroller(this.note, () => this.askForRowsInView());
+    this.refreshTabStop = shareTabStop(this.scroller.rows, "[role=button]");
     this.detail = makeDetail();
-    const foot = html("footer", { role: "none" }, this.remark, this.back, this.more, this.filter);
+    this.detail.addEventListener("toggle", () => {
+      if (!this.detail.matches(":popover-open")) this.ask({ opened: null });
+    });
     const attributes = { role: "region", "aria-label": STORES.title };
-    const region = html("div", attributes, html("div", {}, this.table), foot);
-    root.append(region, this.detail);
-    this.observer = new ResizeObserver(([{ contentRect }]) => this.resize(root, contentRect));
-    this.observer.observe(region);
+    this.region = html("div", attributes, head, this.scroller.box);
+    root.append(this.region, this.detail);
+    this.observer = new ResizeObserver(([{ contentRect }]) => this.resize(contentRect.width));
+    this.observer.observe(this.region);
   }
 
-  /** @param {HTMLElement} root @param {DOMRectReadOnly} box */
-  resize(root, { width, height }) {
-    if (!width) return;
-    const { fontSize, fontFamily } = getComputedStyle(root);
-    const scale = Number.parseFloat(fontSize) / 13;
-    this.width = Math.floor(width / scale);
-    this.height = height / scale - HEAD_AND_FOOT_PX;
-    this.text = new TextFitter(fontFamily);
-    this.small = new TextFitter(fontFamily, 11);
+  /** @param {number} width */
+  resize(width) {
+    if (width) this.scroller.unit = unitOf(this.region);
+    this.width = width / this.scroller.unit;
     this.draw();
-  }
-
-  showNext() {
-    const { total, keys, filter } = this.state;
-    const skip = this.skip + this.shown.length;
-    if (skip >= total) this.turnTo(0);
-    else if (filter !== undefined || skip < keys.length) this.turnTo(skip);
-    else showDetail(this.detail, this.more, STORES.notInPage(keys.length));
-  }
-
-  /** @param {number} skip */
-  turnTo(skip) {
-    if (this.state.filter === undefined) {
-      this.skip = skip;
-      this.draw();
-    } else this.send({ type: "FilterKeys", text: this.filter.value, skip });
   }
 
   /** @param {StoresState} state */
   update(state) {
-    const before = this.state;
-    const isSameList = before?.filter === state.filter && before?.skip === state.skip;
     this.state = state;
-    if (!isSameList) this.skip = state.skip;
-    if (this.filter !== document.activeElement) this.filter.value = state.filter ?? "";
-    const isContinuous = isSameList && before.discontinuity === state.discontinuity;
-    this.draw(isContinuous ? changedKeys(before, state) : []);
-  }
-
-  /** @param {string[]} changed The keys to highlight. */
-  draw(changed = []) {
-    const { state, text, width } = this;
-    if (!state || !width) return;
-    const capacity = Math.max(1, Math.floor(this.height / LOWEST_LINE_PX));
-    const first = this.skip - state.skip;
-    const ranked = state.ranked.slice(first, first + capacity).map((place) => state.keys[place]);
-    const measure = text.measure.bind(text);
-    const columns = chooseColumns(ranked, state.servers.length, width, measure);
-    this.shown = chooseBlocks(ranked, capacity, columns, measure);
-    this.shown.sort((one, other) => state.keys.indexOf(one.row) - state.keys.indexOf(other.row));
-    const isFull = this.shown.length < state.total;
-    const lines = isFull ? capacity : Math.min(capacity, countLines(this.shown));
-    const line = Math.min(HIGHEST_LINE_PX, Math.floor(this.height / lines));
-    setAttributes(this.table, {
-      class: columns.isWide ? "rl-values" : "rl-dots",
-      style: `--line: ${line}; --cell: ${columns.cell}`,
+    if (!this.request || this.isAnswered) this.request = state.request;
+    // Drawing measures the rows. That is cheapest just before the browser lays out the page anyway.
+    this.animation ||= requestAnimationFrame(() => {
+      this.animation = 0;
+      this.draw();
     });
-    const servers = state.servers.map(({ id }) => id);
-    const conditions = state.servers.map(({ condition }) => condition);
-    const names = this.shown.map(({ row }) => row.key);
-    this.drawKeys({ columns, width, servers, conditions, names, text }, changed);
-    this.drawHead(columns);
-    this.drawFoot();
-    this.refreshTabStop();
   }
 
-  /** @param {Table} table @param {string[]} changed */
-  drawKeys(table, changed) {
-    const shared = JSON.stringify([table.columns, table.width, table.servers, table.names]);
+  // ---- requests
+
+  get isAnswered() {
+    return this.state.request.number >= this.request.number;
+  }
+
+  /** @param {Partial<KeysRequest>} change */
+  ask(change) {
+    this.request = { ...this.request, ...change, number: this.request.number + 1 };
+    this.send({ type: "ShowKeys", ...this.request });
+  }
+
+  /** @param {Partial<KeysRequest>} change */
+  setFilter(change) {
+    this.ask({ ...change, around: null, reach: this.scroller.capacity });
+  }
+
+  askForRowsInView() {
+    const { topPlace, capacity } = this.scroller;
+    const { around, reach } = this.request;
+    const isReady = around !== null && reach >= BOXES_AHEAD * capacity;
+    if (isReady && this.scroller.topKey !== undefined && Math.abs(topPlace - around) < capacity)
+      return;
+    this.ask({ around: topPlace, reach: BOXES_AHEAD * capacity });
+  }
+
+  // ---- drawing
+
+  draw() {
+    if (!this.state || !this.width) return;
+    this.drawHead();
+    // The rows of an earlier request would move the list away from where the user has put it.
+    if (!this.isAnswered && this.scroller.topKey === undefined) return;
+    this.drawKeys();
+    this.drawNote();
+    this.drawDetail();
+    this.refreshTabStop();
+    this.scroll();
+  }
+
+  scroll() {
+    const { scroller, state, request } = this;
+    const isKept = scroller.restoreTop();
+    if (!isKept) scroller.scrollToPlace(request.around ?? state.first);
+    if (request.around === null && state.latest !== null) scroller.reveal(state.latest);
+    if (!this.isAnswered || state.keys.length === scroller.length) return;
+    // The box may have grown, or new keys may have pushed the rows in view to the window's end.
+    if (request.around !== null) {
+      if (isKept) this.askForRowsInView();
+    } else if (request.reach < scroller.capacity) this.ask({ reach: scroller.capacity });
+  }
+
+  drawHead() {
+    const { servers, total, differing } = this.state;
+    const { text, only_differing } = this.request;
+    const spare = this.width - TITLE_AND_FILTER_PX - servers.length * NAMED_COLUMN_PX;
+    const hasNames = spare >= 0;
+    const column = hasNames ? NAMED_COLUMN_PX : NUMBERED_COLUMN_PX;
+    setAttributes(this.region, { style: `--column: ${column}` });
+    if (this.filter !== document.activeElement && this.filter.value !== text)
+      this.filter.value = text;
+    const hasRoom = spare >= LONG_PLACEHOLDER_PX;
+    setAttributes(this.filter, {
+      placeholder: hasRoom ? STORES.filterKeys(total) : STORES.filter,
+      title: STORES.filterKeys(total),
+    });
+    setAttributes(this.differing, {
+      text: STORES.differing(differing),
+      title: STORES.aboutDiffering(differing, total),
+      "aria-pressed": String(only_differing),
+    });
     reconcile(
-      this.table,
-      [null, ...this.shown],
-      (block) => (block ? `key ${block.row.key}` : "head"),
-      (block) => (block ? this.makeBody(block.row.key) : html("thead", {}, this.head)),
-      (body, block) => {
-        if (!block) return;
-        const conditions = block.row.values.length > 1 ? table.conditions : [];
-        const source = shared + JSON.stringify([block, conditions]);
-        if (this.drawn.get(body) !== source) drawKey(body, block, table);
-        this.drawn.set(body, source);
-        if (changed.includes(block.row.key)) highlight(body);
+      this.names,
+      servers,
+      ({ id }) => id,
+      ({ id }) => html("small", { "data-store": id }),
+      (node, server) =>
+        setAttributes(node, {
+          text: hasNames ? server.id : server.id.slice(1),
+          title: STORES.condition(server),
+          class: `rl-${server.condition}`,
+        }),
+    );
+  }
+
+  drawKeys() {
+    const { keys, first, latest, total, differing, request } = this.state;
+    const servers = this.state.servers.map(({ id }) => id);
+    reconcile(
+      this.scroller.rows,
+      keys,
+      (row) => row.key,
+      (row) => this.makeRow(row.key),
+      (node, row) => {
+        const source = JSON.stringify([row, servers]);
+        if (this.drawn.get(node) !== source) drawKey(node, row, servers);
+        this.drawn.set(node, source);
+        setAttributes(node, { "data-latest": row.key === latest });
       },
     );
+    const names = keys.map(({ key }) => key);
+    this.scroller.setWindow(names, first, request.only_differing ? differing : total);
   }
 
   /** @param {string} key */
-  makeBody(key) {
-    const onclick = (/** @type {any} */ event) => {
-      event.preventDefault();
-      const { keys, servers } = this.state;
-      const row = /** @type {KeyRow} */ (keys.find((it) => it.key === key));
-      showDetail(this.detail, event.target.closest("tr") ?? body, STORES.detail(row, servers));
+  makeRow(key) {
+    const open = () => {
+      showDetail(this.detail, node, this.detailOf(key) ?? "");
+      this.ask({ opened: key });
     };
-    const onkeydown = (/** @type {KeyboardEvent} */ event) =>
-      ["Enter", " "].includes(event.key) && onclick(event);
-    const body = html("tbody", { onclick, onkeydown });
-    return body;
+    const node = html("div", { role: "listitem", onclick: open });
+    onActivate(node, open);
+    return node;
   }
 
-  /** @param {Columns} columns */
-  drawHead({ key, value, cell }) {
-    const cells = [
-      { id: "title", text: STORES.title, title: STORES.about, style: widthStyle(key) },
-      { id: "value", style: widthStyle(value) },
-      ...this.state.servers.map((server) => ({
-        id: server.id,
-        text: this.longestFitting(server.labels, cell - 2) ?? server.labels.at(-1),
-        title: STORES.condition(server),
-        class: `rl-${server.condition}`,
-        style: widthStyle(cell),
-        "data-store": server.id,
-      })),
-      { id: "rest" },
+  /** A very long value arrives whole only after its key has been opened. */
+  drawDetail() {
+    const { opened } = this.request;
+    const text = this.detailOf(opened);
+    if (text === undefined || text === this.detail.textContent) return;
+    const row = this.scroller.rowOf(opened ?? undefined);
+    if (row && this.detail.matches(":popover-open")) showDetail(this.detail, row, text);
+  }
+
+  /** @param {string | null} key */
+  detailOf(key) {
+    const row = this.state.keys.find((it) => it.key === key);
+    return row && STORES.detail(row, this.state.servers);
+  }
+
+  drawNote() {
+    const { keys, remark, left_out } = this.state;
+    const sentences = [
+      keys.length ? "" : this.whyEmpty(),
+      remark,
+      left_out ? STORES.notInPage(left_out) : "",
+      keys.length ? STORES.legend : "",
     ];
-    reconcile(
-      this.head,
-      cells,
-      ({ id }) => id,
-      (it) => ("text" in it ? html("th", { scope: "col" }) : html("td")),
-      (node, { id, ...attributes }) => setAttributes(node, attributes),
-    );
+    setAttributes(this.note, { text: sentences.filter(Boolean).join("\n") });
   }
 
-  drawFoot() {
-    const { total, differing, filter, servers } = this.state;
-    const shownDiffering = this.shown.filter(({ row }) => row.values.length > 1).length;
-    const more = total - this.shown.length;
-    const isSearching = this.filter.value !== "" || this.filter === document.activeElement;
-    setAttributes(this.more, {
-      text: STORES.more(more),
-      title: STORES.aboutMore(differing - shownDiffering),
-    });
-    setHidden(this.more, more === 0);
-    setHidden(this.back, this.skip === 0);
-    setHidden(this.filter, filter === undefined || (!total && !filter));
-    let room = this.width;
-    if (!this.more.hidden) room -= this.small.measure(STORES.more(more)) + 2 * GAP_PX;
-    if (!this.back.hidden) room -= LINK_PX;
-    if (!this.filter.hidden) room -= isSearching ? SEARCH_PX + GAP_PX : LINK_PX;
-    setAttributes(this.remark, {
-      text: this.longestFitting(this.remarks(), room) ?? "",
-      class: servers.some(({ condition }) => condition === "diverged") && "rl-diverged",
-    });
-  }
-
-  remarks() {
-    const { total, filter, remarks } = this.state;
-    if (!total) return filter ? [STORES.noMatch] : STORES.empty;
-    return remarks.length || this.table.className !== "rl-dots" ? remarks : STORES.legend;
-  }
-
-  /** @param {string[]} labels The longest first. @param {number} room */
-  longestFitting(labels, room) {
-    return labels.find((label) => this.small.measure(label) <= room);
+  whyEmpty() {
+    const { total, request } = this.state;
+    if (total) return STORES.noneDiffers;
+    return request.text ? STORES.noMatch : STORES.empty;
   }
 
   stop() {
+    cancelAnimationFrame(this.animation);
     this.observer.disconnect();
   }
-}
-
-/** @param {StoresState} before @param {StoresState} state */
-function changedKeys(before, state) {
-  const changed = state.keys.filter(({ key, values }) => {
-    const old = before.keys.find((row) => row.key === key);
-    if (old) return old.values[0].detail !== values[0].detail;
-    // a key that only comes into view has not changed
-    const isReplicating = values.some(({ condition }) => condition === "behind");
-    return isReplicating || before.keys.length === before.total;
-  });
-  return changed.map(({ key }) => key);
-}
-
-/** @param {number} width */
-function widthStyle(width) {
-  return `width: calc(${width} * var(--rl-px))`;
-}
-
-/** @param {HTMLElement} body */
-function highlight(body) {
-  clearTimeout(highlightTimers.get(body));
-  setAttributes(body, { "data-fresh": true });
-  highlightTimers.set(
-    body,
-    setTimeout(() => delete body.dataset.fresh, HIGHLIGHT_MS),
-  );
 }
 
 export default defineView("kv", (root, send) => new KvTable(root, send));

@@ -1,23 +1,29 @@
-"""The key-value stores: a row for each of the most important keys, and a column for each server."""
+"""The key-value stores: a row for each key, and a column of dots for each server."""
 
-from itertools import islice
+import msgspec
 
-from raftcore._support.natural_order import natural_sort_key
 from raftcore.trace.run import Run
-from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.commands import MAX_KEY_BYTES
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.store_rows import key_row, remarks, server_labels
-from widgets.models.stores import StoreKeys
+from widgets.models.store_rows import key_row, remarks
+from widgets.models.stores import StoreKeys, place_of
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.views.base import View
-from widgets.views.stores.state import StoreHeading, StoresState
+from widgets.views.stores.state import KeysRequest, StoresState, StoresSummary
 from widgets.views.stores.stores_svg import stores_svg
 
-MAX_KEYS = 12
+MAX_REACH = 200
+FIRST_REQUEST: KeysRequest = {
+    "number": 0,
+    "text": "",
+    "only_differing": False,
+    "around": None,
+    "reach": 10,
+    "opened": None,
+}
 
 
 @public_class
@@ -34,51 +40,62 @@ class KvTable(View):
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._keys = StoreKeys()
-        self._skip = 0
+        self._request = FIRST_REQUEST
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
-        if command["type"] != "FilterKeys":
+        if command["type"] != "ShowKeys":
             return False
-        skip = command.get("skip")
-        self._keys = StoreKeys(str(command.get("text", ""))[:MAX_KEY_BYTES])
-        self._skip = max(skip, 0) if isinstance(skip, int) else 0
+        try:
+            request = msgspec.convert(command, KeysRequest)
+        except msgspec.ValidationError:  # our script never sends such a command
+            return True
+        with self._lock:
+            self._request = request
         return True
 
     def return_to_newest(self) -> None:
-        self._skip = 0
+        self._request = {**self._request, "around": None}
 
     def view_state(self, frame: Frame) -> StoresState:
-        state = stores_state(frame.view, self._keys, self._skip)
-        return {**state, "discontinuity": frame.discontinuity, "filter": self._keys.text}
+        if self._keys.text != self._request["text"]:
+            self._keys = StoreKeys(self._request["text"])
+        return stores_state(frame.view, self._keys, self._request)
 
     def static_svg(self, view: ClusterView) -> str:
         return stores_svg(view)
 
 
-def stores_state(
-    view: ClusterView, keys: StoreKeys, skip: int = 0, count: int = MAX_KEYS
-) -> StoresState:
-    """Bring `keys` up to date, and describe `count` of them after the first `skip`."""
+def stores_state(view: ClusterView, keys: StoreKeys, request: KeysRequest) -> StoresState:
+    """Bring `keys` up to date, and describe those that were requested.
+
+    page/store_history.js does the same for an exported page.
+    """
     keys.follow(view)
-    ranked = list(islice(keys.ranked(), skip, skip + count))
-    shown = sorted(ranked, key=natural_sort_key)
+    listed = keys.differing if request["only_differing"] else keys.all
+    around = request["around"]
+    if around is None:
+        around = place_of(listed, keys.latest or "")
+    reach = min(request["reach"], MAX_REACH)
+    count = 2 * reach + 1
+    first = max(0, min(around - reach, len(listed) - count))
+    window = listed[first : first + count]
     return {
-        "servers": [store_heading(it, keys) for it in view.servers.values()],
-        "keys": [key_row(key, keys) for key in shown],
-        "ranked": [shown.index(key) for key in ranked],
-        "skip": skip,
+        **stores_summary(view, keys),
+        "request": request,
+        "keys": [key_row(key, keys, is_opened=key == request["opened"]) for key in window],
+        "first": first,
         "total": len(keys.all),
         "differing": len(keys.differing),
-        "remarks": remarks(keys),
     }
 
 
-def store_heading(server: ServerView, keys: StoreKeys) -> StoreHeading:
-    standing = keys.standings[server.id]
+def stores_summary(view: ClusterView, keys: StoreKeys) -> StoresSummary:
     return {
-        "id": server.id,
-        "applied": server.last_applied,
-        "condition": standing.condition,
-        "labels": server_labels(server.id, keys),
+        "servers": [
+            {"id": name, "applied": view.servers[name].last_applied, "condition": it.condition}
+            for name, it in keys.standings.items()
+        ],
+        "latest": keys.latest,
+        "remark": next(iter(remarks(keys)), ""),
     }

@@ -1,0 +1,91 @@
+"""Scrolling and filtering kvStore, which works alike in a docked lab and in an exported page."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, Locator, Page, expect
+
+from browser.lab_page import LIMIT_MS, wait_until
+from browser.notebook_page import put
+from browser.screen import moments
+from browser.screen.screen import Screen
+from widgets import to_html
+
+TOP_KEY = """(box) => {
+    const { left, top } = box.getBoundingClientRect();
+    const line = document.elementFromPoint(left + 20, top + 8).closest("[data-key]");
+    return line && [line.dataset.key, Math.round(line.getBoundingClientRect().top)];
+}"""
+
+
+@pytest.fixture(params=["lab", "page"])
+def stores(request: pytest.FixtureRequest, browser: Browser, tmp_path: Path) -> Iterator[Locator]:
+    """The table of a run with 500 keys, in which user:1250:plan changed last."""
+    if request.param == "lab":
+        page = request.getfixturevalue("notebook")
+        Screen(page).open("500 keys")
+        yield page.get_by_role("region", name="kvStore")
+        return
+    to_html(moments.many_keys(), tmp_path / "run.html")
+    with browser.new_page() as page:
+        page.goto((tmp_path / "run.html").as_uri())
+        expect(page.locator(".rl-kv [data-store=S1]")).to_be_visible(timeout=LIMIT_MS)
+        page.keyboard.press("End")
+        yield page.get_by_role("region", name="kvStore")
+
+
+def key(stores: Locator, name: str) -> Locator:
+    return stores.get_by_role("button", name=name, exact=True)
+
+
+def expect_in_sight(stores: Locator, name: str) -> None:
+    expect(key(stores, name)).to_be_in_viewport(ratio=0.9, timeout=LIMIT_MS)
+
+
+def scroll_to(stores: Locator, share: float) -> None:
+    box = stores.locator(".rl-keys")
+    box.evaluate("(box, share) => { box.scrollTop = share * box.scrollHeight }", share)
+
+
+def test_any_key_is_found_by_scrolling_or_filtering(stores: Locator):
+    expect_in_sight(stores, "user:1250:plan")
+    scroll_to(stores, 1)
+    expect_in_sight(stores, "user:1500:plan")
+    scroll_to(stores, 0)
+    expect_in_sight(stores, "user:1001:plan")
+
+    names = stores.get_by_role("listitem").get_by_role("button")
+    stores.get_by_role("button", name="3 differ").click()
+    expect(names).to_have_text([f"user:{it}:plan" for it in (1007, 1250, 1400)], timeout=LIMIT_MS)
+    stores.get_by_role("textbox").fill("R:14")
+    expect(names).to_have_text(["user:1400:plan"], timeout=LIMIT_MS)
+    stores.get_by_role("button", name="1 differs").click()
+    expect_in_sight(stores, "user:1401:plan")
+    key(stores, "user:1401:plan").click()
+    expect(stores.page.locator(".rl-kv .rl-detail")).to_contain_text('"trial": 1401')
+
+
+def test_the_table_follows_the_latest_key_until_the_user_scrolls(notebook: Page):
+    Screen(notebook).open("500 keys")
+    stores = notebook.get_by_role("region", name="kvStore")
+    box = stores.locator(".rl-keys")
+
+    def write(name: str, differing: int) -> None:
+        put(notebook, f"stage.lab.cluster.client().set({name!r}, 'long ' * 500); stage.flush()")
+        expect(stores.get_by_role("button", name=f"{differing} differ")).to_be_visible(
+            timeout=LIMIT_MS
+        )
+
+    write("user:1490:plan", differing=4)
+    expect_in_sight(stores, "user:1490:plan")
+    key(stores, "user:1490:plan").click()
+    detail = notebook.locator(".rl-kv .rl-detail")
+    wait_until(notebook, lambda: detail.text_content().count("long") == 500)
+    notebook.keyboard.press("Escape")
+
+    scroll_to(stores, 0.3)
+    wait_until(notebook, lambda: box.evaluate(TOP_KEY))
+    top = box.evaluate(TOP_KEY)
+    write("a key above all others", differing=5)
+    assert box.evaluate(TOP_KEY) == top

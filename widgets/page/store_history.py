@@ -1,0 +1,61 @@
+"""The rows of the stores' table over a whole run, from which a page can scroll and filter.
+
+A row is recorded only when it changes. store_history.js finds the rows of a moment.
+"""
+
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.basic_types import ServerId
+from widgets.models.store_rows import KeyRow, key_row
+from widgets.models.stores import StoreKeys
+from widgets.views.stores.kv_table import stores_summary
+from widgets.views.stores.state import StoresSummary
+
+MAX_KEYS = 2_000
+
+
+class StoreHistory:
+    """Follows the views of a run, in the order of time.
+
+    Attributes:
+        rows: For the first MAX_KEYS keys that were written, each new row with its time in
+            milliseconds. The row is None while no running server has the key.
+        left_out: The other keys.
+    """
+
+    def __init__(self) -> None:
+        self.rows: dict[str, list[tuple[float, KeyRow | None]]] = {}
+        self.left_out: set[str] = set()
+        self._keys = StoreKeys()
+
+    def follow(self, view: ClusterView) -> StoresSummary:
+        """Record the rows that have changed, and return the rest of the table's state."""
+        for key in self._follow_keys(view):
+            if key in self.rows or len(self.rows) < MAX_KEYS:
+                self._record(key, view.at_ms)
+            else:
+                self.left_out.add(key)
+        return stores_summary(view, self._keys)
+
+    def _follow_keys(self, view: ClusterView) -> list[str]:
+        """Update the keys, and return those whose row may have changed."""
+        keys = self._keys
+        layout, troubles, reference = self._layout(), self._troubles(), keys.reference.id
+        keys.follow(view)
+        if self._layout() != layout:
+            return [*self.rows, *keys.all]
+        if self._troubles() != troubles:
+            return [*keys.changed, *keys.differing]
+        return [*keys.changed, *keys.differing_from_reference(reference)]
+
+    def _layout(self) -> tuple[list[ServerId], list[ServerId]]:
+        """The columns of every row, and those with crosses."""
+        return list(self._keys.standings), self._keys.servers_in("crashed")
+
+    def _troubles(self) -> tuple[list[ServerId], list[ServerId]]:
+        return self._keys.servers_in("stale"), self._keys.servers_in("diverged")
+
+    def _record(self, key: str, at_ms: float) -> None:
+        row = key_row(key, self._keys) if self._keys.has(key) else None
+        rows = self.rows.setdefault(key, [])
+        if not rows or rows[-1][1] != row:
+            rows.append((at_ms, row))

@@ -1,0 +1,114 @@
+// Scrolls through a long list of keys, of which only a window is in the page. Rows differ in
+// height, so the space for the missing ones is an estimate. To keep the picture still when the
+// window changes, the row at the top of the box is put back where it was.
+
+import { html } from "../../js/nodes.js";
+
+/** The height of a row with one line, at the lab's smallest size. It agrees with kv_table.css. */
+const ROW_PX = 17;
+
+export class KeyScroller {
+  /** @type {string[]} */
+  keys = [];
+  first = 0;
+  length = 0;
+  unit = 1;
+  /** The row at the top of the box, and how far it is scrolled out. @type {string | undefined} */
+  topKey;
+  topOffset = 0;
+  /** The scroll position that was last seen. Any other one is the user's doing. */
+  position = 0;
+
+  /** @param {HTMLElement} footer @param {() => void} onUserScroll */
+  constructor(footer, onUserScroll) {
+    this.rows = html("div", { role: "list" });
+    const onscroll = () => {
+      if (Math.abs(this.box.scrollTop - this.position) < 1) return;
+      this.noteTop();
+      onUserScroll();
+    };
+    this.box = html("div", { class: "rl-keys", onscroll }, this.rows, footer);
+  }
+
+  get rowPx() {
+    return ROW_PX * this.unit;
+  }
+
+  /** The most rows that can be in view. */
+  get capacity() {
+    return Math.ceil(this.box.clientHeight / this.rowPx);
+  }
+
+  /** The place in the list of the row at the top of the box, even if it is not in the page. */
+  get topPlace() {
+    const place = this.keys.indexOf(this.topKey ?? "");
+    if (place >= 0) return this.first + place;
+    if (this.position <= this.first * this.rowPx) return Math.floor(this.position / this.rowPx);
+    const rowsBelow = Math.ceil((this.rows.offsetHeight - this.position) / this.rowPx);
+    return Math.max(0, this.length - rowsBelow);
+  }
+
+  /**
+   * Call this after drawing the rows of `keys`.
+   * @param {string[]} keys
+   * @param {number} first The place of the first of them in the list.
+   * @param {number} length The length of the list.
+   */
+  setWindow(keys, first, length) {
+    this.keys = keys;
+    this.first = first;
+    this.length = length;
+    const below = length - first - keys.length;
+    this.rows.style.paddingBlock = `${first * this.rowPx}px ${below * this.rowPx}px`;
+  }
+
+  /** Puts the top row back where it was. Returns false if that row is gone. */
+  restoreTop() {
+    const row = this.rowOf(this.topKey);
+    if (row) this.scrollTo(row.offsetTop + this.topOffset);
+    return row !== undefined;
+  }
+
+  /** Puts the row at this place of the list at the top. @param {number} place */
+  scrollToPlace(place) {
+    this.scrollTo(this.rowOf(this.keys[place - this.first])?.offsetTop ?? place * this.rowPx);
+  }
+
+  /** Scrolls by whole rows, and no further than it takes to see this key. @param {string} key */
+  reveal(key) {
+    const row = this.rowOf(key);
+    if (!row) return;
+    const least = row.offsetTop + row.offsetHeight - this.box.clientHeight;
+    if (this.position > row.offsetTop) this.scrollTo(row.offsetTop);
+    else if (this.position < least) {
+      const top = this.nodes().find((it) => it === row || it.offsetTop >= least) ?? row;
+      this.scrollTo(top.offsetTop);
+    }
+  }
+
+  /** @param {number} position */
+  scrollTo(position) {
+    if (Math.abs(this.box.scrollTop - position) >= 1) this.box.scrollTop = position;
+    this.noteTop();
+  }
+
+  noteTop() {
+    this.position = this.box.scrollTop;
+    const nodes = this.nodes();
+    const bottom = this.position + this.box.clientHeight;
+    const place = nodes.findIndex(
+      (row) => row.offsetTop + row.offsetHeight > this.position && row.offsetTop < bottom,
+    );
+    this.topKey = this.keys[place];
+    this.topOffset = this.position - (nodes[place]?.offsetTop ?? 0);
+  }
+
+  /** @param {string | undefined} key @returns {HTMLElement | undefined} */
+  rowOf(key) {
+    return key === undefined ? undefined : this.nodes()[this.keys.indexOf(key)];
+  }
+
+  nodes() {
+    return /** @type {HTMLElement[]} */ ([...this.rows.children]);
+  }
+}

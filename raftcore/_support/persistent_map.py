@@ -58,6 +58,10 @@ class Map(Mapping[K, V]):
     def __getitem__(self, key: K) -> V:
         return self._leaf(key)[key]
 
+    def get(self, key: K, default: Any = None) -> Any:
+        """The key's value, or the default. Mapping's own version is slow for a missing key."""
+        return self._leaf(key).get(key, default)
+
     def __contains__(self, key: object) -> bool:
         return key in self._leaf(key)
 

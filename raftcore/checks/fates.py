@@ -158,9 +158,10 @@ def _electable(view: ClusterView) -> list[ServerView]:
     Running servers come first.
     """
     servers = view.servers.values()
+    ends = {server.id: server.log.end for server in servers}
     electable = []
     for server in servers:
-        votes = {voter.id for voter in servers if voter.log.end <= server.log.end}
+        votes = {voter for voter, end in ends.items() if end <= ends[server.id]}
         if server.id in server.configuration.all_voters and is_quorum(server.configuration, votes):
             electable.append(server)
     return sorted(electable, key=lambda server: server.paused or not server.alive)

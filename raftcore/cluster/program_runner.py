@@ -4,7 +4,6 @@ What a program raises is a finding, and becomes an event. A program that can't b
 run with a RuleError. docs/decisions/simulation.md has the reasons.
 """
 
-import gc
 import inspect
 import sys
 import threading
@@ -17,6 +16,7 @@ from traceback import walk_stack
 from types import CoroutineType
 from typing import Any, NoReturn, TypeAlias, cast
 
+from raftcore._support.garbage import collection_paused
 from raftcore._support.source_lines import is_user_code, line_of
 from raftcore.cluster.client_calls import result_of
 from raftcore.cluster.program_client import ProgramClient
@@ -266,17 +266,14 @@ def _reporting_unawaited(report: Callable[[str, Line], object]) -> Iterator[None
     hooks = vars(warnings)
     warn = hooks["_warn_unawaited_coroutine"]
     depth = sys.get_coroutine_origin_tracking_depth()
-    was_collecting = gc.isenabled()
-    try:
-        gc.disable()  # or the program is blamed for the garbage of an earlier run
-        sys.set_coroutine_origin_tracking_depth(1)
-        hooks["_warn_unawaited_coroutine"] = report_dropped
-        yield
-    finally:
-        hooks["_warn_unawaited_coroutine"] = warn
-        sys.set_coroutine_origin_tracking_depth(depth)
-        if was_collecting:
-            gc.enable()
+    with collection_paused():  # or the program is blamed for the garbage of an earlier run
+        try:
+            sys.set_coroutine_origin_tracking_depth(1)
+            hooks["_warn_unawaited_coroutine"] = report_dropped
+            yield
+        finally:
+            hooks["_warn_unawaited_coroutine"] = warn
+            sys.set_coroutine_origin_tracking_depth(depth)
 
 
 def _running_line() -> Line:

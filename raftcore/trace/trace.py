@@ -72,6 +72,11 @@ class Trace:
 
         They are one tuple, so that an interrupt can't leave one updated without the other.
         """
+        self._recent = [self._keyframes[0]]
+        """The keyframe that was used last, and the views after the events that follow it.
+
+        A reader of the past usually asks for several views that are close to each other.
+        """
         self._selections: dict[EventTypes, Selection] = {}
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
         self.emit = self._own_events.append
@@ -183,10 +188,13 @@ class Trace:
             if position == folded:
                 return latest
             keyframe = position // self._keyframe_every
-            view = self._keyframes[keyframe]
-            for event in self._events[keyframe * self._keyframe_every : position]:
-                view = apply_event(view, event)
-            return view
+            start = keyframe * self._keyframe_every
+            if self._recent[0] is not self._keyframes[keyframe]:
+                self._recent = [self._keyframes[keyframe]]
+            views = self._recent
+            for event in self._events[start + len(views) - 1 : position]:
+                views.append(apply_event(views[-1], event))
+            return views[position - start]
 
     def position_at(self, at_ms: float) -> int:
         """The number of events up to and including this time."""

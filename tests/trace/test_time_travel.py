@@ -2,6 +2,8 @@
 
 import gc
 import weakref
+from itertools import accumulate
+from random import Random
 
 import pytest
 from helpers.recorded_runs import run_of
@@ -58,6 +60,16 @@ def test_past_views_start_from_the_nearest_keyframe(monkeypatch: pytest.MonkeyPa
         folds = 0
         cluster.trace.view_at(cluster.now_ms * number / 100)
         assert folds < KEYFRAME_EVERY
+
+
+def test_neighbouring_views_are_right_in_any_order() -> None:
+    whole = run_of(3).trace
+    views = list(
+        accumulate(whole[: 3 * KEYFRAME_EVERY], trace.apply_event, initial=whole.view_after(0))
+    )
+    whole.view()
+    for position in Random(1).choices(range(len(views)), k=200):
+        assert whole.view_after(position) == views[position]
 
 
 def test_view_does_not_depend_on_earlier_queries() -> None:

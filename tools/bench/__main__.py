@@ -16,6 +16,7 @@ BENCHMARKS = {
     "frame": "tools.bench.lab:frame",
     "frame-by-size": "tools.bench.lab:frame_by_size",
     "undo": "tools.bench.lab:undo",
+    "export": "tools.bench.lab:export",
     "simulate": "tools.bench.core:simulate",
     "recording": "tools.bench.core:recording",
     "hunt": "tools.bench.core:hunting",

@@ -5,7 +5,6 @@ gives the same file, byte for byte. Everything that a person typed is escaped, a
 content security policy forbids all requests.
 """
 
-import json
 import zlib
 from base64 import b64encode
 from collections.abc import Iterator
@@ -13,9 +12,11 @@ from enum import Enum
 from html import escape
 from pathlib import Path
 
+from msgspec import json
 from msgspec.structs import asdict
 
 from raftcore._support.atomic_files import save_atomically
+from raftcore._support.garbage import collection_paused
 from raftcore._support.reprs import member_name
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.format import counted
@@ -82,7 +83,8 @@ def to_html(run: Run, path: str | Path) -> None:
 
     The page opens at the beginning of the run, or shortly before its first violation or the error
     that ended it. For the run of a failed test or hunt, it opens at the moment that explains
-    the failure, with the report at the top and the events beside the ring.
+    the failure, with the report at the top and the events beside the ring. In a notebook, a long
+    export shows its progress.
 
     Args:
         run: A cluster or a recording.
@@ -98,8 +100,10 @@ def to_html(run: Run, path: str | Path) -> None:
     save_atomically(target, lambda file: file.write_bytes(text))
 
 
+@collection_paused()  # it would search the growing data for cycles again and again
 def page_html(run: Run, story: CaptionState | None = None) -> str:
     """The page's HTML, which opens with `story` if one is given."""
+    replay_data = build_replay_data(run)
     checked = RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
     broken = tuple(first.violation for first in checked.first_violations)
     notable = NotableEvents(run.trace)
@@ -119,7 +123,7 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
         first_failure_ms = min((failure.at_ms for failure in failures), default=0.0)
         start_ms = max(first_failure_ms - SHOWN_BEFORE_VIOLATION_MS, 0.0)
     moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
-    replay_data = {**build_replay_data(run), **rounded(shapes | lines), **moments, "story": story}
+    replay_data |= {**rounded(shapes | lines), **moments, "story": story}
     replay_data["hidden_kinds"] = hidden_kinds(diagnosis)
     return PAGE.format(
         policy=escape(POLICY),
@@ -274,8 +278,7 @@ def coarse_steps(run: Run) -> str:
 
 def pack(replay_data: ReplayData) -> str:
     """The replay data, compressed, as base64."""
-    text = json.dumps(replay_data, ensure_ascii=False, separators=(",", ":"))
-    compressed = zlib.compress(text.encode(), level=9)
+    compressed = zlib.compress(json.encode(replay_data))
     return b64encode(compressed).decode()
 
 

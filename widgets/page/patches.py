@@ -8,6 +8,9 @@ from typing import Any, TypeAlias
 
 Patch: TypeAlias = list[Any] | dict[str, Any]
 
+EXACT = frozenset({int, str, bool, type(None)})
+"""The types that need no rounding. Most values have one, so skipping them saves most calls."""
+
 
 def patch(old: Any, new: Any) -> Patch | None:
     """The patch from the old value to the new one; None if they are equal.
@@ -17,23 +20,25 @@ def patch(old: Any, new: Any) -> Patch | None:
     >>> patch([1, 2], [1, 2, 3])
     [[1, 2, 3]]
     """
-    if old == new:
-        return None
+    return None if old == new else _change(old, new)
+
+
+def _change(old: Any, new: Any) -> Patch:
+    """The patch between two values that differ."""
     if isinstance(old, dict) and isinstance(new, dict) and old.keys() == new.keys():
-        return _within({key: (old[key], new[key]) for key in new})
+        return {key: _change(old[key], value) for key, value in new.items() if old[key] != value}
     if (
         isinstance(old, list)
         and isinstance(new, list)
         and len(old) == len(new)
         and any(isinstance(value, dict) for value in new)
     ):
-        return _within({str(place): pair for place, pair in enumerate(zip(old, new, strict=True))})
+        return {
+            str(place): _change(old[place], value)
+            for place, value in enumerate(new)
+            if old[place] != value
+        }
     return [rounded(new)]
-
-
-def _within(pairs: dict[str, tuple[Any, Any]]) -> Patch:
-    changes = {key: patch(old, new) for key, (old, new) in pairs.items()}
-    return {key: change for key, change in changes.items() if change is not None}
 
 
 def rounded(value: Any) -> Any:
@@ -45,5 +50,7 @@ def rounded(value: Any) -> Any:
     if isinstance(value, float):
         return round(value, 2)
     if isinstance(value, dict):
-        return {key: rounded(one) for key, one in value.items()}
-    return [rounded(one) for one in value] if isinstance(value, list | tuple) else value
+        return {key: one if type(one) in EXACT else rounded(one) for key, one in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [one if type(one) in EXACT else rounded(one) for one in value]
+    return value

@@ -6,12 +6,13 @@ some states, messages and lines are left out, and `left_out` says how many.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import closing
 from itertools import pairwise
 from operator import itemgetter
 from typing import Any, TypeAlias, TypeVar, cast
 
 from raftcore._support.natural_order import natural_sort_key
-from raftcore.trace.fold import apply_event
+from raftcore.cluster.run_progress import RunProgress
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import (
@@ -73,6 +74,7 @@ def build_replay_data(run: Run) -> ReplayData:
 
     Times are whole microseconds, and columns of rising numbers are stored as differences.
     """
+    view_states = view_states_of(run)  # first, so that the trace folds its events only once
     names = ValueIndex[str]()
     texts = ValueIndex[str]()
     marks = ValueIndex[tuple[Any, ...]]()
@@ -81,7 +83,7 @@ def build_replay_data(run: Run) -> ReplayData:
     return {
         "end": microseconds(run.now_ms),
         "kinds": shown_kinds(run.trace.view()),
-        **view_states_of(run),
+        **view_states,
         "messages": messages,
         "drops": drops,
         "lines": lines,
@@ -152,13 +154,15 @@ def view_states_of(run: Run) -> ReplayData:
     first: ViewState | None = None
     times: list[int] = []
     patches: list[Patch] = []
-    for at_ms, state in changed_view_states(run, ViewStateBuilder(entries, stores)):
-        if first is None:
-            first = rounded(state)
-        elif (change := patch(shown, state)) is not None:
-            times.append(microseconds(at_ms))
-            patches.append(change)
-        shown = state
+    with closing(RunProgress(run.now_ms, "exporting the run: drew")) as progress:
+        for at_ms, state in changed_view_states(run, ViewStateBuilder(entries, stores)):
+            if first is None:
+                first = rounded(state)
+            elif (change := patch(shown, state)) is not None:
+                times.append(microseconds(at_ms))
+                patches.append(change)
+            shown = state
+            progress.show(at_ms)
     return {
         "first": first,
         "at": deltas(times),
@@ -199,22 +203,19 @@ def packed_stores(stores: StoreHistory) -> ReplayData:
 def changed_view_states(run: Run, draw: "ViewStateBuilder") -> Iterator[tuple[float, ViewState]]:
     """The state at the beginning, and after each moment that changes it."""
     events = run.trace
-    view = events.view_after(0)
-    yield 0.0, draw(view, ())
+    yield 0.0, draw(events.view_after(0), ())
     gap_ms = view_state_interval_ms(events)
     new_events: list[Event] = []
     next_ms = 0.0
-    for position, event in enumerate(events, 1):
-        view = apply_event(view, event)
+    last = len(events)
+    for position, event in enumerate(events[:last], 1):
         if changes_view_state(event):
             new_events.append(event)
         if not new_events:
             continue
-        is_last = position == len(events)
-        ends_moment = is_last or events[position].at_ms > event.at_ms
-        is_due = is_last or event.at_ms >= next_ms
-        if ends_moment and is_due:
-            yield event.at_ms, draw(view, new_events)
+        is_due = event.at_ms >= next_ms
+        if position == last or (is_due and events[position].at_ms > event.at_ms):
+            yield event.at_ms, draw(events.view_after(position), new_events)
             new_events = []
             next_ms = event.at_ms + gap_ms
 

@@ -3,6 +3,18 @@
 from raftcore import PRODUCTION, RECIPES, Cluster, by_hand
 
 SIX_KEYS = ("mykey myvalue", "name alice", "city Paris", "color red", "balance 1275", "cart tea")
+TWENTY_KEYS = (
+    "config/db/host db-primary.internal",
+    "lock/migrations worker-7",
+    *(f"inventory/sku-{number} {number - 4291}" for number in range(4411, 4416)),
+    *(f"price/sku-{number} {number - 4392}.99" for number in range(4411, 4416)),
+    *(f"user:{number}:plan free" for number in range(1001, 1004)),
+    "service/api/replicas 3",
+    'cart:1001 ["tea", "milk"]',
+    "service/web/image registry/web:2.7.1",
+    'session:9f2c {"user": 1001, "ttl": 900}',
+    "service/api/image registry/api:1.42.0",
+)
 
 
 def six_keys(size: int = 5) -> Cluster:
@@ -29,6 +41,32 @@ def minority_is_asked() -> Cluster:
     write = cluster.submit("SET city Berlin", client="C1", through="S2")
     cluster.run_until(write.done)
     cluster.run_for(100)
+    return cluster
+
+
+def twenty_commands() -> Cluster:
+    cluster = Cluster(seed=2)
+    for pair in TWENTY_KEYS:
+        cluster.client("C1").run(f"SET {pair}")
+    cluster.run_for(200)
+    return cluster
+
+
+def twenty_commands_and_a_partition() -> Cluster:
+    """Each side has three more writes. Those of the old leader, S2, will be overwritten."""
+    cluster = twenty_commands()
+    cluster.partition({"S1", "S2", "C2", "C3", "C4"}, {"S3", "S4", "S5", "C1"})
+    lost = ("city Berlin", "lock/migrations worker-2", "price/sku-4412 4.50")
+    for number, pair in enumerate(lost, 2):
+        cluster.submit(f"SET {pair}", client=f"C{number}", through="S2")
+    cluster.run_for(600)
+    for pair in (
+        "user:1002:plan pro",
+        "config/db/host db-replica.internal",
+        "inventory/sku-4411 119",
+    ):
+        cluster.client("C1").run(f"SET {pair}")
+    cluster.run_for(200)
     return cluster
 
 

@@ -162,6 +162,8 @@ MOMENTS = {
     "5 nine servers": _alone(moments.nine_under_load),
     "6 bank": _alone(moments.bank),
     "6 job queue": _alone(moments.job_queue),
+    "7 twenty commands": _cluster(moments.twenty_commands),
+    "7 twenty commands and a partition": _cluster(moments.twenty_commands_and_a_partition),
 }
 STORES = {
     **{f"{size} servers": _cluster(partial(moments.six_keys, size)) for size in range(3, 10)},

@@ -7,7 +7,7 @@ the same.
 from collections.abc import Iterable
 
 from raftcore.statemachine.command_text import format_command
-from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.commands import Command, KeyCommand
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 
@@ -60,7 +60,8 @@ def describe_entry(entry: Entry) -> str:
         return f"the no-op of term {entry.term}"
     if isinstance(command, Configuration):
         return f"the configuration ({describe_configuration(command)})"
-    return shorten(format_command(command))
+    key = key_text(command.key) if isinstance(command, KeyCommand) else ""
+    return shorten(format_command(command), MAX_LENGTH + len(key))
 
 
 def contrast(one: str | None, other: str | None) -> tuple[str, str]:

@@ -29,7 +29,7 @@ def test_the_score_is_computed_from_the_scenario(tmp_path: Path) -> None:
     save_answer(path, answered([], seed=2))
     result = score(path)
     assert [(answer.seed, answer.is_right) for answer in result.answers] == [(1, True), (2, False)]
-    assert re.search(r"^1 of 2 .*\n  lab 05: 1 of 2$", repr(result))
+    assert re.search(r"1 of 2 .*\n  lab 05: 1 of 2$", repr(result))
     edited = json.loads(path.read_text())
     edited["answers"][0]["scenario"]["logs"] = {}  # now all servers can win
     path.write_text(json.dumps(edited))

@@ -5,8 +5,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore import Cluster
-from raftcore.checks.format import LONGEST_KEY
+from raftcore.checks.format import LONGEST_KEY, describe_entry
 from raftcore.vocabulary.commands import Call, Set
+from raftcore.vocabulary.messages import Entry
 from widgets.text.commands import command_text, entry_text
 from widgets.text.events import event_text
 from widgets.text.format import clip
@@ -37,6 +38,10 @@ def test_no_sentence_cuts_a_key(command):
         naming = [text for text in texts if KEY[:3] in text]
         assert naming
         assert all(KEY in text for text in naming)
+
+
+def test_a_violation_names_the_whole_key_of_an_entry():
+    assert KEY in describe_entry(Entry(1, Set(KEY, "v" * 500)))
 
 
 def test_an_argument_that_may_be_a_key_is_whole():

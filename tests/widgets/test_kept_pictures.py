@@ -73,5 +73,5 @@ def test_the_picture_is_that_of_the_last_state(pictures: Pictures, cell: str):
 def test_the_picture_has_what_the_widget_showed(pictures: Pictures, cell: str, expected: list[str]):
     (picture,) = pictures[cell]
     texts = ET.fromstring(picture["image/svg+xml"]).iterfind(".//{*}text")
-    shown = "".join(f"| {text.text} |" for text in texts)
+    shown = "".join(f"| {''.join(text.itertext())} |" for text in texts)
     assert [words for words in expected if words not in shown] == []

@@ -8,7 +8,6 @@ of a whole figure would take longer than all other work of a frame.
 from abc import ABC, abstractmethod
 from bisect import bisect_right
 from collections.abc import Sequence
-from textwrap import wrap
 from typing import ClassVar
 
 import numpy as np
@@ -16,19 +15,20 @@ import pandas as pd
 import plotly.graph_objects as go
 import plotly.io as pio
 from msgspec import Struct
-from msgspec.structs import astuple
+from msgspec.structs import astuple, replace
 
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
-from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span, plain
+from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
 from widgets.models.samples import Sample
 from widgets.play.frame import Frame
 
 TITLE_PX = 22
 AXIS_PX = 22
+GAP_PX = 2  # below each panel
 LEFT_PX = 56
 RIGHT_PX = 8
-INDENT_PX = 4  # of titles and notes
+INDENT_PX = 4  # of titles
 HEADING_PX = 48  # for a title that the user gives the whole figure
 DEFAULT_WIDTH_PX = 500
 """Half of a notebook. A static figure is laid out for this width, since it can't know its own."""
@@ -47,7 +47,7 @@ OWN = "panel"
 LAYOUT: Props = {
     "template": TEMPLATE,
     "showlegend": False,
-    "margin": {"l": LEFT_PX, "autoexpand": False},
+    "margin": {"autoexpand": False},
     "barmode": "overlay",
     "uniformtext": {"mode": "hide"},  # text that does not fit its box
     "uirevision": OWN,  # the zoom stays
@@ -56,25 +56,23 @@ CAPTION: Props = {
     "xref": "paper",
     "x": 0,
     "xanchor": "left",
-    "xshift": INDENT_PX - LEFT_PX,
     "align": "left",
     "showarrow": False,
     "text": "",
 }
 STILL: Props = {"fixedrange": True, "showgrid": False, "tickangle": 0}
-HEADINGS: Props = {**STILL, "side": "top", "ticklabelstandoff": 0}
 
 
 class Room(Struct, frozen=True):
-    """The width of a figure, and the size of its text."""
+    """The width of a figure, and the size of its text.
+
+    Attributes:
+        height_px: The most that an elastic panel should take, if the figure has a given height.
+    """
 
     width_px: int
     text_px: float
-
-    @property
-    def characters(self) -> int:
-        """How many fit into a row of cells."""
-        return self.characters_in(self.width_px - LEFT_PX - RIGHT_PX)
+    height_px: int | None = None
 
     @property
     def line_px(self) -> int:
@@ -106,9 +104,8 @@ class PanelDrawing(Struct, frozen=True, kw_only=True):
     """A panel at one moment.
 
     Attributes:
-        height_px: Excludes the title, the axis and the notes.
+        height_px: Excludes the title and the axis.
         right_px: The right margin.
-        notes: Plain text for below the panel, each on its own line.
         xaxis, yaxis: Updates to the axes.
         problem: An error to show, or "".
     """
@@ -116,7 +113,6 @@ class PanelDrawing(Struct, frozen=True, kw_only=True):
     title: str
     height_px: int
     right_px: int = RIGHT_PX
-    notes: list[str] = []
     traces: list[PlotlyTrace] = []
     xaxis: Props = {}
     yaxis: Props = {}
@@ -141,6 +137,10 @@ class Panel(ABC):
     name: str
     samples: Sequence[Sample] = ()
     """The samples of the latest drawing, if it has lines over time."""
+    is_elastic: ClassVar[bool] = False
+    """Whether it shows more if it has more height, and is never stretched."""
+    left_px: ClassVar[int] = LEFT_PX
+    axis_px: ClassVar[int] = AXIS_PX
     xaxis: ClassVar[Props] = STILL
     yaxis: ClassVar[Props] = STILL
 
@@ -169,21 +169,33 @@ class PanelFigure:
         """The moment that the latest update showed."""
         self._latest: dict[str, Props] = {}
         """The properties that the latest update set: under "layout", and each trace's `meta`."""
+        self._left_px = min(panel.left_px for panel in panels)
         self.figure: Figure = go.Figure(layout=LAYOUT)
+        self.figure.layout.margin.l = self._left_px
+        caption = {**CAPTION, "xshift": INDENT_PX - self._left_px}
         for panel, number in zip(panels, self._numbers, strict=True):
             x = f"x{number}"
             y = f"y{number}"
             self.figure.layout[f"xaxis{number}"] = {**panel.xaxis, "anchor": y}
             self.figure.layout[f"yaxis{number}"] = {**panel.yaxis, "anchor": x}
-            self.figure.add_annotation(**CAPTION, yref=f"{y} domain", y=1, yanchor="bottom")
-        for number in self._numbers:  # the notes
-            self.figure.add_annotation(**CAPTION, yref=f"y{number} domain", y=0, yanchor="top")
+            self.figure.add_annotation(**caption, yref=f"{y} domain", y=1, yanchor="bottom")
 
-    def update(self, frame: Frame, zoom: Span | None, width_px: int | None = None) -> str:
+    def update(
+        self,
+        frame: Frame,
+        zoom: Span | None,
+        width_px: int | None = None,
+        height_px: int | None = None,
+    ) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
         room = self._fit_text(width_px)
-        drawings = [panel.draw(frame, zoom, room) for panel in self._panels]
-        layout = self._arrange(drawings, room)
+        if height_px is None and not self._is_automatic("height"):
+            height_px = int(self.figure.layout.height)
+        if height_px is None:
+            drawings = [panel.draw(frame, zoom, room) for panel in self._panels]
+        else:
+            drawings = self._draw_within(height_px, frame, zoom, room)
+        layout = self._arrange(drawings, room, height_px)
         self._view = frame.view
         traces: dict[str, tuple[str, PlotlyTrace]] = {}
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
@@ -225,39 +237,57 @@ class PanelFigure:
             self._text_px = layout.font.size = text_px
         return Room(width_px, layout.font.size)
 
-    def _arrange(self, drawings: list[PanelDrawing], room: Room) -> Props:
-        """The size of the figure, and the places of the panels with their titles and notes."""
+    def _draw_within(
+        self, height_px: int, frame: Frame, zoom: Span | None, room: Room
+    ) -> list[PanelDrawing]:
+        """Draw the panels, of which the elastic ones share the height that the others leave."""
+        elastic = [panel for panel in self._panels if panel.is_elastic]
+        drawn = {it: it.draw(frame, zoom, room) for it in self._panels if it not in elastic}
+        free_px = height_px - self._heading_px() - (TITLE_PX + GAP_PX) * len(self._panels)
+        free_px -= sum(it.height_px + panel.axis_px for panel, it in drawn.items())
+        for place, panel in enumerate(elastic):
+            share_px = free_px // (len(elastic) - place)
+            drawn[panel] = panel.draw(frame, zoom, replace(room, height_px=share_px))
+            free_px -= drawn[panel].height_px
+        if len(elastic) > 1 and free_px > room.line_px:  # the first can use what the last has left
+            first = elastic[0]
+            share_px = drawn[first].height_px + free_px
+            drawn[first] = first.draw(frame, zoom, replace(room, height_px=share_px))
+        return [drawn[panel] for panel in self._panels]
+
+    def _heading_px(self) -> int:
+        return HEADING_PX if self.figure.layout.title.text else 0
+
+    def _arrange(self, drawings: list[PanelDrawing], room: Room, height_px: int | None) -> Props:
+        """The size of the figure, and the places of the panels with their titles."""
         right_px = min(drawing.right_px for drawing in drawings)
-        area_px = max(room.width_px - LEFT_PX - right_px, 1)
+        area_px = max(room.width_px - self._left_px - right_px, 1)
         layout: Props = {"margin.r": right_px, "uniformtext.minsize": room.text_px}
         spans: list[Span] = []  # in pixels below the first title
         used_px = 0
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
-            has_headings = panel.xaxis.get("side") == "top"
-            headings_px = room.line_px + 2 if has_headings and drawing.height_px else 0
-            axis_px = 0 if has_headings else AXIS_PX
-            notes = _note_lines(drawing, room)
             layout[f"annotations[{place}].text"] = drawing.title
             layout[f"annotations[{place}].font.size"] = room.text_px + 1
-            layout[f"annotations[{place}].yshift"] = headings_px
-            layout[f"annotations[{len(drawings) + place}].text"] = "<br>".join(notes)
-            share = 1 - (drawing.right_px - right_px) / area_px
-            layout[f"xaxis{self._numbers[place]}.domain"] = [0, max(share, 0.5)]
-            top_px = used_px + headings_px + (TITLE_PX if place else 0)
+            left = (panel.left_px - self._left_px) / area_px
+            right = 1 - (drawing.right_px - right_px) / area_px
+            layout[f"xaxis{self._numbers[place]}.domain"] = [min(left, 0.4), max(right, 0.5)]
+            top_px = used_px + (TITLE_PX if place else 0)
             bottom_px = top_px + max(drawing.height_px, 1)
             spans.append((top_px, bottom_px))
-            used_px = bottom_px + axis_px + room.line_px * len(notes) + 2
-        # Text is in the margins, which keep their size if the user chooses another height.
-        first_px = spans[0][0]
+            used_px = bottom_px + panel.axis_px + GAP_PX
+        title_px = TITLE_PX + self._heading_px()
+        spare_px = max((height_px or 0) - title_px - used_px, 0)
+        used_px += spare_px
+        if not self._panels[-1].is_elastic:
+            top, bottom = spans[-1]
+            spans[-1] = top, bottom + spare_px
+        # Text is in the margins, which keep their size if the browser stretches the figure.
         last_px = spans[-1][1]
         for number, span in zip(self._numbers, spans, strict=True):
-            domain = [(last_px - edge) / (last_px - first_px) for edge in reversed(span)]
+            domain = [(last_px - edge) / last_px for edge in reversed(span)]
             layout[f"yaxis{number}.domain"] = domain
-        title_px = TITLE_PX
-        if self.figure.layout.title.text:
-            title_px += HEADING_PX
         lengths = {
-            "margin.t": title_px + first_px,
+            "margin.t": title_px,
             "margin.b": used_px - last_px,
             "height": title_px + used_px,
         }
@@ -307,12 +337,6 @@ class PanelFigure:
         }
 
 
-def _note_lines(drawing: PanelDrawing, room: Room) -> list[str]:
-    # the letters of a sentence are narrower than those of a cell
-    characters = room.characters_in(1.1 * (room.width_px - 2 * INDENT_PX))
-    return [plain(line) for note in drawing.notes for line in wrap(note, characters)]
-
-
 def static_figure(panel: Panel, run: Run, at_ms: float | None) -> Figure:
     """A figure of this panel at a moment of a run, or at its end, with the time in its title."""
     require_run(run)
@@ -346,17 +370,6 @@ def boxes(name: str, shown: Sequence[Rectangle], height: float, **style: object)
         "textfont.color": [box.ink for box in shown],
     }
     return PlotlyTrace(name, look | style, data)
-
-
-def row_length(used: int, room: Room) -> float:
-    """The length of an axis for cells of `used` characters, which it stretches only a little."""
-    return max(used, 0.75 * room.characters)
-
-
-def server_rows(labels: list[str]) -> Props:
-    """An axis with a row for each server, from top to bottom."""
-    rows = len(labels)
-    return {"range": [rows - 0.5, -0.5], "tickvals": list(range(rows)), "ticktext": labels}
 
 
 def cell_table(view: ClusterView, cells: Sequence[Struct], types: dict[str, str]) -> pd.DataFrame:

@@ -937,15 +937,11 @@ interface StoreValue {
 
 Attributes:
     values: Each distinct value once, that of the reference first. Each gets a line.
-    cells: For each server, a position in `values`, or None if it is down and has no store.
-    items: The first items of the first value, if that is a list or a dict.
-    length: The number of all its items. */
+    cells: For each server, a position in `values`, or None if it is down and has no store. */
 interface KeyRow {
   key: string;
   values: StoreValue[];
   cells: (number | null)[];
-  items: string[];
-  length: number;
 }
 
 /** The heading of a server's column. */

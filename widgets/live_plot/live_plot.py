@@ -8,7 +8,9 @@ A plot has a pacer of its own, so neither plotly nor the user's function delays 
 """
 
 import gzip
+import re
 from base64 import b64encode
+from collections.abc import Iterable
 from functools import partial
 from importlib.util import find_spec
 from inspect import signature
@@ -25,6 +27,7 @@ from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.plain_lines import LinesPicture, PlainLines, lines_problem
 from widgets.live_plot.state import LivePlotState
+from widgets.models.choices import chosen_indexes, chosen_keys
 from widgets.models.samples import (
     Measure,
     Sample,
@@ -59,10 +62,11 @@ class LivePlot(View):
     """A plotly figure that is updated as a run continues.
 
     It follows the run and the moment that a lab shows, and does not advance time itself. It is as
-    wide as its container, and as tall as its content or `layout.height`. A wider plot shows more
-    entries and keys, in larger type. Without plotly, as in the browser, "commit_index" and
-    functions are drawn as plain lines, without zoom, `figure` and `data`. A saved notebook keeps a
-    simpler picture of the same data, for readers without a kernel.
+    wide as its container, and as tall as its content or `layout.height`. It shows as many
+    entries and keys as fit, and says how many it leaves out: a wider plot has more indexes, and one
+    with a height in pixels fills it with commands and keys. Without plotly, as in the browser,
+    "commit_index" and functions are drawn as plain lines, without zoom, `figure` and `data`. A
+    saved notebook keeps a simpler picture of the same data, for readers without a kernel.
 
     Args:
         run: A cluster or a recording.
@@ -72,7 +76,10 @@ class LivePlot(View):
             for up to 500 evenly spaced moments, including past ones, so it should depend only on
             its argument. The plot can miss a brief spike between them; zoom in for more detail.
             If the function raises an error, the plot shows the error and the run continues.
-        layout: An ipywidgets layout, or a dict such as `{"width": "50%"}`.
+        keys: The keys to show, such as `["x", "city"]`. By default, those that differ between
+            servers or changed last come first.
+        indexes: The indexes of the logs to show, such as `range(20, 31)`. By default, the newest.
+        layout: An ipywidgets layout, or a dict such as `{"width": "50%", "height": "800px"}`.
 
     Raises:
         ConfigError: An argument is invalid.
@@ -91,13 +98,27 @@ class LivePlot(View):
     _css = read_assets("live_plot/live_plot.css")
 
     def __init__(
-        self, run: Run, what: Part | Measure | None = None, *, layout: LayoutLike = None
+        self,
+        run: Run,
+        what: Part | Measure | None = None,
+        *,
+        keys: Iterable[str] | None = None,
+        indexes: range | None = None,
+        layout: LayoutLike = None,
     ) -> None:
         require_run(run)
         _require_subject(what)
+        _require_part("kv_store", what, "keys", keys)
+        _require_part("logs", what, "indexes", indexes)
+        self._chosen_keys = chosen_keys(keys)
+        self._chosen_indexes = chosen_indexes(indexes)
         measure = commit_indexes if what == "commit_index" else what
         is_plain = not find_spec("plotly")
-        self._live = PlainLines(measure) if callable(measure) and is_plain else _plotly(what)
+        self._live = (
+            PlainLines(measure)
+            if callable(measure) and is_plain
+            else _plotly(what, self._chosen_keys, self._chosen_indexes)
+        )
         self._figure_lock = RLock()
         """Held while the figure changes. The player never waits for it."""
         self._what = what
@@ -154,13 +175,19 @@ class LivePlot(View):
 
     def _draw(self, frame: Frame) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
-        problem = self._live.update(frame, self._zoom, self._width_px)
+        problem = self._live.update(frame, self._zoom, self._width_px, self._height_px())
         self._drawn = frame
         self._samples = self._live.samples
         if self._samples:
             self._lines_picture.update(frame, self._samples)
         self._static_output.show(frame)
         return problem
+
+    def _height_px(self) -> int | None:
+        """The height that the user has given the plot, if that is in pixels."""
+        height = getattr(self.layout, "height", None)  # a closed plot has no layout
+        found = re.fullmatch(r"(\d+)(\.\d*)?px", height or "")
+        return int(found[1]) if found else None
 
     # ---- frames
 
@@ -265,9 +292,9 @@ class LivePlot(View):
         what = self._what
         parts = []
         if what in (None, "logs"):
-            parts.append(log_svg(view))
+            parts.append(log_svg(view, indexes=self._chosen_indexes))
         if what in (None, "kv_store"):
-            parts.append(stores_svg(view))
+            parts.append(stores_svg(view, self._chosen_keys))
         if callable(what):
             heading = [measure_title(what), lines_problem(self._samples)]
             parts.append(text_svg(filter(None, heading)))
@@ -301,9 +328,11 @@ def _update_pictures(_result: object) -> None:
                 observer.update_picture()
 
 
-def _plotly(what: Part | Measure | None) -> "PanelFigure":
-    # plotly and pandas take seconds to load, and a lab does not need them
+def _plotly(
+    what: Part | Measure | None, keys: list[str] | None, indexes: range | None
+) -> "PanelFigure":
     """Create the plotly figure. The first call also adds plotly.js to the view's script."""
+    # plotly and pandas take seconds to load, and a lab does not need them
     from plotly.offline import get_plotlyjs  # noqa: PLC0415
 
     from widgets.figures.commit_index import CommitIndexes  # noqa: PLC0415
@@ -319,7 +348,12 @@ def _plotly(what: Part | Measure | None) -> "PanelFigure":
         lines = PanelFigure(Lines(what))
         lines.figure.layout.hovermode = "x unified"  # all values of a moment
         return lines
-    panels = Logs(), Stores(compact=what is None), CommitIndexes(compact=what is None)
+    compact = what is None
+    panels = (
+        Logs(indexes, compact=compact),
+        Stores(keys, compact=compact),
+        CommitIndexes(compact=compact),
+    )
     return PanelFigure(*(panel for panel in panels if what in (None, panel.name)))
 
 
@@ -338,6 +372,14 @@ def _require_subject(what: object) -> None:
         raise ConfigError(
             f"the function must take one argument, the cluster at one moment, as in {example}"
         ) from None
+
+
+def _require_part(part: Part, what: object, argument: str, choice: object) -> None:
+    """Refuse a choice of keys or indexes for a plot that does not show them."""
+    if choice is not None and what not in (None, part):
+        raise ConfigError(
+            f'this plot shows no {argument}; leave out {argument}, or plot "{part}" instead'
+        )
 
 
 def _moment_text(frame: Frame) -> str:

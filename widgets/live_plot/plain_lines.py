@@ -52,7 +52,9 @@ class PlainLines:
         self._picture = LinesPicture(measure)
         self.samples: list[Sample] = []
 
-    def update(self, frame: Frame, _zoom: Span | None, _width_px: int | None) -> str:
+    def update(
+        self, frame: Frame, _zoom: Span | None, _width_px: int | None, _height_px: int | None
+    ) -> str:
         """Draw this frame. Returns what went wrong in the user's function, or ""."""
         self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, None)
         self._picture.update(frame, self.samples)

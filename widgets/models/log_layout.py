@@ -1,180 +1,366 @@
-"""The cells of the logs in a figure or a static picture, which can't measure text.
+"""Turns the logs of one moment into shapes, for plots and static pictures.
 
-A fold is one column that stands for several entries, which are not shown.
-Positions and widths are in characters. In the lab, log_layout.js measures them.
+Each index has a column. While the whole log fits, the cells hold the commands. Otherwise a cell has
+only its term, and a list below has the commands. Only the entries that are shown are read.
 """
 
 from collections.abc import Iterator
-from itertools import pairwise
+from itertools import accumulate
+from math import ceil
 
-from msgspec import Struct
-from msgspec.structs import replace
-
+from raftcore.checks.fates import Fate
+from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import Index, Term
-from raftcore.vocabulary.commands import OpenSession
-from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.basic_types import Index, Role
 from raftcore.vocabulary.messages import Entry
-from widgets.models.logs import extent, holds, is_figure, is_filler, ranked_indexes, term_spans
-from widgets.text.commands import command_lines
-from widgets.text.format import fit, text_width
+from widgets.models.log_lines import LogLine, end_text, log_lines
+from widgets.models.logs import (
+    LogSource,
+    extent,
+    is_figure,
+    is_filler,
+    log_source,
+    with_saved_logs,
+)
+from widgets.models.shapes import MARGIN_PX, Box, Disc, Picture, Shape, Space, Text, one_line
+from widgets.palette import term_tint
+from widgets.text.cluster_status import can_commit
+from widgets.text.commands import cell_text, line_text
+from widgets.text.format import clip
 
-# The widths of a fold, and of the widest column of an entry.
-FOLD = 10
-WIDEST = 25
+PADDING_PX = 3
+"""The space between a text and the edge of its cell."""
+GAP_PX = 6
+"""The space between two texts, and above the list."""
+BAR_PX = 3
+NARROWEST_CELL_EM = 1.8
+NOTES_EM = 50
+"""Where the notes of the list end in a wide picture, so that they stay near their commands."""
+CORNER_SCALE = 0.85
+"""The size of the term in a cell's corner, relative to other text."""
+LONGEST_HOVER = 100
 
-TERM_WIDTH = 3
-MARGIN = 0.2
-"""The space on each side of a cell."""
-SHORT_LABELS: dict[type, str] = {Configuration: "config", OpenSession: "session"}
-"""What replaces a label that does not fit. Only a user's data is shortened."""
+SNAPSHOT = "snapshot"
+STRUCK = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
+LEGENDS = {
+    "uncommitted": "dashed: not known to be committed",
+    "will be overwritten": "red: will be overwritten",
+    "safe": "thick border: safe",
+    "skipped": "thin border: skipped as a repeat",
+}
+"""What each outline means."""
 
 
-class LogColumn(Struct, frozen=True):
-    """One index, or a fold from `first` to `last`.
+class LogLayout:
+    """As many of the `chosen` indexes as fit, from the first on; by default, the newest.
 
-    all_texts: the keys and values of all columns. A shortened text must still differ from them.
-    is_figure: whether fillers show their term alone.
+    Attributes:
+        indexes: Those that have a column.
+        has_commands: Whether the cells hold the commands.
+        listed: The lines of the list.
     """
 
-    first: Index
-    last: Index
-    left: int
-    width: int
-    is_fold: bool
-    all_texts: frozenset[str] = frozenset()
-    is_figure: bool = False
+    def __init__(self, view: ClusterView, space: Space, chosen: range | None = None) -> None:
+        self._view = view = with_saved_logs(view)
+        self._space = space
+        self._chosen = chosen
+        self._held = extent(view)
+        self._is_figure = is_figure(view)
+        self._is_applied = log_source(view) is LogSource.APPLIED
+        servers = view.servers.values()
+        self._latest_term = max(max(it.current_term, it.log.end[0]) for it in servers)
+        self._status_left = MARGIN_PX + max(space.measure("", it.id) for it in servers) + PADDING_PX
+        self._left = self._status_left + space.measure("halted") + PADDING_PX
+        self._right = space.width_px - MARGIN_PX
+        self._choose_columns()
+        self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
+        self.listed: list[LogLine] = []
+        self.picture = self._draw()
 
-    @property
-    def heading(self) -> str:
-        return str(self.first) if self.first == self.last else f"{self.first}–{self.last}"
+    # ---- columns
 
+    def _choose_columns(self) -> None:
+        """Set `indexes`, `has_commands`, their lines, and the edges of their columns."""
+        wanted = self._held
+        if self._chosen:
+            start = min(max(self._chosen.start, wanted.start), wanted.stop)
+            wanted = range(start, max(min(self._chosen.stop, wanted.stop), start))
+        term_px = self._space.measure(str(self._latest_term)) + 2 * PADDING_PX + BAR_PX
+        cell_px = ceil(max(term_px, NARROWEST_CELL_EM * self._space.text_px))
+        self.indexes = self._fitting(wanted, cell_px)
+        self._lines = log_lines(self._view, self.indexes)
+        self._listable = [line for line in self._lines if not self._is_blank(line.entry)]
+        left = self._grid_left(self.indexes)
+        widths = self._command_widths(cell_px) if self.indexes == wanted else []
+        self.has_commands = bool(widths) and left + sum(widths) <= self._right
+        if not self.has_commands:
+            widths = [cell_px] * len(self.indexes)
+        self._edges = list(accumulate(widths, initial=left))
 
-class Cell(Struct, frozen=True):
-    """What a server has in a column, up to index `last`.
+    def _fitting(self, wanted: range, cell_px: int) -> range:
+        count = max(int((self._right - self._grid_left(wanted)) // cell_px), 1)
+        if self._chosen or len(wanted) <= count:
+            return wanted[:count]
+        count = max(int((self._right - self._left) // cell_px), 1)
+        return wanted[1:][-count:] or wanted  # the first needs room for the snapshots before it
 
-    stripes: the left edge, right edge and term of each coloured part; none for a snapshot.
-    """
+    def _grid_left(self, indexes: range) -> float:
+        """Where the first index begins: after the snapshots, if no entry comes before it."""
+        follows_snapshots = 1 < indexes.start == self._held.start
+        if follows_snapshots:
+            return self._left + self._space.measure(SNAPSHOT) + 2 * GAP_PX
+        return self._left
 
-    column: LogColumn
-    last: Index
-    lines: tuple[str, str]
-    stripes: list[tuple[float, float, Term]]
+    def _command_widths(self, cell_px: int) -> list[int]:
+        """The width that each index needs for its commands; none if there is nothing to write."""
+        space = self._space
+        widths = dict.fromkeys(self.indexes, cell_px)
+        has_text = False
+        for line in self._lines:
+            first, second = self._cell_text(line.entry)
+            has_text = has_text or bool(first)
+            corner_px = CORNER_SCALE * space.measure(_term_text(line.entry))
+            text_px = max(space.measure(first), space.measure("", second))
+            needed = ceil(corner_px + text_px + 2 * PADDING_PX + BAR_PX)
+            widths[line.index] = max(widths[line.index], needed)
+        return list(widths.values()) if has_text else []
 
-    @property
-    def is_entry(self) -> bool:
-        return bool(self.stripes) and not self.column.is_fold
+    def _is_blank(self, entry: Entry) -> bool:
+        """Whether only the term is shown, as in the paper's figures."""
+        return self._is_figure and is_filler(entry)
 
+    def _cell_text(self, entry: Entry) -> tuple[str, str]:
+        if self._is_blank(entry):
+            return "", ""
+        first, second = cell_text(entry.command)
+        return one_line(first).rstrip(), one_line(second)
 
-def fit_columns(view: ClusterView, room: int) -> list[LogColumn]:
-    """The most important indexes that fit, and the folds between them."""
-    widest = min(WIDEST, max(FOLD, room // 2 - FOLD))
-    widths = {index: min(_width(view, index), widest) for index in ranked_indexes(view)}
-    while True:
-        columns = list(_with_folds(_with_lone_entries(view, widths), extent(view).stop))
-        if len(widths) <= 1 or sum(column.width for column in columns) <= room:
-            all_texts = frozenset(
-                text for index in widths for lines in _lines(view, index) for text in lines
-            )
-            return [
-                replace(column, all_texts=all_texts, is_figure=is_figure(view))
-                for column in columns
-            ]
-        widths.popitem()  # the least important index
+    def _edge_after(self, index: Index) -> float:
+        """The right edge of an index's column, or the nearest edge if it has none."""
+        place = index + 1 - self.indexes.start
+        return self._edges[min(max(place, 0), len(self.indexes))]
 
+    # ---- the whole picture
 
-def _lines(view: ClusterView, index: Index) -> list[tuple[str, str]]:
-    in_figure = is_figure(view)
-    logs = [server.log for server in view.servers.values() if holds(server.log, index)]
-    return [_entry_lines(log[index], in_figure=in_figure) for log in logs]
+    def _draw(self) -> Picture:
+        space = self._space
+        shapes: list[Shape] = [*self._headings()]
+        top: float = space.line_px
+        for server in self._view.servers.values():
+            shapes += self._name(server, top + self._row_px / 2)
+            shapes += self._row(server, top)
+            top += self._row_px
+        legend = self._legend(shapes)
+        items = [] if self.has_commands else self._list_above(legend, top)
+        self.listed = [line for line, _ in items]
+        top += GAP_PX if items else 0
+        for line, rows in items:
+            shapes += self._item(line, top)
+            top += rows * space.line_px
+        notes = space.notes([self._left_out(self.listed), legend], top + PADDING_PX)
+        height = top + PADDING_PX + len(notes) * space.line_px
+        title = "Applied entries" if self._is_applied else "Logs"
+        return Picture(title, space.width_px, height, [*shapes, *notes])
 
+    def _headings(self) -> Iterator[Text]:
+        """The number of each index, or of every few if the numbers are wider than the columns."""
+        space = self._space
+        label_px = space.measure(str(self.indexes.stop - 1)) + PADDING_PX
+        widths = [self._edge_after(it) - self._edge_after(it - 1) for it in self.indexes]
+        step = ceil(label_px / min(widths, default=label_px))
+        for index in self.indexes:
+            x = (self._edge_after(index - 1) + self._edge_after(index)) / 2
+            if index % step == 0 and x + label_px / 2 <= space.width_px:
+                y = space.line_px / 2
+                yield Text(x, y, space.text_px, str(index), colour="soft", anchor="middle")
 
-def _entry_lines(entry: Entry, *, in_figure: bool) -> tuple[str, str]:
-    return ("", "") if in_figure and is_filler(entry) else command_lines(entry.command)
+    def _left_out(self, listed: list[LogLine]) -> str:
+        """Which indexes have no column, and which commands are not in the list."""
+        if self._chosen and not self.indexes:
+            return f"No log holds an entry at {_indexes_text(self._chosen)}."
+        before = range(self._held.start, self.indexes.start)
+        after = range(self.indexes.stop, self._held.stop)
+        parts = [_indexes_text(indexes) for indexes in (before, after) if indexes]
+        if listed and listed[0] is not self._listable[0]:
+            parts.append(f"commands before {listed[0].index:,}")
+        if listed and listed[-1] is not self._listable[-1]:
+            parts.append(f"commands after {listed[-1].index:,}")
+        return f"Not shown: {join_with_and(parts)}." if parts else ""
 
+    def _legend(self, shapes: list[Shape]) -> str:
+        if self._is_applied or not self.indexes:
+            return ""
+        outlines = {shape.outline for shape in shapes if isinstance(shape, Box)}
+        # The dashes are always explained, so that the height does not change with each entry.
+        outlines.add("uncommitted")
+        number = "Small number" if self.has_commands else "Number"
+        parts = [f"{number}: term", "bar: commit index"]
+        parts += [legend for outline, legend in LEGENDS.items() if outline in outlines]
+        if not all(can_commit(self._view, leader) for leader in self._view.leaders):
+            parts.append("hollow L: a leader that can't commit")
+        return " · ".join(parts)
 
-def _width(view: ClusterView, index: Index) -> int:
-    lines = _lines(view, index)
-    needed = (max(text_width(key) + TERM_WIDTH, text_width(value)) for key, value in lines)
-    return max(needed) + 1
+    # ---- rows
 
+    def _name(self, server: ServerView, y: float) -> Iterator[Shape]:
+        size = self._space.text_px
+        yield Text(MARGIN_PX, y, size, strong=server.id)
+        if not server.alive:
+            status = "halted" if server.halted else "down"
+            yield Text(self._status_left, y, size, status, colour="soft")
+        elif server.role is Role.LEADER:
+            is_able = can_commit(self._view, server)
+            radius = 0.6 * size
+            x = self._status_left + radius
+            yield Disc(x, y, radius, "ink", is_filled=is_able)
+            colour = "paper" if is_able else "ink"
+            yield Text(x, y, CORNER_SCALE * size, strong="L", colour=colour, anchor="middle")
 
-def _with_lone_entries(view: ClusterView, widths: dict[Index, int]) -> dict[Index, int]:
-    """Add each entry that would be alone in a fold, since it fits into the fold's place."""
-    logs = [server.log for server in view.servers.values()]
-    edges = [0, *sorted(widths), extent(view).stop]
-    lone = [before + 1 for before, after in pairwise(edges) if after - before == 2]
-    held = [index for index in lone if any(holds(log, index) for log in logs)]
-    return widths | {index: min(_width(view, index), FOLD) for index in held}
-
-
-def _with_folds(widths: dict[Index, int], stop: Index) -> Iterator[LogColumn]:
-    first = 1
-    left = 0
-    for index in [*sorted(widths), stop]:
-        if first < index:
-            yield LogColumn(first, index - 1, left, FOLD, is_fold=True)
-            left += FOLD
-        if index < stop:
-            yield LogColumn(index, index, left, widths[index], is_fold=False)
-            first = index + 1
-            left += widths[index]
-
-
-def row_cells(server: ServerView, columns: list[LogColumn]) -> Iterator[Cell]:
-    """The cells of a server, up to the end of its log."""
-    log = server.log
-    spans = term_spans(log, has_terms=server.known >= Facts.FIGURE_2)
-    for column in columns:
-        first = max(column.first, log.base_index + 1)
-        last = min(column.last, log.last_index)
-        if last < column.first:
+    def _row(self, server: ServerView, top: float) -> Iterator[Shape]:
+        log = server.log
+        first = self.indexes.start
+        snapshot_px = self._edge_after(log.base_index) - self._left
+        has_snapshot = log.base_index >= first - 1 and snapshot_px > 0
+        if has_snapshot:
+            yield from self._snapshot(server, top, snapshot_px)
+        elif log.last_index < first or not self.indexes:
+            yield self._end(server, top)
             return
-        if last < first:
-            yield Cell(column, last, ("snapshot" if column.width >= FOLD else "…", ""), [])
-        elif column.is_fold:
-            stripes = _stripes(column, first, last, spans)
-            yield Cell(column, last, _fold_lines(server, column, first, last), stripes)
-        else:
-            yield _entry_cell(column, log[last])
+        for line in self._lines:
+            if server.id in line.holders:
+                yield from self._cell(server, line, top)
+        is_in_view = first - 1 <= server.commit_index < self.indexes.stop
+        if server.alive and server.commit_index and is_in_view:
+            left = self._edge_after(server.commit_index) - BAR_PX
+            hover = f"{server.id}'s commit index is {server.commit_index:,}"
+            yield Box(left, top + 1, BAR_PX, self._row_px - 2, "ink", hover=hover)
+
+    def _snapshot(self, server: ServerView, top: float, width: float) -> Iterator[Shape]:
+        index = server.log.base_index
+        hover = f"{server.id}'s snapshot replaces the entries up to index {index:,}"
+        yield Box(self._left + 1, top + 1, width - 2, self._row_px - 2, "line", hover=hover)
+        labels = [f"{SNAPSHOT} to {index:,}", SNAPSHOT, "…"]
+        label = self._first_fitting(labels, width - 2 * PADDING_PX)
+        y = top + self._row_px / 2
+        yield Text(self._left + width / 2, y, self._space.text_px, label, anchor="middle")
+
+    def _end(self, server: ServerView, top: float) -> Text:
+        """What a row says if its log has nothing in the columns."""
+        last = server.log.last_index
+        labels = [f"◂ ends at {last}" if last else "empty"]
+        if last < self._held.stop - 1:
+            labels.insert(0, f"◂ {end_text(self._view, server)}")
+        label = self._first_fitting(labels, self._right - self._left)
+        return Text(self._left, top + self._row_px / 2, self._space.text_px, label, colour="soft")
+
+    def _first_fitting(self, labels: list[str], width: float) -> str:
+        return next((it for it in labels if self._space.measure(it) <= width), labels[-1])
+
+    def _cell(self, server: ServerView, line: LogLine, top: float) -> Iterator[Shape]:
+        left = self._edge_after(line.index - 1) + 1
+        width = self._edge_after(line.index) - left - 1
+        outline = _outline(server, line)
+        fill = "none" if outline else term_tint(line.entry.term)
+        yield Box(left, top + 1, width, self._row_px - 2, fill, outline, _hover(server, line))
+        size = self._space.text_px
+        term = _term_text(line.entry)
+        middle = top + self._row_px / 2
+        is_struck = line.fate in STRUCK
+        first, second = self._cell_text(line.entry) if self.has_commands else ("", "")
+        if not first:
+            yield Text(left + width / 2, middle, size, term, anchor="middle", is_struck=is_struck)
+            return
+        yield Text(left + 2, top + 0.7 * size, CORNER_SCALE * size, term, colour="soft")
+        x = left + (CORNER_SCALE * self._space.measure(term) + width) / 2
+        shift = 0.55 * size if second else 0
+        yield Text(x, middle - shift, size, first, anchor="middle", is_struck=is_struck)
+        if second:
+            yield Text(x, middle + shift, size, strong=second, anchor="middle", is_struck=is_struck)
+
+    # ---- the list
+
+    def _list_above(self, legend: str, top: float) -> list[tuple[LogLine, int]]:
+        """The lines that fit between `top` and the notes, if those say that some are left out."""
+        space = self._space
+        fewest = self._listable[:1] if self._chosen else self._listable[-1:]
+        notes_px = space.line_px * len(space.notes([self._left_out(fewest), legend], 0))
+        return self._list(space.lines_beside(top + GAP_PX + PADDING_PX + notes_px))
+
+    def _list(self, room: int) -> list[tuple[LogLine, int]]:
+        """The lines of the indexes that fit into `room` rows, each with its number of rows."""
+        by_index: dict[Index, list[LogLine]] = {}
+        for line in self._listable:
+            by_index.setdefault(line.index, []).append(line)
+        is_unlimited = bool(self._chosen) and self._space.height_px is None
+        items: list[tuple[LogLine, int]] = []
+        for index in sorted(by_index, reverse=not self._chosen):
+            added = [(line, self._rows_of(line)) for line in by_index[index]]
+            room -= sum(rows for _, rows in added)
+            if room < 0 and items and not is_unlimited:
+                break
+            items += added
+        return sorted(items, key=lambda item: item[0].index)
+
+    def _rows_of(self, line: LogLine) -> int:
+        return ceil(max(text.y for text in self._command(line, 0)) / self._space.line_px)
+
+    def _item_edges(self) -> tuple[float, float]:
+        """The right edges of an item's index and of its term."""
+        index_right = MARGIN_PX + self._space.measure(str(self.indexes.stop - 1))
+        term_px = self._space.measure(f"term {self._latest_term}") + 2 * PADDING_PX
+        return index_right, index_right + GAP_PX + term_px
+
+    def _item(self, line: LogLine, top: float) -> Iterator[Shape]:
+        size = self._space.text_px
+        index_right, term_right = self._item_edges()
+        left = index_right + GAP_PX
+        y = top + self._space.line_px / 2
+        yield Text(index_right, y, size, str(line.index), colour="soft", anchor="end")
+        tint = term_tint(line.entry.term)
+        yield Box(left, top + 1, term_right - left, self._space.line_px - 2, tint)
+        term = f"term {_term_text(line.entry)}"
+        yield Text((left + term_right) / 2, y, size, term, anchor="middle")
+        yield from self._command(line, top)
+
+    def _command(self, line: LogLine, top: float) -> list[Text]:
+        """A command, and its note, which takes the next row if it does not fit beside it."""
+        space = self._space
+        _, term_right = self._item_edges()
+        left = term_right + GAP_PX
+        start, value = line_text(line.entry.command)
+        texts = space.flow(start, value, (left, self._right), top, is_struck=line.fate in STRUCK)
+        last = texts[-1]
+        end = last.x + space.measure(last.words, last.strong)
+        needed = end + GAP_PX + space.measure(line.note)
+        is_beside = needed <= self._right
+        right = min(max(needed, NOTES_EM * space.text_px), self._right)
+        y = last.y if is_beside else last.y + space.line_px
+        colour = "bad" if line.fate is Fate.WILL_BE_OVERWRITTEN else "soft"
+        for words in space.wrap(line.note, space.inner_px):
+            texts.append(Text(right, y, space.text_px, words, colour=colour, anchor="end"))
+            y += space.line_px
+        return texts
 
 
-def _stripes(
-    column: LogColumn, first: Index, last: Index, spans: list[tuple[Index, Index, Term]]
-) -> list[tuple[float, float, Term]]:
-    """Divide a cell among the terms of the entries from `first` to `last`."""
-    left = column.left + MARGIN
-    entry_width = (column.width - 2 * MARGIN) / (last - first + 1)
-    stripes = []
-    for span_first, span_last, term in spans:
-        begin = max(span_first, first) - first
-        end = min(span_last, last) - first + 1
-        if begin < end:
-            stripes.append((left + entry_width * begin, left + entry_width * end, term))
-    return stripes
+def _term_text(entry: Entry) -> str:
+    return str(entry.term or "?")
 
 
-def _fold_lines(
-    server: ServerView, column: LogColumn, first: Index, last: Index
-) -> tuple[str, str]:
-    """The text of a fold in which the server holds the entries from `first` to `last`."""
-    if first <= server.known_committed < last:
-        return "…", f"commit {server.known_committed}"
-    if first > column.first:
-        return "snapshot", "…"
-    return "…", ""
+def _indexes_text(indexes: range) -> str:
+    if indexes[0] == indexes[-1]:
+        return f"index {indexes[0]:,}"
+    return f"indexes {indexes[0]:,}–{indexes[-1]:,}"
 
 
-def _entry_cell(column: LogColumn, entry: Entry) -> Cell:
-    key, value = _entry_lines(entry, in_figure=column.is_figure)
-    room = column.width - 1
-    lines = (
-        fit(key, room - TERM_WIDTH, column.all_texts),
-        fit(value, room, column.all_texts),
-    )
-    if lines != (key, value) and type(entry.command) in SHORT_LABELS:
-        lines = SHORT_LABELS[type(entry.command)], ""
-    left = column.left + MARGIN
-    width = column.width - 2 * MARGIN
-    return Cell(column, column.last, lines, [(left, left + width, entry.term)])
+def _outline(server: ServerView, line: LogLine) -> str:
+    """The border of a cell; none if it is simply committed. A crashed server is shown as it was."""
+    if line.fate in (Fate.WILL_BE_OVERWRITTEN, Fate.SAFE, Fate.SKIPPED):
+        return line.fate.value
+    return "uncommitted" if line.index > server.known_committed else ""
+
+
+def _hover(server: ServerView, line: LogLine) -> str:
+    start, value = line_text(line.entry.command)
+    place = f"{server.id}, index {line.index:,}, term {line.entry.term or 'unknown'}"
+    command = one_line(start + clip(value, LONGEST_HOVER))
+    return f"{place}\n{command}\n{line.note}".rstrip()

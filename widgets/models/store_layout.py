@@ -1,164 +1,213 @@
-"""Where each text of the stores' table stands in a plot or a static picture, in characters.
+"""Turns the stores of one moment into shapes, for plots and static pictures.
 
-views/stores/store_layout.js follows the same rules in pixels, which only a browser knows.
+A key is written whole, and each value that some server holds is written once, with a dot for each
+server. A wide picture has several tables side by side. Only the keys that are shown are read.
 """
 
-from collections.abc import Iterator
-from itertools import islice
-from typing import Literal, TypeAlias
+from bisect import insort
+from collections.abc import Iterator, Sequence
+from itertools import chain, islice
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore._support.natural_order import natural_sort_key
 from raftcore.checks.format import counted
-from widgets.models.store_rows import SHORT_ABSENT, KeyRow, StoreValue, key_row, server_labels
+from widgets.models.shapes import (
+    MARGIN_PX,
+    VALUE_LINES,
+    Box,
+    Disc,
+    Picture,
+    Shape,
+    Space,
+    Text,
+    first_lines,
+)
+from widgets.models.store_rows import KeyRow, key_row, remarks
 from widgets.models.stores import StoreKeys
-from widgets.text.format import fit, shorten, text_width
 
-HAS = "\N{BLACK CIRCLE}"
-LACKS = "\N{WHITE CIRCLE}"
 NO_STORE = "\N{MULTIPLICATION SIGN}"
+LEGEND = "A full dot: that server has this value."
 
-NARROWEST_KEY = 9
-NARROWEST_CELL = 5
-"""The least width of a server's column that has values instead of dots."""
-WIDEST_CELL = 20
-KEY_AND_VALUE = 26
-"""The width that keys and values need before the servers' names are written in full."""
-LONGEST_HOVER = 50
-
-Mark: TypeAlias = Literal["plain", "strong", "soft", "stale", "diverged"]
-MARKS: dict[str, Mark] = {
-    "current": "strong",
-    "behind": "soft",
-    "stale": "stale",
-    "diverged": "diverged",
-}
+NARROW_TEXT_EM = 18
+"""With less width for keys and values, the servers are headed by their numbers alone."""
+TABLE_TEXT_EM = 24
+"""The width for keys and values that each of several tables needs."""
+TABLE_GAP_PX = 24
+PADDING_PX = 4
+DOT_EM = 0.3
+NOTE_LINES = 2
+"""The lines that are kept free for the notes at first. They may need more."""
 
 
-class StoreText(Struct, frozen=True):
-    """A text in a line of the table. One that has a `server` is centred in that one's column."""
+class Block(Struct, frozen=True):
+    """A key and its values.
 
-    left: int
-    right: int
-    text: str
-    mark: Mark
-    server: str = ""
-    hover: str = ""
+    Attributes:
+        texts: For each value, its lines, placed from the block's top left corner.
+        lines: The number of all of these.
+    """
+
+    row: KeyRow
+    texts: list[list[Text]]
+    lines: int
 
 
 class StoreLayout:
-    """The most important keys that fit into `width` characters and `height` lines.
+    """As many of the `chosen` keys as fit; by default, those that differ or changed last.
 
     Attributes:
-        headings: The name above each server's column.
-        blocks: The lines of each key that is shown, in the order of the keys.
+        keys: Those that are shown, in their natural order.
     """
 
-    def __init__(self, keys: StoreKeys, width: int, height: int) -> None:
-        ranked = [key_row(key, keys) for key in islice(keys.ranked(), height)]
-        self._names = [row["key"] for row in ranked]
-        self._width = width
-        self._standings = keys.standings
-        self._set_columns(ranked, len(keys.standings))
-        self.headings = list(self._headings(keys))
-        rows = self._fitting(ranked, height)
-        has_room = sum(len(self._line_values(row, has_room=True)) for row in rows) <= height
-        blocks = {row["key"]: list(self._lines(row, has_room=has_room)) for row in rows}
-        for row in rows:
-            free = height - sum(map(len, blocks.values()))
-            blocks[row["key"]][1:1] = self._item_lines(row, free)
-        self.blocks = {key: blocks[key] for key in sorted(blocks, key=natural_sort_key)}
+    def __init__(
+        self, stores: StoreKeys, space: Space, chosen: Sequence[str] | None = None
+    ) -> None:
+        self._stores = stores
+        self._space = space
+        self._chosen = chosen
+        self._set_columns()
+        self._lines = max(space.lines_beside((1 + NOTE_LINES) * space.line_px + PADDING_PX), 1)
+        if chosen and space.height_px is None:
+            self._lines = sum(self._block(key).lines for key in chosen)
+        blocks = self._fitting()
+        self.picture = self._draw(blocks)
+        while len(blocks) > 1 and self.picture.height > (space.height_px or self.picture.height):
+            blocks.pop()
+            self.picture = self._draw(blocks)
+        self.keys = sorted((block.row["key"] for block in blocks), key=natural_sort_key)
 
-    def _set_columns(self, rows: list[KeyRow], servers: int) -> None:
-        key = max([NARROWEST_KEY, *(text_width(name) + 2 for name in self._names)])
-        labels = [it["label"] for row in rows for it in row["values"] if it["detail"] is not None]
-        value = max([NARROWEST_CELL, *(text_width(label) + 1 for label in labels)])
-        self._is_wide = key + servers * value <= self._width
-        if self._is_wide:
-            self._cell = min((self._width - key) // servers, max(value, WIDEST_CELL))
-            self._key_end = self._value_end = key
-            return
-        self._cell = 3 if self._width - 3 * servers >= KEY_AND_VALUE else 2
-        room = self._width - servers * self._cell
-        value += len(" (diverged)")
-        self._key_end = min(key, max(room // 2, room - value))
-        self._value_end = min(room, self._key_end + value)
+    def _set_columns(self) -> None:
+        """Set the servers' headings, the number of tables, and the widths of their parts."""
+        space = self._space
+        self._headings = list(self._stores.standings)
+        if space.inner_px - self._dots_px() < NARROW_TEXT_EM * space.text_px:
+            self._headings = [name.removeprefix("S") for name in self._headings]
+        needed_px = TABLE_TEXT_EM * space.text_px + self._dots_px() + TABLE_GAP_PX
+        self._tables = max(int((space.inner_px + TABLE_GAP_PX) // needed_px), 1)
+        self._table_px = (space.inner_px + TABLE_GAP_PX) / self._tables - TABLE_GAP_PX
+        self._column_px = self._dots_px() / len(self._headings)
+        self._text_px = self._table_px - self._dots_px()
 
-    def _headings(self, keys: StoreKeys) -> Iterator[StoreText]:
-        for place, (name, standing) in enumerate(keys.standings.items()):
-            labels = server_labels(name, keys)
-            label = next((it for it in labels if len(it) < self._cell), labels[-1])
-            left = self._value_end + place * self._cell
-            mark: Mark = "diverged" if standing.condition == "diverged" else "soft"
-            yield StoreText(left, left + self._cell, label, mark, name)
+    def _dots_px(self) -> float:
+        return len(self._headings) * (max(map(self._space.measure, self._headings)) + PADDING_PX)
 
-    def _fitting(self, ranked: list[KeyRow], height: int) -> list[KeyRow]:
-        for count, row in enumerate(ranked):
-            height -= len(self._line_values(row, has_room=False))
-            if height < 0 and count:
-                return ranked[:count]
-        return ranked
+    # ---- which keys
 
-    def _line_values(self, row: KeyRow, *, has_room: bool) -> list[StoreValue]:
-        """The values that get a line. A stale "not set" gets one only if there is room."""
-        if self._is_wide:
-            return row["values"][:1]
-        values = [it for it in row["values"] if it["condition"] != "behind"]
-        if has_room:
-            return values
-        return [it for it in values if it["condition"] != "stale" or it["detail"] is not None]
+    def _candidates(self) -> Iterator[str]:
+        """The keys, the most important first. Some are repeated."""
+        if self._chosen:
+            return iter(self._chosen)
+        stores = self._stores
+        differing = chain(filter(stores.differs, stores.recent), stores.differing)
+        return chain(stores.urgent, differing, stores.recent, stores.all)
 
-    def _lines(self, row: KeyRow, *, has_room: bool) -> Iterator[list[StoreText]]:
-        for value in self._line_values(row, has_room=has_room):
-            line = list(self._cells(row, value))
-            if not self._is_wide:
-                line.append(self._value(row, value))
-            if value["condition"] == "current":
-                key = fit(row["key"], self._key_end - 1, self._names)
-                hover = shorten(row["key"], LONGEST_HOVER, self._names)
-                line.append(StoreText(0, self._key_end, key, "plain", hover=hover))
-            yield line
+    def _fitting(self) -> list[Block]:
+        """The blocks that fit, the most important first. The first is shown in any case."""
+        capacity = self._lines * self._tables
+        blocks: list[Block] = []
+        ordered: list[Block] = []
+        for key in islice(_unique(self._candidates()), capacity):
+            block = self._block(key)
+            insort(ordered, block, key=_order)
+            fits = block.lines <= self._lines and len(self._in_tables(ordered)) <= self._tables
+            if blocks and not fits:
+                break
+            blocks.append(block)
+        return blocks
 
-    def _value(self, row: KeyRow, value: StoreValue) -> StoreText:
-        condition = value["condition"]
-        note = "" if condition == "current" else f" ({condition})"
-        labels = [it["label"] for it in row["values"]]
-        # A further line has no key, so a long value may begin in the keys' column.
-        needed = text_width(value["label"] + note) + 1
-        left = min(self._key_end, max(2, self._value_end - needed)) if note else self._key_end
-        text = fit(value["label"], self._value_end - left - 1 - len(note), labels) + note
-        hover = shorten(value["label"], LONGEST_HOVER, labels)
-        return StoreText(left, self._value_end, text, MARKS[condition], hover=hover)
+    def _in_tables(self, blocks: list[Block]) -> list[list[Block]]:
+        """The blocks, divided among as many tables as they need."""
+        tables: list[list[Block]] = []
+        free = 0
+        for block in blocks:
+            if block.lines > free:
+                tables.append([])
+                free = self._lines
+            tables[-1].append(block)
+            free -= block.lines
+        return tables
 
-    def _cells(self, row: KeyRow, value: StoreValue) -> Iterator[StoreText]:
-        labels = [it["label"] for it in row["values"]]
-        for heading, number in zip(self.headings, row["cells"], strict=True):
-            left, right, name = heading.left, heading.right, heading.server
-            if number is None:
-                yield StoreText(left, right, NO_STORE, "soft", name, f"{name} is down")
-                continue
-            own = row["values"][number]
-            hover = f"{name}: {shorten(own['label'], LONGEST_HOVER, labels)}"
-            if self._is_wide:
-                condition = self._standings[name].condition if number else "current"
-                mark = MARKS[condition] if len(labels) > 1 else "plain"
-                is_too_wide = own["detail"] is None and len(own["label"]) >= self._cell
-                label = SHORT_ABSENT if is_too_wide else own["label"]
-                yield StoreText(left, right, label, mark, name, hover)
-            else:
-                mark = "plain" if own is value and len(labels) > 1 else "soft"
-                yield StoreText(left, right, HAS if own is value else LACKS, mark, name, hover)
+    def _block(self, key: str) -> Block:
+        space = self._space
+        row = key_row(key, self._stores)
+        current, *others = row["values"]
+        right = self._text_px - PADDING_PX
+        texts = [space.flow(f"{key} ", current["label"], (0, right), 0)]
+        y = texts[0][-1].y
+        for value in others:
+            colour = "bad" if value["condition"] == "diverged" else "soft"
+            lines = space.wrap(f"{value['condition']}: {value['label']}", right - space.text_px)
+            texts.append([])
+            for words in first_lines(lines, VALUE_LINES):
+                y += space.line_px
+                texts[-1].append(Text(space.text_px, y, space.text_px, words, colour=colour))
+        return Block(row, texts, sum(map(len, texts)))
 
-    def _item_lines(self, row: KeyRow, free: int) -> list[list[StoreText]]:
-        """The items of a list or a dict that is too long for its line."""
-        is_short = text_width(row["values"][0]["label"]) < self._value_end - self._key_end
-        if self._is_wide or is_short or free < min(row["length"], 2):
-            return []
-        texts = row["items"][:free]
-        if len(texts) < row["length"]:
-            texts[-1] = f"and {counted(row['length'] - len(texts) + 1, 'more item', 'more items')}"
-        return [
-            [StoreText(2, self._width, fit(text, self._width - 3, texts), "plain")]
-            for text in texts
-        ]
+    # ---- shapes
+
+    def _draw(self, blocks: list[Block]) -> Picture:
+        space = self._space
+        shapes: list[Shape] = []
+        bottom = 0
+        for place, table in enumerate(self._in_tables(sorted(blocks, key=_order))):
+            left = MARGIN_PX + place * (self._table_px + TABLE_GAP_PX)
+            shapes += self._server_headings(left)
+            top = space.line_px
+            for block in table:
+                shapes += self._block_shapes(block, left, top)
+                top += block.lines * space.line_px
+            bottom = max(bottom, top + PADDING_PX)
+        sentences = [self._left_out(blocks), *remarks(self._stores)[:1]]
+        notes = space.notes([" ".join(sentences).strip() or LEGEND], bottom)
+        height = bottom + len(notes) * space.line_px
+        return Picture("kvStore", space.width_px, height, [*shapes, *notes])
+
+    def _column_middle(self, left: float, place: int) -> float:
+        return left + self._text_px + (place + 0.5) * self._column_px
+
+    def _server_headings(self, left: float) -> Iterator[Text]:
+        space = self._space
+        for place, standing in enumerate(self._stores.standings.values()):
+            x = self._column_middle(left, place)
+            colour = "bad" if standing.condition == "diverged" else "soft"
+            words = self._headings[place]
+            yield Text(x, space.line_px / 2, space.text_px, words, colour=colour, anchor="middle")
+
+    def _block_shapes(self, block: Block, left: float, top: float) -> Iterator[Shape]:
+        size = self._space.text_px
+        yield Box(left, top, self._table_px, 1, "line")
+        colour = "ink" if len(block.texts) > 1 else "soft"
+        for number, texts in enumerate(block.texts):
+            yield from (replace(text, x=left + text.x, y=top + text.y) for text in texts)
+            y = top + texts[0].y
+            for place, held in enumerate(block.row["cells"]):
+                x = self._column_middle(left, place)
+                if held is None:
+                    yield Text(x, y, size, NO_STORE, colour="soft", anchor="middle")
+                else:
+                    yield Disc(x, y, DOT_EM * size, colour, is_filled=held == number)
+
+    def _left_out(self, blocks: list[Block]) -> str:
+        """How many keys are not shown, and how many of those differ between servers."""
+        stores = self._stores
+        if not blocks:
+            return "No running server has a key."
+        shown = [block.row["key"] for block in blocks]
+        more = len(stores.all) - sum(map(stores.has, shown))
+        differing = len(stores.differing) - sum(map(stores.differs, shown))
+        verdict = f"{differing:,} different" if differing else "all equal"
+        return f"Not shown: {counted(more, 'key')}, {verdict}." if more else ""
+
+
+def _order(block: Block) -> tuple[str, str]:
+    return natural_sort_key(block.row["key"])
+
+
+def _unique(keys: Iterator[str]) -> Iterator[str]:
+    seen = set()
+    for key in keys:
+        if key not in seen:
+            seen.add(key)
+            yield key

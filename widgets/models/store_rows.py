@@ -1,11 +1,10 @@
 """The table of the stores, with a row for each key and a column for each server.
 
-The lab, the plots and the static pictures all draw these rows, headings and remarks.
+The lab, the plots and the static pictures all draw these rows and remarks.
 """
 
 from collections.abc import Iterable
 from functools import lru_cache
-from itertools import islice
 from typing import TypedDict
 
 import msgspec
@@ -14,14 +13,11 @@ from raftcore.checks.format import counted, join_with_and
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.values import decode_value
 from widgets.models.stores import Condition, StoreKeys
-from widgets.text.format import LONGEST_DETAIL, clip, shorten
+from widgets.text.format import LONGEST_DETAIL, clip
 
 ABSENT = "not set"
-SHORT_ABSENT = "–"
 LONGEST_LABEL = 400
 """Enough for three lines of a wide table."""
-MAX_ITEMS = 10
-LONGEST_ITEM = 100
 
 
 class StoreValue(TypedDict):
@@ -45,15 +41,11 @@ class KeyRow(TypedDict):
     Attributes:
         values: Each distinct value once, that of the reference first. Each gets a line.
         cells: For each server, a position in `values`, or None if it is down and has no store.
-        items: The first items of the first value, if that is a list or a dict.
-        length: The number of all its items.
     """
 
     key: str
     values: list[StoreValue]
     cells: list[int | None]
-    items: list[str]
-    length: int
 
 
 def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
@@ -71,13 +63,10 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
                 "condition": "current" if value == current else _worst(conditions),
             }
         )
-    items, length = _items(current or "")
     return {
         "key": key,
         "values": values,
         "cells": [distinct.index(held[name]) if name in held else None for name in keys.standings],
-        "items": list(items),
-        "length": length,
     }
 
 
@@ -119,38 +108,6 @@ def _is_list_or_dict(value: str) -> bool:
 @lru_cache(maxsize=512)
 def _formatted(value: str) -> str:
     return msgspec.json.format(value) if _is_list_or_dict(value) else value
-
-
-@lru_cache(maxsize=128)
-def _items(value: str) -> tuple[tuple[str, ...], int]:
-    """The texts of the first items of a list or a dict, and its length.
-
-    >>> _items('{"to":"ann","tries":[1,2]}'), _items("[no list")
-    ((('to: "ann"', 'tries: [1, 2]'), 2), ((), 0))
-    """
-    decoded = decode_value(value)
-    if isinstance(decoded, dict):
-        texts = (f"{name}: {_one_line(item)}" for name, item in decoded.items())
-    elif isinstance(decoded, list):
-        texts = (_one_line(item) for item in decoded)
-    else:
-        return (), 0
-    return tuple(shorten(text, LONGEST_ITEM) for text in islice(texts, MAX_ITEMS)), len(decoded)
-
-
-def _one_line(item: object) -> str:
-    return msgspec.json.format(msgspec.json.encode(item), indent=0).decode()
-
-
-def server_labels(name: ServerId, keys: StoreKeys) -> list[str]:
-    """The headings that a server's column may have, the longest first."""
-    standing = keys.standings[name].text if keys.all else ""
-    is_first = name == next(iter(keys.standings))
-    return [
-        f"{name} ({standing})" if standing else name,
-        name,
-        name if is_first else name.removeprefix("S"),
-    ]
 
 
 def remarks(keys: StoreKeys) -> list[str]:

@@ -96,6 +96,9 @@ class StoreKeys:
         changed: The keys, whatever the text, whose value in some store differs from that in the
             previous view. After a crash or a restart, it has only the keys that differ.
         latest: The one of `all` that changed last, or None if that is not known.
+        recent: Those of `all` that changed last, the latest first.
+        urgent: What a picture with little room shows first: a key for each diverged store, the
+            latest key, and a key for each stale store.
         standings: The standing of each server's store, whatever the text.
         reference: The server with whose store the others are compared. It has applied most, unless
             most stores have diverged from that one's.
@@ -109,10 +112,8 @@ class StoreKeys:
         self.latest: str | None = None
         self.standings: dict[ServerId, Standing] = {}
         self.reference = ServerView(id="")
-        self._recent: list[str] = []
-        """The keys that were changed last, the latest first."""
-        self._urgent: list[str] = []
-        """A key for each diverged store, the key changed last, and a key for each stale store."""
+        self.recent: list[str] = []
+        self.urgent: list[str] = []
         self._stores: dict[ServerId, Map[str, str]] = {}
         self._differences = _Differences(())
 
@@ -122,12 +123,12 @@ class StoreKeys:
         # One that has just restarted or received a snapshot knows fewer changes than the others.
         servers = sorted(view.servers.values(), key=lambda server: -server.last_applied)
         changed = dict.fromkeys(chain.from_iterable(it.changed_keys for it in servers))
-        self._recent = [key for key in changed if _in_sorted(self.all, key)]
-        self.latest = next(iter(self._recent), None)
+        self.recent = [key for key in changed if _in_sorted(self.all, key)]
+        self.latest = next(iter(self.recent), None)
         diverged = self._choose_reference(view)
         self.standings = _standings(view, diverged)
-        urgent = chain(diverged.values(), self._recent[:1], self._keys_of_stale_stores())
-        self._urgent = [key for key in urgent if _in_sorted(self.all, key)]
+        urgent = chain(diverged.values(), self.recent[:1], self._keys_of_stale_stores())
+        self.urgent = [key for key in urgent if _in_sorted(self.all, key)]
 
     def _follow_keys(self, view: ClusterView) -> None:
         """Update `all`, `differing` and the groups of differences."""
@@ -178,7 +179,7 @@ class StoreKeys:
 
     def _keys_that_differ(self, name: ServerId, others: list[ServerId]) -> Iterator[str]:
         own = self._stores[name]
-        for key in self._recent:
+        for key in self.recent:
             if all(own.get(key) != self._stores[other].get(key) for other in others):
                 yield key
         yield from self._differences.between(name, others)
@@ -206,20 +207,6 @@ class StoreKeys:
 
     def differs(self, key: str) -> bool:
         return _in_sorted(self.differing, key)
-
-    def ranked(self) -> Iterator[str]:
-        """All keys, the most important one first."""
-        exact = [self.text] if _in_sorted(self.all, self.text) else []
-        return _unique(chain(exact, self._urgent, self._recent, self.differing, self.all))
-
-    def rest_text(self, shown: list[str]) -> str:
-        """How many keys are not shown, and whether they differ."""
-        if not self.all:
-            return "No running server has a key."
-        more = len(self.all) - len(shown)
-        differing = len(self.differing) - sum(map(self.differs, shown))
-        verdict = f"{differing:,} different" if differing else "all equal"
-        return f"{more:,} more, {verdict}." if more else ""
 
 
 def _standings(view: ClusterView, diverged: dict[ServerId, str]) -> dict[ServerId, Standing]:
@@ -282,14 +269,6 @@ def _key_not_explained_by_lag(
     commands = (entry.command for entry in entries)
     missed = {it.key for it in commands if isinstance(it, KeyCommand) and not isinstance(it, Get)}
     return next((key for key in chain([first], keys) if key not in missed), None)
-
-
-def _unique(keys: Iterator[str]) -> Iterator[str]:
-    seen = set()
-    for key in keys:
-        if key not in seen:
-            seen.add(key)
-            yield key
 
 
 def place_of(keys: list[str], key: str) -> int:

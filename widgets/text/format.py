@@ -3,7 +3,6 @@
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
-from unicodedata import east_asian_width
 
 LONGEST = 200
 LONGEST_DETAIL = 1_000
@@ -85,19 +84,6 @@ def _by_importance(text: str, others: Iterable[str]) -> Iterator[int]:
 def _first_difference(text: str, other: str) -> int:
     """The length of the common prefix, found by binary search since values can be long."""
     return bisect_left(range(len(text)), True, key=lambda at: not other.startswith(text[: at + 1]))
-
-
-def text_width(text: str) -> int:
-    """The width in characters. East Asian ones count twice."""
-    return sum(2 if east_asian_width(character) in ("W", "F") else 1 for character in text)
-
-
-def fit(text: str, width: int, others: Iterable[str] = ()) -> str:
-    """The text, shortened to about this width. It keeps the parts that differ from `others`."""
-    if not text:
-        return ""
-    limit = width * len(text) // text_width(text)
-    return shorten(text, max(1, limit), others)
 
 
 def printable(text: str) -> str:

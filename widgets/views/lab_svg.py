@@ -1,7 +1,7 @@
 """The static pictures of a whole lab, and of a cluster at one moment."""
 
 from raftcore.trace.view import ClusterView
-from widgets.views.log.log_svg import log_svg, rows_height
+from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.ring_svg import RING_HEIGHT, ring_svg
 from widgets.views.stores.stores_svg import stores_svg
 from widgets.views.svg import column, picture, side_by_side, size_of
@@ -26,10 +26,11 @@ def lab_svg(view: ClusterView, plot: str = "") -> str:
 def moment_svg(view: ClusterView) -> str:
     """A small picture: the ring, and beside it the ends of the logs."""
     ring = f'<g transform="scale({SMALL_RING:g})">{ring_svg(view)}</g>'
-    logs = f'<g transform="translate({400 * SMALL_RING:g},10)">{log_svg(view, SMALL_LOG_PX)}</g>'
+    logs = log_svg(view, SMALL_LOG_PX)
+    _, logs_height = size_of(logs)
     return picture(
         400 * SMALL_RING + SMALL_LOG_PX,
-        max(RING_HEIGHT * SMALL_RING, 16 + rows_height(view)),
+        max(RING_HEIGHT * SMALL_RING, 16 + logs_height),
         ring,
-        logs,
+        f'<g transform="translate({400 * SMALL_RING:g},10)">{logs}</g>',
     )

@@ -71,6 +71,15 @@ def trace(figure: Figure, name: str):
     return next(one for one in figure.data if one.name == name)
 
 
+def texts(figure: Figure) -> str:
+    return " ".join(trace(figure, "texts").text)
+
+
+def outlined(figure: Figure, name: str) -> int:
+    """The number of cells that have this border."""
+    return trace(figure, name).x.count(None)
+
+
 def points(figure: Figure) -> int:
     return sum(np.size(one.z if one.type == "heatmap" else one.x) for one in figure.data)
 
@@ -210,37 +219,29 @@ def test_the_series_of_a_whole_run_keeps_the_latest_bands_and_knows_since_when()
 # ---- logs
 
 
-def test_the_log_grid_shows_the_term_and_the_state_of_each_entry():
+def test_the_log_grid_shows_the_moment_that_is_asked_for():
     at_ms = of(Committed)[-1].at_ms - 200
     view = eventful().trace.view_at(at_ms)
     figure = log_grid(recorded(), at_ms)
-    cells = trace(figure, "entries")
-    ticks = figure.layout.xaxis
-    headings = dict(zip(ticks.tickvals, ticks.ticktext, strict=True))
-    assert len(cells.y) > len(view.servers)
-    for left, width, row, colour in zip(
-        cells.base, cells.x, cells.y, cells.marker.color, strict=True
-    ):
-        server, index = list(view.servers.values())[row], int(headings[round(left + width / 2, 1)])
-        solid = colour == term_tint(server.log[index].term)
-        assert solid == (index <= server.known_committed)
-    assert "down" in " ".join(figure.layout.yaxis.ticktext)
+    hovers = " ".join(trace(figure, "boxes").hovertext)
+    for server in view.servers.values():
+        assert f"{server.id}, index {server.log.last_index + 1}," not in hovers
+    assert f"index {max(it.log.last_index for it in view.servers.values())}," in hovers
+    assert "down" in texts(figure)
 
 
 def test_the_log_grid_escapes_text():
     cluster = Cluster(size=3, seed=1)
     cluster.client("C1").set("x", "<b>v</b>")
-    texts = trace(log_grid(cluster), "entries").hovertext
-    assert any("&lt;b&gt;v&lt;/b&gt;" in text for text in texts)
-    assert not any("<b>v</b>" in text for text in texts)
+    hovers = trace(log_grid(cluster), "boxes").hovertext
+    assert any("&lt;b&gt;v&lt;/b&gt;" in text for text in hovers)
+    assert not any("<b>v</b>" in text for text in hovers)
 
 
 def test_the_log_grid_marks_the_entries_that_will_be_lost():
     figure = log_grid(two_leaders())
-    assert {round(y) for y in trace(figure, "will be overwritten").y if y is not None} == {0, 1}
-    assert {"<s>city</s><br><s>Berlin</s>", "mykey<br>myvalue"} <= set(
-        trace(figure, "commands").text
-    )
+    assert outlined(figure, "will be overwritten") == 2
+    assert texts(figure) == Mentions("will be overwritten")
 
 
 def test_the_log_grid_marks_a_safe_entry_only_once_its_leader_has_crashed():
@@ -249,8 +250,8 @@ def test_the_log_grid_marks_a_safe_entry_only_once_its_leader_has_crashed():
     assert not trace(log_grid(cluster), "safe").y
     cluster.crash(cluster.leader)
     figure = log_grid(cluster)
-    assert {round(y) for y in trace(figure, "safe").y if y is not None} == {0, 1, 2}
-    assert figure.layout.annotations[1].text == Mentions("thick: safe … Entry 3")
+    assert outlined(figure, "safe") >= 3
+    assert texts(figure) == Mentions("thick … safe")
 
 
 def test_the_log_grid_strikes_out_a_command_that_was_skipped():
@@ -261,8 +262,8 @@ def test_the_log_grid_strikes_out_a_command_that_was_skipped():
     cluster.run_for(100)
     cluster.heal()
     cluster.run_for(1_000)
-    first, repeat = trace(log_grid(cluster), "commands").text[-2:]
-    assert (first, repeat) == ("x<br>+= b", "<s>x</s><br><s>+= b</s>")
+    values = [text for text in trace(log_grid(cluster), "texts").text if "<b>b</b>" in text]
+    assert values[-2:] == ["<b>b</b>", "<s><b>b</b></s>"]
 
 
 def test_a_compacted_log_begins_with_its_snapshot():
@@ -270,9 +271,9 @@ def test_a_compacted_log_begins_with_its_snapshot():
     cluster.run_for(1_000)
     for number in range(25):
         cluster.client("C1").set("x", number)
-    blocks = trace(log_grid(cluster), "folds")
+    blocks = [text for text in trace(log_grid(cluster), "boxes").hovertext if "snapshot" in text]
     bases = [server.log.base_index for server in cluster.view.servers.values()]
-    assert [int(text.split()[-1]) for text in blocks.hovertext] == bases
+    assert [int(text.split()[-1]) for text in blocks] == bases
 
 
 # ---- stores
@@ -285,10 +286,10 @@ def test_stale_and_diverged_stores_look_different_and_say_so():
     view = replace(cluster.view, servers={**servers, "S5": wrong})
     drawn = PanelFigure(Stores())
     drawn.update(Frame(view=view, trace=cluster.trace, end_ms=view.at_ms), None)
-    values = trace(drawn.figure, "values")
+    values = trace(drawn.figure, "texts")
     inks = dict(zip(values.text, values.textfont.color, strict=True))
-    assert inks["<b>green</b>"] == inks["red (stale)"] != inks["? (diverged)"]
-    note = drawn.figure.layout.annotations[1].text.replace("<br>", " ")
+    assert len({inks["color <b>green</b>"], inks["stale: red"], inks["diverged: ?"]}) == 3
+    note = " ".join(texts(drawn.figure).split())
     assert all(fact in note for fact in ("S5 diverged", "S1 and S2", "6 entries"))
 
 
@@ -303,8 +304,7 @@ def test_long_keys_and_values_that_differ_in_the_middle_look_different():
     for key in keys:
         cluster.client("C1").set(key, job % "running")
     figure = kv_store(cluster)
-    texts = " ".join(trace(figure, "values").text)
-    assert all(word in texts for word in ("endpoints", "specs", "waiting", "running"))
+    assert all(word in texts(figure) for word in ("endpoints", "specs", "waiting", "running"))
 
 
 # ---- arguments

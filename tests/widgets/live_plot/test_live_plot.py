@@ -8,7 +8,7 @@ from contextlib import closing
 from xml.etree import ElementTree as ET
 
 import pytest
-from helpers.screen_runs import eight_commands, first_write, nine_servers, two_leaders
+from helpers.screen_runs import long_run, two_leaders
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
@@ -42,6 +42,11 @@ def follower(cluster: Cluster) -> str:
 def resized(plot: LivePlot, width_px: int) -> LivePlot:
     plot._on_message(plot, {"type": "ResizePlot", "width_px": width_px}, [])
     return plot
+
+
+def texts(plot: LivePlot) -> str:
+    traces = plot.figure.select_traces({"name": "texts"})
+    return " ".join(text for trace in traces for text in trace.text)
 
 
 def sent(plot: LivePlot) -> dict:
@@ -86,15 +91,14 @@ def test_it_draws_the_same_as_the_static_figure(cluster: Cluster, part, draw):
     assert json.loads(plot.figure.to_json())["data"] == json.loads(draw(cluster).to_json())["data"]
 
 
-def test_empty_stores_take_no_room():
+def test_empty_stores_take_one_line():
     cluster = Cluster(size=5, seed=7)
     cluster.run_for(1_000)
     with Lab(cluster, playing=False):
         plot = LivePlot(cluster)
         empty = plot.figure.layout.height
-        assert not plot.figure.layout.yaxis2.visible
+        assert plot.figure.layout.yaxis2.range[0] <= 20
         write(cluster, "x", "1")
-        assert plot.figure.layout.yaxis2.visible
         assert empty + 15 <= plot.figure.layout.height <= 470
 
 
@@ -103,27 +107,74 @@ def test_a_wider_plot_shows_more_entries_in_larger_type():
         narrow = resized(plot, 400).data.nunique()
         small_px = plot.figure.layout.font.size
         wide = resized(plot, 1_200).data.nunique()
-        assert wide["index"] >= 3 * narrow["index"]
-        assert wide["key"] >= narrow["key"] >= 6
+        assert wide["index"] > narrow["index"] >= 15
+        assert wide["key"] > narrow["key"] >= 5
         assert plot.figure.layout.font.size > small_px
         plot.figure.update_layout(font_size=20)
         assert resized(plot, 900).figure.layout.font.size == 20
 
 
-@pytest.mark.parametrize("run", [first_write, eight_commands, nine_servers])
-def test_a_cell_is_wider_than_its_text_but_not_stretched_over_the_plot(run):
-    with closing(LivePlot(run())) as plot:
-        for width_px in (320, 400, 1_200):
-            figure = resized(plot, width_px).figure
-            layout = figure.layout
-            area_px = width_px - layout.margin.l - layout.margin.r
-            character_px = 0.6 * layout.font.size
-            for axis in (layout.xaxis3, layout.xaxis2):  # their unit is a character
-                assert character_px <= area_px / axis.range[1] <= 1.5 * character_px
-                assert axis.side == "top"
-            (values,) = figure.select_traces({"name": "values"})
-            texts = [text.removeprefix("<b>").removesuffix("</b>") for text in values.text]
-            assert all(len(text) < x for text, x in zip(texts, values.x, strict=True))
+def twenty_keys() -> Cluster:
+    cluster = Cluster(size=5, seed=7)
+    for number in range(20):
+        cluster.client().set(f"user:{number}", number)
+    cluster.run_for(200)
+    return cluster
+
+
+@pytest.mark.parametrize("what", ["kv_store", None])
+def test_a_tall_plot_shows_more_keys_in_rows_of_the_same_height(what):
+    with closing(LivePlot(twenty_keys(), what, layout={"height": "1000px"})) as plot:
+        for height_px in (1_000, 350 if what else 600):
+            plot.layout.height = f"{height_px}px"
+            assert (plot.data["key"].nunique() == 20) == (height_px == 1_000)
+            layout = plot.figure.layout
+            assert layout.height == height_px
+            axis = layout.yaxis if what else layout.yaxis2
+            area_px = height_px - layout.margin.t - layout.margin.b
+            assert area_px * (axis.domain[1] - axis.domain[0]) == pytest.approx(axis.range[0])
+
+
+def test_the_user_can_choose_keys_and_indexes():
+    cluster = twenty_keys()
+    keys = [f"user:{number}" for number in range(12)]
+    with closing(LivePlot(cluster, keys=keys, indexes=range(3, 13))) as plot:
+        assert set(plot.data["key"].dropna()) == set(keys)
+        assert set(plot.data["index"].dropna()) == set(range(3, 13))
+        for shown in (texts(plot), plot.static_svg(cluster.view)):
+            assert all(fact in shown for fact in ("user:0", "8 keys", "13–22"))
+            assert "user:19" not in shown
+    assert "user:19" not in figures.kv_store(cluster, keys=keys).to_json()
+    assert "user:19" not in figures.log_grid(cluster, indexes=range(3, 13)).to_json()
+
+
+@pytest.mark.parametrize(
+    "what, choice, said",
+    [
+        (None, {"keys": "city"}, "'city'; give a list"),
+        (None, {"keys": [1]}, "strings"),
+        (None, {"keys": []}, "one or more"),
+        (None, {"indexes": (3, 9)}, "give a range"),
+        (None, {"indexes": range(5)}, "begins at index 1"),
+        (None, {"indexes": range(1, 9, 2)}, "consecutive"),
+        ("logs", {"keys": ["x"]}, "kv_store"),
+        ("commit_index", {"indexes": range(1, 3)}, "logs"),
+    ],
+)
+def test_a_wrong_choice_of_keys_or_indexes_is_refused(cluster: Cluster, what, choice, said: str):
+    with pytest.raises(ConfigError, match=said):
+        LivePlot(cluster, what, **choice)
+    assert cluster not in _players
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("what", ["logs", "kv_store"])
+def test_an_update_does_not_grow_with_the_run(what):
+    sizes = []
+    for run in (long_run(250, 50), long_run(2_250, 1_000)):
+        with closing(LivePlot(run, what)) as plot:
+            sizes.append(len(plot.figure.to_json()))
+    assert sizes[1] < 1.5 * sizes[0]
 
 
 def test_the_names_of_a_function_label_its_plot(cluster: Cluster):
@@ -149,9 +200,8 @@ def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster
     cluster.take_snapshot(cluster.view.leader)
     cluster.run_for(100)
     plot = resized(LivePlot(cluster), 650)
-    (notes,) = plot.figure.select_traces({"name": "commands"})
-    assert {"snapshot", "x<br>1", "k11<br>1"} <= set(notes.text)
-    assert "4 more, 3 different" in plot.figure.layout.annotations[4].text
+    facts = ("snapshot to 15", "SET k11 ", "k11 <b>1</b>", "9 keys, 8 different")
+    assert all(fact in texts(plot) for fact in facts)
 
 
 def test_it_follows_the_scrubber_and_a_fork_of_a_lab(cluster: Cluster):

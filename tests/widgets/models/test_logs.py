@@ -3,13 +3,12 @@
 import pytest
 from helpers.broken_rules import vote_twice
 from helpers.mentions import Mentions
-from helpers.screen_runs import committed_and_crashed, eight_commands, nine_servers, two_leaders
+from helpers.screen_runs import committed_and_crashed, eight_commands, two_leaders
 
 from raftcore import Cluster, Rules
 from raftcore.checks import Fate
 from raftcore.staging import by_hand, elect
 from raftcore.trace.view import ClusterView
-from widgets.models.log_layout import fit_columns, row_cells
 from widgets.models.logs import (
     MAX_TERMS,
     fate_sentence,
@@ -109,21 +108,6 @@ def test_ordinary_replication_shows_the_newest_entries_without_a_fold_between_th
         cluster.run_for(4)
         ranked = ranked_indexes(cluster.view)
         assert ranked == list(range(ranked[0], ranked[-1] - 1, -1))
-
-
-@pytest.mark.parametrize("room", [20, 70])
-def test_each_row_reaches_the_end_of_its_log(room):
-    view = nine_servers().view
-    assert ranked_indexes(view)[:3] == [52, 22, 23]
-    for server in view.servers.values():
-        *_, last = row_cells(server, fit_columns(view, room))
-        assert last.last == server.log.last_index
-
-
-def test_a_single_entry_is_never_folded():
-    view = two_leaders().view
-    for room in range(30, 200, 5):
-        assert all(it.first < it.last for it in fit_columns(view, room) if it.is_fold)
 
 
 def test_folds_have_the_colours_of_the_latest_terms():

@@ -1,7 +1,5 @@
 """Which stores are in trouble, and which keys are shown."""
 
-import re
-from itertools import pairwise
 from random import Random
 
 import pytest
@@ -12,17 +10,17 @@ from msgspec.structs import replace
 from raftcore import Cluster, Config
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
-from widgets.models.store_layout import HAS, NO_STORE, StoreLayout
-from widgets.models.store_rows import ABSENT, SHORT_ABSENT, key_row, remarks
+from widgets.models.shapes import Space
+from widgets.models.store_layout import StoreLayout
+from widgets.models.store_rows import key_row, remarks
 from widgets.models.stores import Standing, StoreKeys, most_advanced
 
 
-def test_the_keys_written_last_come_first():
+def test_a_small_picture_has_the_keys_that_differ_and_then_those_written_last():
     keys = StoreKeys()
     keys.follow(two_leaders().view)
     assert keys.differing == ["balance", "color", "mykey"]
-    assert list(keys.ranked())[:6] == ["mykey", "color", "balance", "city", "name", "user:14"]
-    assert keys.rest_text(["mykey", "city"]) == "18 more, 2 different."
+    assert set(StoreLayout(keys, Space(400, 11, 8)).keys) == {*keys.differing, "city", "name"}
 
 
 def test_numbers_in_keys_sort_by_their_value():
@@ -41,7 +39,6 @@ def test_the_keys_are_right_after_any_jump_in_time():
         keys.follow(view)
         stores = [it.encoded_store for it in view.servers.values() if it.alive]
         assert keys.all == sorted(set().union(*stores), key=natural_sort_key)
-        assert sorted(keys.all) == sorted(keys.ranked())
         assert keys.differing == [
             key for key in keys.all if len({it.get(key) for it in stores}) > 1
         ]
@@ -101,7 +98,7 @@ def test_a_cut_off_store_stands_out_from_the_usual_lag():
     assert keys.standings[isolated.id] == Standing("stale", 30)
     assert keys.standings[healthy.id].condition == "behind"
     assert keys.standings[view.leader].text == ""
-    first = list(keys.ranked())[1]  # after the key that was changed last
+    first = keys.urgent[1]  # after the key that was changed last
     assert [it["condition"] for it in key_row(first, keys)["values"]] == ["current", "stale"]
     assert isolated.encoded_store.get(first) != healthy.encoded_store.get(first)
     # as with a paused server, or one whose messages are lost
@@ -121,7 +118,7 @@ def test_a_difference_that_lag_does_not_explain_is_divergence():
         wrong = with_wrong_value(view, name)
         keys = followed(wrong)
         assert [it for it, one in keys.standings.items() if one.text == "diverged"] == [name]
-        assert next(keys.ranked()) == "order-3"
+        assert StoreLayout(keys, Space(400, 11, 1)).keys == ["order-3"]
         assert followed(wrong, "seat").standings == keys.standings
 
 
@@ -200,7 +197,7 @@ def random_views(seed):
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_the_key_that_changed_last_ranks_first(seed):
+def test_the_key_that_changed_last_is_known(seed):
     applied, store, latest = 0, {}, None
     for view in random_views(seed):
         ahead = most_advanced(view)
@@ -210,42 +207,5 @@ def test_the_key_that_changed_last_ranks_first(seed):
         latest = next((key for key in now | store if now.get(key) != store.get(key)), latest)
         applied, store = ahead.last_applied, now
         if latest in store:
-            assert next(followed(view).ranked()) == latest
+            assert followed(view).latest == latest
     assert "queue" in store
-
-
-def read_back(lines, name):
-    """The texts that the lines of a key show as this server's value."""
-    found = []
-    for line in lines:
-        cells = [it.text for it in line if it.server == name]
-        written_once = [it.text for it in line if it.left and not it.server]
-        if not written_once or cells == [NO_STORE]:
-            found += [ABSENT if it == SHORT_ABSENT else it for it in cells]
-        elif cells == [HAS]:
-            found.append(written_once[0].removesuffix(" (stale)"))
-    return found
-
-
-@pytest.mark.parametrize("width", [44, 400])
-@pytest.mark.parametrize("seed", range(3))
-def test_the_table_shows_what_each_store_holds(seed, width):
-    keys = StoreKeys()
-    for view in Random(seed).sample(random_views(seed), 60):
-        keys.follow(view)
-        blocks = StoreLayout(keys, width, 9).blocks
-        assert blocks == StoreLayout(followed(view), width, 9).blocks
-        assert list(blocks) == sorted(list(keys.ranked())[: len(blocks)], key=natural_sort_key)
-        assert sum(map(len, blocks.values())) <= 9
-        for key, lines in blocks.items():
-            for line in lines:
-                stale = {it.server for it in line if it.server and it.mark == "stale"}
-                assert stale <= set(keys.servers_in("stale"))
-                spans = sorted((it.left, it.left + len(it.text)) for it in line)
-                assert all(one[1] < other[0] for one, other in pairwise([*spans, (width + 1,)]))
-            for name, one in view.servers.items():
-                value = one.encoded_store.get(key, ABSENT) if one.alive else NO_STORE
-                texts = read_back(lines, name)
-                assert all(re.fullmatch(re.escape(it).replace("…", ".+"), value) for it in texts)
-                if not texts:
-                    assert value == ABSENT or keys.standings[name].condition == "behind"

@@ -267,7 +267,7 @@ def test_the_logs_of_a_figure_show_terms_alone_except_for_commands_of_clients():
     picture = drawn(cluster.view)
     assert picture["is_figure"]
     assert [entry[1] for entry in picture["entries"] if entry[4] == "command"] == ["x4"]
-    assert re.findall(r">(x\d|no-op)<", log_svg(cluster.view)) == ["x4"] * 5
+    assert re.findall(r">(x\d=|no-op)<", log_svg(cluster.view)) == ["x4="] * 5
 
     ordinary = Cluster(3)
     ordinary.client("C1").set("x1", 1)

@@ -37,7 +37,6 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.reasons import Reason
 from widgets.models.logs import MAX_ENTRIES
-from widgets.models.store_layout import LACKS
 from widgets.models.store_rows import ABSENT
 from widgets.play.frame import Frame, LabState
 from widgets.text.events import EVENT_TEXTS, event_text
@@ -473,7 +472,7 @@ def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
     assert LogGrid().view_state(Frame(view=view))["servers"][1]["synced"] == 2
     # an entry on its disk need not be committed
     assert log_svg(view).count("stroke-dasharray") == 2
-    assert LACKS not in stores_svg(view)
+    assert 'fill="none"' not in stores_svg(view), "no dot is hollow"
     assert ABSENT not in stores_svg(view)
 
 

@@ -1,0 +1,242 @@
+"""The pictures of logs and stores agree with the run, are legible, and are painted whole."""
+
+from collections.abc import Iterator
+from functools import cache
+from html import unescape
+from itertools import combinations
+from random import Random
+from re import sub
+from xml.etree import ElementTree as ET
+
+import pytest
+from helpers.seeds import seeds
+
+from raftcore import Cluster, Config
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.commands import Set
+from widgets.figures.panels import PanelFigure
+from widgets.figures.shapes_panel import ShapesPanel
+from widgets.models.log_layout import LogLayout
+from widgets.models.logs import extent, holds
+from widgets.models.shapes import Box, Picture, Space, Text
+from widgets.models.store_layout import NO_STORE, StoreLayout
+from widgets.models.stores import StoreKeys
+from widgets.palette import term_tint
+from widgets.play.frame import Frame
+from widgets.text.cluster_status import can_commit
+from widgets.views.shapes_svg import shapes_svg
+
+KEYS = [
+    "x",
+    "city",
+    "service/api/image",
+    "service/web/image",
+    "<b>$tag&",
+    "/registry/services/endpoints/shop-system/WAREHOUSE_MANAGEMENT/shop-dns",
+    *(f"inventory/sku-{number}" for number in range(4411, 4425)),
+]
+VALUES = ["1", "Berlin", "registry/api:1.42.0", "db-primary.internal", "waiting-" * 40]
+
+
+@cache
+def moments(seed: int) -> list[ClusterView]:
+    """A run with writes, crashes, partitions and snapshots."""
+    random = Random(seed)
+    config = Config(snapshot_every=15) if seed % 2 else Config()
+    cluster = Cluster(size=(5, 9, 3)[seed % 3], seed=seed, config=config)
+    views = [cluster.view]
+    for step in range(70):
+        name = random.choice(cluster.server_ids)
+        if step % 6 == 5:
+            fault = cluster.crash if cluster.servers[name].alive else cluster.restart
+            random.choice([fault, lambda _: cluster.heal()])(name)
+        if step % 20 == 10:
+            cluster.isolate(cluster.leader or name)
+        cluster.submit(Set(random.choice(KEYS), random.choice(VALUES)), client=f"C{step % 3 + 1}")
+        cluster.run_for(random.choice([15, 150, 400]))
+        views.append(cluster.view)
+    return views
+
+
+def cases(seed: int) -> Iterator[tuple[ClusterView, Space, Random]]:
+    random = Random(seed)
+    for view in moments(seed):
+        width = random.choice([320, 410, 560, 1_200])
+        yield view, Space(width, random.choice([11, 14]), 8, random.choice([None, 600])), random
+
+
+def followed(view: ClusterView) -> StoreKeys:
+    stores = StoreKeys()
+    stores.follow(view)
+    return stores
+
+
+def bounds(text: Text) -> Box:
+    width = Space(0, text.size, 0).measure(text.words, text.strong)
+    left = text.x - width * {"start": 0, "middle": 0.5, "end": 1}[text.anchor]
+    return Box(left, text.y - text.size / 2, width, text.size, "none")
+
+
+def overlap(one: Box, other: Box) -> bool:
+    across = min(one.left + one.width, other.left + other.width) - max(one.left, other.left)
+    down = min(one.top + one.height, other.top + other.height) - max(one.top, other.top)
+    return across > 0.01 and down > 0.01
+
+
+def written(texts: list[Text]) -> str:
+    """The texts without spaces, so that it does not matter where lines end."""
+    return "".join(text.words + text.strong for text in texts).replace(" ", "")
+
+
+def check_legible(picture: Picture, space: Space) -> None:
+    texts = [bounds(text) for text in picture.texts]
+    for box in (*texts, *picture.boxes):
+        assert 0 <= box.left <= box.left + box.width <= picture.width
+        assert 0 <= box.top <= box.top + box.height <= picture.height
+    assert not any(overlap(*pair) for pair in combinations(texts, 2))
+    assert picture.height <= (space.height_px or picture.height)
+
+
+def check_rows(layout: LogLayout, view: ClusterView) -> None:
+    picture = layout.picture
+    columns = {}
+    for server in view.servers.values():
+        log = server.log
+        name = next(text for text in picture.texts if text.strong == server.id)
+        boxes = [box for box in picture.boxes if box.top < name.y < box.top + box.height]
+        cells = [box for box in boxes if box.hover.startswith(f"{server.id}, index")]
+        held = [index for index in layout.indexes if holds(log, index)]
+        bars = [box.left + box.width for box in boxes if box.fill == "ink"]
+        for index, cell in zip(held, cells, strict=True):
+            assert columns.setdefault(index, cell.left) == cell.left
+            inside = written([text for text in picture.texts if overlap(bounds(text), cell)])
+            term = log[index].term
+            command = log[index].command
+            if not layout.has_commands:
+                assert inside == str(term)
+            elif isinstance(command, Set):
+                assert inside == f"{term}{command.key}={command.value}"
+            assert cell.fill == ("none" if cell.outline else term_tint(term))
+            assert cell.outline or index <= server.known_committed
+            assert cell.outline != "uncommitted" or index > server.known_committed
+            has_bar = any(0 <= bar - cell.left - cell.width < 2 for bar in bars)
+            assert has_bar == (server.alive and index == server.commit_index)
+        if log.last_index and not held:
+            said = written([text for text in picture.texts if text.y == name.y])
+            has_snapshot = any("snapshot" in box.hover for box in boxes)
+            assert has_snapshot or f"endsat{log.last_index}" in said
+        badges = [disc.is_filled for disc in picture.discs if disc.y == name.y]
+        assert badges == ([can_commit(view, server)] if server in view.leaders else [])
+
+
+def check_list(layout: LogLayout, view: ClusterView) -> None:
+    text = written(layout.picture.texts)
+    listed = {line.index for line in layout.listed}
+    assert bool(listed) == (bool(layout.indexes) and not layout.has_commands)
+    for server in view.servers.values():
+        for index in listed:
+            if holds(server.log, index) and isinstance(server.log[index].command, Set):
+                entry = server.log[index]
+                start = f"{index}term{entry.term}SET{entry.command.key}"
+                assert start + entry.command.value[:20] in text
+    held = [it for it in layout.indexes if any(holds(s.log, it) for s in view.servers.values())]
+    has_all_commands = layout.has_commands or listed == set(held)
+    if layout.indexes:
+        assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)
+
+
+def check_stores(layout: StoreLayout, view: ClusterView) -> None:
+    picture = layout.picture
+    servers = list(view.servers.values())
+    rules = picture.boxes
+    for key, rule, following in zip(layout.keys, rules, [*rules[1:], None], strict=False):
+        is_last = following is None or following.left != rule.left
+        end = picture.height if is_last else following.top
+        marks = [*picture.discs, *picture.texts]
+        inside = [
+            it for it in marks if rule.top < it.y < end and 0 <= it.x - rule.left <= rule.width
+        ]
+        dots = [it for it in inside if not isinstance(it, Text) or it.words == NO_STORE]
+        texts = [it for it in inside if it not in dots]
+        assert written(texts).startswith(key)
+        for place, server in enumerate(servers):
+            x = sorted({dot.x for dot in dots})[place]
+            full = [dot.y for dot in dots if dot.x == x and getattr(dot, "is_filled", False)]
+            assert len(full) == server.alive
+            for y in full:
+                below = min((dot.y for dot in dots if dot.y > y), default=end)
+                value = server.encoded_store.get(key, "notset")
+                assert value[:16] in written([text for text in texts if y <= text.y < below])
+    assert len(rules) == len(layout.keys)
+    held = {key for server in servers if server.alive for key in server.encoded_store}
+    more = len(held - set(layout.keys))
+    assert (f"Notshown:{more}key" in written(picture.texts)) == bool(more)
+
+
+@pytest.mark.parametrize("seed", seeds(3, weekly=30))
+def test_the_shapes_of_the_logs_agree_with_the_run_and_are_legible(seed):
+    for view, space, random in cases(seed):
+        start = random.randint(1, extent(view).stop + 1)
+        chosen = random.choice([None, None, range(start, start + random.choice([2, 40]))])
+        layout = LogLayout(view, space, chosen)
+        check_legible(layout.picture, space)
+        check_rows(layout, view)
+        check_list(layout, view)
+        if chosen:
+            wanted = [index for index in chosen if index in extent(view)]
+            assert list(layout.indexes) == wanted[: max(len(layout.indexes), 1)]
+        else:
+            assert layout.indexes.stop == extent(view).stop
+
+
+@pytest.mark.parametrize("seed", seeds(3, weekly=30))
+def test_the_shapes_of_the_stores_agree_with_the_run_and_are_legible(seed):
+    stores = StoreKeys()
+    for view, space, random in cases(seed):
+        stores.follow(view)
+        chosen = random.choice([None, None, random.sample(KEYS, 2)])
+        layout = StoreLayout(stores, space, chosen)
+        check_legible(layout.picture, space)
+        check_stores(layout, view)
+        assert layout.picture == StoreLayout(followed(view), space, chosen).picture
+        if chosen:
+            assert set(layout.keys) <= set(chosen)
+            assert space.height_px or len(layout.keys) == len(chosen)
+        elif stores.latest:
+            assert stores.latest in layout.keys
+            others = set(layout.keys) - {stores.latest, *stores.differing}
+            assert not others or set(stores.differing) <= set(layout.keys)
+
+
+class Given(ShapesPanel):
+    name = "given"
+
+    def picture(self, _view, _space):
+        return self.drawn
+
+    def table(self, _view):
+        raise NotImplementedError
+
+
+@pytest.mark.parametrize("seed", seeds(2, weekly=10))
+def test_both_painters_paint_every_shape(seed):
+    panel = Given(0)
+    plot = PanelFigure(panel)
+    for view, space, _ in list(cases(seed))[::7]:
+        for layout in (LogLayout(view, space), StoreLayout(followed(view), space)):
+            picture = panel.drawn = layout.picture
+            words = [text.words + text.strong for text in picture.texts]
+            outlined = sum(bool(box.outline) for box in picture.boxes)
+
+            svg = ET.fromstring(shapes_svg(picture)).find("{*}g")
+            assert ["".join(text.itertext()) for text in svg.findall("{*}text")] == words
+            assert len(svg.findall("{*}rect")) == len(picture.boxes)
+            assert len(svg.findall("{*}rect[@stroke]")) == outlined
+            assert len(svg.findall("{*}circle")) == len(picture.discs)
+
+            plot.update(Frame(view=view), None)
+            boxes, *outlines, discs, texts = plot.figure.data
+            assert [unescape(sub("</?[bs]>", "", text)) for text in texts.text or ()] == words
+            assert len(boxes.x or ()) == len(picture.boxes)
+            assert sum((trace.x or ()).count(None) for trace in outlines) == outlined
+            assert len(discs.x or ()) == len(picture.discs)

@@ -1,0 +1,126 @@
+"""Paints the shapes of models/shapes.py in a panel, whose axes count pixels."""
+
+from abc import abstractmethod
+from typing import ClassVar
+
+from raftcore.trace.view import ClusterView
+from widgets.figures.canvas import CLEAR, FAINT, GREY, RED, Props, Span, plain
+from widgets.figures.panels import STILL, Panel, PanelDrawing, PlotlyTrace, Room
+from widgets.models.shapes import OUTLINES, Box, Colour, Disc, Picture, Space, Text
+from widgets.play.frame import Frame
+
+SOFT = "#7d8894"
+PAPER = "#fefefe"
+"""live_plot.css replaces GREY, SOFT and PAPER with the colours of the theme."""
+
+COLOURS = {"none": CLEAR, "ink": GREY, "soft": SOFT, "bad": RED, "line": FAINT, "paper": PAPER}
+POSITIONS = {"start": "middle right", "middle": "middle center", "end": "middle left"}
+SCATTER: Props = {"type": "scatter", "hoverinfo": "skip"}
+
+
+class ShapesPanel(Panel):
+    """A panel that shows a `Picture`, with this many lines unless the figure has a height."""
+
+    is_elastic = True
+    left_px = 0
+    axis_px = 0
+    xaxis: ClassVar[Props] = {**STILL, "visible": False}
+    yaxis: ClassVar[Props] = {**STILL, "visible": False}
+
+    def __init__(self, lines: int) -> None:
+        self._lines = lines
+
+    @abstractmethod
+    def picture(self, view: ClusterView, space: Space) -> Picture:
+        """The shapes of this moment."""
+
+    def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
+        space = Space(room.width_px, room.text_px, self._lines, room.height_px)
+        drawn = self.picture(frame.view, space)
+        height_px = round(drawn.height)
+        return PanelDrawing(
+            title=f"<b>{drawn.title}</b>",
+            height_px=height_px,
+            right_px=0,
+            traces=[
+                _boxes(drawn.boxes),
+                *(_outlines(name, drawn.boxes) for name in OUTLINES),
+                _discs(drawn.discs),
+                _texts(drawn.texts),
+            ],
+            xaxis={"range": [0, drawn.width]},
+            yaxis={"range": [height_px, 0]},
+        )
+
+
+def _colour(colour: Colour) -> str:
+    return COLOURS.get(colour, colour)
+
+
+def _boxes(boxes: list[Box]) -> PlotlyTrace:
+    style = {
+        "type": "bar",
+        "orientation": "h",
+        "hoverinfo": "text",
+        "marker": {"line": {"width": 0}},
+        # Plotly hides labels that don't fit, in any panel, only if the top panel's bars have text.
+        "text": "\N{NO-BREAK SPACE}",
+        "textposition": "inside",
+    }
+    data = {
+        "base": [round(box.left, 1) for box in boxes],
+        "x": [round(box.width, 1) for box in boxes],
+        "y": [round(box.top + box.height / 2, 1) for box in boxes],
+        "width": [box.height for box in boxes],
+        "hovertext": [plain(box.hover).replace("\n", "<br>") for box in boxes],
+        "marker.color": [_colour(box.fill) for box in boxes],
+    }
+    return PlotlyTrace("boxes", style, data)
+
+
+def _outlines(name: str, boxes: list[Box]) -> PlotlyTrace:
+    """The borders of one kind as lines, since plotly can't dash a bar's border."""
+    x = list[float | None]()
+    y = list[float | None]()
+    for box in boxes:
+        if box.outline == name:
+            left = round(box.left, 1)
+            right = round(box.left + box.width, 1)
+            bottom = box.top + box.height
+            x += [left, right, right, left, left, None]
+            y += [box.top, box.top, bottom, bottom, box.top, None]
+    outline = OUTLINES[name]
+    dash = "3px,2px" if outline.is_dashed else "solid"
+    line = {"color": _colour(outline.colour), "width": outline.width_px, "dash": dash}
+    return PlotlyTrace(name, {**SCATTER, "mode": "lines", "line": line}, {"x": x, "y": y})
+
+
+def _discs(discs: list[Disc]) -> PlotlyTrace:
+    data = {
+        "x": [round(disc.x, 1) for disc in discs],
+        "y": [round(disc.y, 1) for disc in discs],
+        "marker.size": [2 * disc.radius for disc in discs],
+        "marker.color": [_colour(disc.colour) if disc.is_filled else CLEAR for disc in discs],
+        "marker.line.color": [_colour(disc.colour) for disc in discs],
+    }
+    style = {**SCATTER, "mode": "markers", "marker": {"opacity": 1, "line": {"width": 1}}}
+    return PlotlyTrace("discs", style, data)
+
+
+def _texts(texts: list[Text]) -> PlotlyTrace:
+    data = {
+        "x": [round(text.x, 1) for text in texts],
+        "y": [round(text.y + 0.1 * text.size, 1) for text in texts],  # plotly sets a line high
+        "text": [_markup(text) for text in texts],
+        "textposition": [POSITIONS[text.anchor] for text in texts],
+        "textfont.size": [text.size for text in texts],
+        "textfont.color": [_colour(text.colour) for text in texts],
+    }
+    return PlotlyTrace("texts", {**SCATTER, "mode": "text"}, data)
+
+
+def _markup(text: Text) -> str:
+    markup = plain(text.words)
+    if text.strong:
+        markup += f"<b>{plain(text.strong)}</b>"
+    return f"<s>{markup}</s>" if text.is_struck else markup

@@ -1,0 +1,235 @@
+"""The shapes of a picture of logs or stores, in pixels from its top left corner.
+
+views/shapes_svg.py and figures/shapes_panel.py paint them, and decide nothing. Python can't measure
+text, so widths are estimated for a wide font. In other fonts a text ends earlier.
+"""
+
+import re
+from collections.abc import Iterator
+from functools import lru_cache
+from typing import Literal, TypeAlias
+
+from msgspec import Struct
+
+Colour: TypeAlias = str
+"""A CSS colour, or "none", "ink", "soft", "bad", "line" or "paper", which depend on the theme."""
+
+Anchor: TypeAlias = Literal["start", "middle", "end"]
+
+MARGIN_PX = 5
+"""The space to the left and right of a picture's content."""
+
+VALUE_LINES = 3
+"""A value that needs more lines is cut at its end."""
+
+LINE_EM = 1.45
+BOLD_FACTOR = 1.16
+USUAL_EM = 0.64
+UNKNOWN_EM = 1.05
+WIDTHS_EM = {
+    **dict.fromkeys("abdeghnopquvxy0123456789$_{}?*`LFPSETY", USUAL_EM),
+    **dict.fromkeys(" ijlI.,:;'/\\|J·", 0.34),
+    **dict.fromkeys("ftr!()[]-", 0.42),
+    **dict.fromkeys('cksz"–', 0.57),
+    **dict.fromkeys("ABCDGHKNOQRUVXZ&", 0.79),
+    **dict.fromkeys("w+=<>#~^M×", 0.87),
+}
+"""Upper limits for the widths of characters in DejaVu Sans, which is wider than most fonts."""
+
+_WORDS = re.compile(r"[^ /]*[ /]|[^ /]+")
+
+
+class Outline(Struct, frozen=True):
+    """The look of a box's border."""
+
+    colour: Colour
+    width_px: float
+    is_dashed: bool = False
+
+
+OUTLINES = {
+    "uncommitted": Outline("soft", 1, is_dashed=True),
+    "will be overwritten": Outline("bad", 1.5, is_dashed=True),
+    "safe": Outline("soft", 2),
+    "skipped": Outline("soft", 1),
+}
+
+
+class Box(Struct, frozen=True):
+    """A rectangle. outline: a key of OUTLINES, or "". hover: plain text, which may have lines."""
+
+    left: float
+    top: float
+    width: float
+    height: float
+    fill: Colour
+    outline: str = ""
+    hover: str = ""
+
+
+class Disc(Struct, frozen=True):
+    """A circle around (x, y), filled or hollow."""
+
+    x: float
+    y: float
+    radius: float
+    colour: Colour
+    is_filled: bool
+
+
+class Text(Struct, frozen=True):
+    """One line: `words`, followed by `strong` in bold. y is the middle of the line."""
+
+    x: float
+    y: float
+    size: float
+    words: str = ""
+    strong: str = ""
+    colour: Colour = "ink"
+    anchor: Anchor = "start"
+    is_struck: bool = False
+
+
+Shape: TypeAlias = Box | Disc | Text
+
+
+class Picture(Struct, frozen=True):
+    """Shapes below a title. Boxes are painted first, then discs, then texts."""
+
+    title: str
+    width: float
+    height: float
+    shapes: list[Shape]
+
+    @property
+    def boxes(self) -> list[Box]:
+        return [shape for shape in self.shapes if isinstance(shape, Box)]
+
+    @property
+    def discs(self) -> list[Disc]:
+        return [shape for shape in self.shapes if isinstance(shape, Disc)]
+
+    @property
+    def texts(self) -> list[Text]:
+        return [shape for shape in self.shapes if isinstance(shape, Text)]
+
+
+class Space(Struct, frozen=True):
+    """The room for a picture, and the size of its text.
+
+    Attributes:
+        lines: The most lines of commands or of keys, unless a height is given.
+        height_px: The most that the picture should take, or None.
+    """
+
+    width_px: float
+    text_px: float
+    lines: int
+    height_px: float | None = None
+
+    @property
+    def line_px(self) -> int:
+        return round(LINE_EM * self.text_px)
+
+    @property
+    def inner_px(self) -> float:
+        """The width between the margins."""
+        return self.width_px - 2 * MARGIN_PX
+
+    def lines_beside(self, used_px: float) -> int:
+        """How many lines fit, if the rest of the picture is this high."""
+        if self.height_px is None:
+            return self.lines
+        return int((self.height_px - used_px) // self.line_px)
+
+    def measure(self, words: str, strong: str = "") -> float:
+        """The most pixels that these words take, followed by `strong` in bold."""
+        return self.text_px * (_width_em(words) + BOLD_FACTOR * _width_em(strong))
+
+    def wrap(self, text: str, width_px: float, *, is_bold: bool = False) -> list[str]:
+        """The whole text in lines, which end after a space or a slash where that is possible."""
+        width_em = width_px / self.text_px / (BOLD_FACTOR if is_bold else 1)
+        return list(_wrapped(text, width_em))
+
+    def flow(
+        self,
+        key: str,
+        value: str,
+        span: tuple[float, float],
+        top: float,
+        *,
+        is_struck: bool = False,
+    ) -> list[Text]:
+        """A whole key between two edges, and a bold value after it or on the next lines."""
+        left, right = span
+        if self.measure(key, value) <= right - left:
+            lines = [(left, one_line(key), one_line(value))]
+        else:
+            indented = left + self.text_px
+            values = first_lines(self.wrap(value, right - indented, is_bold=True), VALUE_LINES)
+            lines = [(left, words, "") for words in self.wrap(key.rstrip(), right - left) or [""]]
+            lines += [(indented, "", strong) for strong in values]
+        return [
+            Text(
+                x,
+                top + (row + 0.5) * self.line_px,
+                self.text_px,
+                words,
+                strong,
+                is_struck=is_struck,
+            )
+            for row, (x, words, strong) in enumerate(lines)
+        ]
+
+    def notes(self, paragraphs: list[str], top: float) -> list[Text]:
+        """Remarks below a picture, with a text for each line."""
+        lines = [line for paragraph in paragraphs for line in self.wrap(paragraph, self.inner_px)]
+        return [
+            Text(MARGIN_PX, top + (row + 0.5) * self.line_px, self.text_px, line, colour="soft")
+            for row, line in enumerate(lines)
+        ]
+
+
+@lru_cache(maxsize=4_096)  # every update shows mostly the same texts
+def _width_em(text: str) -> float:
+    return sum(WIDTHS_EM.get(character, UNKNOWN_EM) for character in text)
+
+
+@lru_cache(maxsize=512)
+def _wrapped(text: str, width_em: float) -> tuple[str, ...]:
+    lines: list[str] = []
+    for piece in _pieces(one_line(text), width_em):
+        if lines and _width_em(lines[-1] + piece) <= width_em:
+            lines[-1] += piece
+        else:
+            lines.append(piece)
+    return tuple(lines)
+
+
+def _pieces(text: str, width_em: float) -> Iterator[str]:
+    """The words of a text, and the characters of each word that is longer than a line."""
+    for word in _WORDS.findall(text):
+        if _width_em(word) <= width_em:
+            yield word
+        else:
+            yield from word
+
+
+def one_line(text: str) -> str:
+    """The text with a space for each line break, and U+FFFD for what has no visible form."""
+    if text.isprintable():
+        return text
+    spaced = re.sub(r"\s", " ", text)
+    return "".join(it if it.isprintable() else "\N{REPLACEMENT CHARACTER}" for it in spaced)
+
+
+def first_lines(lines: list[str], count: int) -> list[str]:
+    """At most this many lines. If there are more, the last one ends with an ellipsis.
+
+    >>> first_lines(["one ", "two ", "three"], 2)
+    ['one ', 't…']
+    """
+    if len(lines) <= count:
+        return lines
+    *whole, last = lines[:count]
+    return [*whole, last[:-3] + "…"]  # an ellipsis is as wide as three narrow letters

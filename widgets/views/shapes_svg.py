@@ -1,0 +1,52 @@
+"""Paints the shapes of models/shapes.py as SVG."""
+
+from html import escape
+
+from widgets.models.shapes import MARGIN_PX, OUTLINES, Box, Colour, Disc, Picture, Text
+from widgets.views.svg import BAD, INK, LINE, PANEL, SOFT, attributes, box, circle, picture, text
+
+TEXT_PX = 11
+TITLE_PX = 18
+COLOURS = {"ink": INK, "soft": SOFT, "bad": BAD, "line": LINE, "paper": PANEL}
+
+
+def shapes_svg(drawn: Picture) -> str:
+    """The picture below its title."""
+    title = text(MARGIN_PX, 14, drawn.title, bold=True, anchor="start")
+    shapes = [*map(_box, drawn.boxes), *map(_disc, drawn.discs), *map(_text, drawn.texts)]
+    content = f'<g transform="translate(0,{TITLE_PX})">{"".join(shapes)}</g>'
+    return picture(drawn.width, TITLE_PX + drawn.height + 4, title, content)
+
+
+def _colour(colour: Colour) -> str:
+    return COLOURS.get(colour, colour)
+
+
+def _box(shape: Box) -> str:
+    paint: dict[str, object] = {"fill": _colour(shape.fill)}
+    if shape.outline:
+        outline = OUTLINES[shape.outline]
+        paint |= {"stroke": _colour(outline.colour), "stroke_width": outline.width_px}
+        if outline.is_dashed:
+            paint["stroke_dasharray"] = "3 2"
+    return box(shape.left, shape.top, shape.width, shape.height, rx=2, **paint)
+
+
+def _disc(shape: Disc) -> str:
+    colour = _colour(shape.colour)
+    fill = colour if shape.is_filled else "none"
+    return circle(shape.x, shape.y, shape.radius, fill=fill, stroke=colour)
+
+
+def _text(shape: Text) -> str:
+    paint: dict[str, object] = {
+        "x": f"{shape.x:.1f}",
+        "y": f"{shape.y + 0.35 * shape.size:.1f}",  # the baseline
+        "font_size": f"{shape.size:g}",
+        "fill": _colour(shape.colour),
+        "text_anchor": shape.anchor,
+    }
+    if shape.is_struck:
+        paint["text_decoration"] = "line-through"
+    strong = f'<tspan font-weight="700">{escape(shape.strong)}</tspan>' if shape.strong else ""
+    return f"<text{attributes(paint)}>{escape(shape.words)}{strong}</text>"
